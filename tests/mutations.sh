@@ -12,12 +12,9 @@ for patch in "$@"; do
   git checkout --quiet -- .
   git apply "$patch"
   dotnet build services/Redoubt.Simulation -c Release --nologo -v quiet -p:RunAnalyzers=false >"$work/build" 2>&1 || { cat "$work/build"; exit 1; }
-  found="not found in 500 schedules"
-  for ((seed = 1; seed < 500; seed += 50)); do
-    if ! dotnet services/Redoubt.Simulation/bin/Release/net10.0/Redoubt.Simulation.dll --seed $seed --schedules 50 >"$work/run" 2>/dev/null; then
-      found="$(grep -c '^seed' "$work/run") of the 50 schedules from $seed on; $(grep '^seed' "$work/run" | sort -n -k2 | sed -n 1p | cut -c1-200)"
-      break
-    fi
-  done
+  exec 3< <(exec dotnet services/Redoubt.Simulation/bin/Release/net10.0/Redoubt.Simulation.dll --seed 1 --schedules 500)
+  found=$(grep -m1 -E '^(seed|500 schedules)' <&3 | cut -c1-200)
+  kill $! 2>/dev/null || true
+  [[ $found == seed* ]] || found="not found in 500 schedules"
   echo "$(basename "$patch" .patch): $found"
 done

@@ -35,6 +35,9 @@ public static partial class NativeIo
     /// <summary>Gives back the memory that holds a file's durable bytes. Best effort.</summary>
     public static void DropCache(SafeFileHandle file) => _ = PosixFAdvise(file, 0, 0, 4 /* POSIX_FADV_DONTNEED */);
 
+    /// <summary>Has the kernel begin to write what is changed of a file, and does not wait for it. Makes nothing durable.</summary>
+    public static void BeginWriteBack(SafeFileHandle file) => _ = SyncFileRange(file, 0, 0, 2 /* SYNC_FILE_RANGE_WRITE */);
+
     /// <summary>Makes the names in a folder durable.</summary>
     /// <exception cref="IOException">It is no folder, or the device failed.</exception>
     public static void SyncDirectory(string path)
@@ -66,4 +69,7 @@ public static partial class NativeIo
 
     [LibraryImport("libc", EntryPoint = "gettid")]
     private static partial int GetThreadId();
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    private static partial int SyncFileRange(SafeFileHandle file, long offset, long length, uint flags);
 }

@@ -89,7 +89,7 @@ public sealed record StorageOptions
     public TimeSpan FreeSpaceEvery { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Rate of a bulk rebuild (bytes per second); 0: as fast as it goes.</summary>
-    public long RebuildBytesPerSecond { get; init; } = 128L << 20;
+    public long RebuildBytesPerSecond { get; init; } = 512L << 20;
 
     /// <summary>Rate at which pages are copied from an archive (bytes per second); 0: as fast as it goes.</summary>
     public long RestoreBytesPerSecond { get; init; }
@@ -141,6 +141,7 @@ public sealed record StorageOptions
             BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,
             FreeSpacePagesPerSecond = s.Number("REDOUBT_FREE_SPACE_PAGES_PER_S", 0, 1 << 20, 100),
             ScrubBytesPerSecond = (long)s.Number("REDOUBT_SCRUB_MB_PER_S", 0, 1 << 20, 4) << 20,
+            RebuildBytesPerSecond = (long)s.Number("REDOUBT_REBUILD_MB_PER_S", 0, 1 << 20, 512) << 20,
             QuarantineAfter = s.Number("REDOUBT_QUARANTINE_AFTER", 0, 1000, 6),
             MaxConnections = s.Number("REDOUBT_MAX_CONNECTIONS", 16, 1 << 20, 4096),
             MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),

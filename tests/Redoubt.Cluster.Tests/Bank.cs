@@ -30,6 +30,9 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
     /// <summary>Transactions that a client saw committed.</summary>
     public int Committed => _committed.Count;
 
+    /// <summary>What a client waits before each transaction.</summary>
+    public TimeSpan ThinkTime { get; init; }
+
     public async Task CreateAsync()
     {
         await using var connection = await connect();
@@ -97,6 +100,7 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
         NpgsqlConnection? connection = null;
         while (!stop.IsCancellationRequested)
         {
+            await Task.Delay(ThinkTime, CancellationToken.None);
             string key = $"{client}-{Interlocked.Increment(ref _number)}";
             DateTime? committing = null;
             try

@@ -4,6 +4,7 @@ using CsCheck;
 using Redoubt.Cli.Local;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Tests;

@@ -108,7 +108,7 @@ public sealed class ApplierTests
     public void A_rebuild_that_is_not_whole_never_becomes_the_store_that_counts()
     {
         using var test = new TestLedger();
-        using (var partial = test.Slot.OpenRebuild(anew: false))
+        using (var partial = test.Slot.OpenRebuild())
         {
             partial.PutImage(new PageKey(new RelFileLocator(1, 2, 3), Fork.Main, 0), 100, new byte[PageRedo.PageSize]);
             partial.Flush();
@@ -122,7 +122,7 @@ public sealed class ApplierTests
             Assert.False(rows.Valid());
         }
 
-        test.Ledger.TakeRebuilt(100, 100, []);
+        test.Ledger.TakeRebuilt(100, []);
         using (var lease = test.Slot.Acquire())
         {
             using var rows = lease.Store.NewIterator();

@@ -214,8 +214,8 @@ public sealed class LedgerTests
         test.Ledger.RequireHeld(read);
 
         // Another copy's store takes the place of its own, in the middle of the read.
-        test.Slot.OpenRebuild(anew: true).Dispose();
-        test.Ledger.TakeRebuilt(24, 24, [kept, lost with { IsHeld = false }]);
+        test.Slot.OpenRebuild().Dispose();
+        test.Ledger.TakeRebuilt(24, [kept, lost with { IsHeld = false }]);
         Assert.Throws<HorizonException>(() => test.Ledger.RequireHeld(read));
         Assert.Throws<HorizonException>(() => test.Ledger.BeginPinnedRead("lost"));
         test.Ledger.RequireHeld(test.Ledger.BeginPinnedRead("kept"));

@@ -1,5 +1,4 @@
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
@@ -33,14 +32,20 @@ internal static class PageStoreProbe
         lease.Store.Put(iterator.GetKeySpan(), value);
     }
 
-    /// <summary>Puts an image of a page into an unfinished rebuild.</summary>
-    /// <returns>Which copy it is made from.</returns>
-    public static int PlantInRebuild(string folder, PageKey key, ulong lsn)
+    /// <summary>A page's rows on the first copy: LSN of the row, changes in it (0: an image).</summary>
+    public static List<(ulong Lsn, int Changes)> Rows(this TestVolume volume, PageKey key)
     {
-        using var cache = new RocksCache(1 << 20);
-        using var store = PageStore.Open(folder, cache, 4 << 20);
-        store.PutImage(key, lsn, new byte[PageRedo.PageSize]);
-        store.Flush();
-        return BitConverter.ToInt32(store.Get(StoreKeys.Rebuild) ?? throw new InvalidOperationException("nothing was copied yet"), 8);
+        byte[] seek = new byte[StoreKeys.PageLength];
+        StoreKeys.WritePage(seek, key, 0, 0);
+        using var lease = volume.Server(0).Host.Segments[0].Store.Acquire();
+        using var iterator = lease.Store.NewIterator();
+        var found = new List<(ulong, int)>();
+        for (iterator.Seek(seek); iterator.Valid() && iterator.GetKeySpan().StartsWith(seek.AsSpan(0, StoreKeys.PagePrefix)); iterator.Next())
+        {
+            ulong lsn = StoreKeys.PageLsn(iterator.GetKeySpan());
+            found.Add((lsn, RowValue.Peek(lsn, iterator.GetValueSpan()).Changes));
+        }
+
+        return found;
     }
 }

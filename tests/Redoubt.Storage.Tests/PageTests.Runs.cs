@@ -1,5 +1,4 @@
-using System.Buffers.Binary;
-using Google.Protobuf;
+using System.Globalization;
 using Grpc.Core;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -21,7 +20,7 @@ public sealed partial class PageTests
         var ends = await CommitAsync(writer, [0], 60, before: 0);
         Assert.Null(await ReadAsync(volume, 0, writer, ends[0] - 1, CommitLog));
         await CommitsAreAsync(volume, 0, writer, ends);
-        Assert.Equal((ends[0], 60), Assert.Single(await RowsAsync(volume, 0, writer, CommitLog)));
+        Assert.Equal((ends[0], 60), Assert.Single(volume.Rows(CommitLog)));
     }
 
     [Fact]
@@ -43,7 +42,7 @@ public sealed partial class PageTests
         Assert.Equal(first[8..], (await ReadAsync(volume, 0, writer, ends[3], Key(0)))![8..]);
         Assert.Equal(9, (await ReadAsync(volume, 0, writer, ends[4], Key(0)))![100]);
         Assert.Equal(8, (await ReadAsync(volume, 0, writer, ends[5], Key(0)))![100]);
-        Assert.Equal([(ends[0], 2), (ends[2], 2), (ends[4], 1), (ends[5], 1)], await RowsAsync(volume, 0, writer, Key(0)));
+        Assert.Equal([(ends[0], 2), (ends[2], 2), (ends[4], 1), (ends[5], 1)], volume.Rows(Key(0)));
     }
 
     [Fact]
@@ -63,7 +62,7 @@ public sealed partial class PageTests
         await DurableAsync(writer, [0]);
         Assert.NotNull(await ReadAsync(volume, 0, writer, ends[1], CommitLog));
         Assert.Null(await ReadAsync(volume, 0, writer, ends[2], CommitLog));
-        Assert.Equal([(ends[0], 1), (ends[3], 1)], await RowsAsync(volume, 0, writer, CommitLog));
+        Assert.Equal([(ends[0], 1), (ends[3], 1)], volume.Rows(CommitLog));
         byte[] expected = new byte[PageRedo.PageSize];
         expected[1001 / 4] = 1 << (1001 % 4 * 2);
         Assert.Equal(expected, await ReadAsync(volume, 0, writer, writer.End, CommitLog));
@@ -125,11 +124,11 @@ public sealed partial class PageTests
         Assert.NotNull(await ReadAsync(volume, 0, writer, writer.End, CommitLog));
         ends = [.. ends, .. await CommitAsync(writer, [0], 60, before: 60)];
         Assert.NotNull(await ReadAsync(volume, 0, writer, writer.End, CommitLog));
-        Assert.Equal([(ends[0], 60), (ends[60], 60)], await RowsAsync(volume, 0, writer, CommitLog));
+        Assert.Equal([(ends[0], 60), (ends[60], 60)], volume.Rows(CommitLog));
 
         await writer.HeartbeatAsync(0, ends[80]);
         (ulong, int)[] expected = [(ends[59], 0), (ends[60], 60)];
-        await TestVolume.Until(async () => expected.SequenceEqual(await RowsAsync(volume, 0, writer, CommitLog)), "the first row becomes an image");
+        await TestVolume.Until(() => Task.FromResult(expected.SequenceEqual(volume.Rows(CommitLog))), "the first row becomes an image");
         await CommitsAreAsync(volume, 0, writer, ends, from: 80);
         await volume.StopAsync(0);
         await volume.StartAsync(0);
@@ -146,14 +145,34 @@ public sealed partial class PageTests
         Assert.NotNull(await ReadAsync(volume, 0, writer, writer.End, CommitLog));
         ends = [.. ends, .. await CommitAsync(writer, [0], Many, before: 60)];
         Assert.NotNull(await ReadAsync(volume, 0, writer, writer.End, CommitLog));
-        Assert.Equal([(ends[0], 60), (ends[60], Many)], await RowsAsync(volume, 0, writer, CommitLog));
+        Assert.Equal([(ends[0], 60), (ends[60], Many)], volume.Rows(CommitLog));
         volume.Server(0).Host.Segments[0].FlushNow();
         Assert.NotEmpty(Directory.GetFiles(volume.DataDir(0), "*.blob", SearchOption.AllDirectories));
 
         await writer.HeartbeatAsync(0, ends[250]);
         (ulong, int)[] expected = [(ends[59], 0), (ends[60], Many)];
-        await TestVolume.Until(async () => expected.SequenceEqual(await RowsAsync(volume, 0, writer, CommitLog)), "the first row becomes an image");
+        await TestVolume.Until(() => Task.FromResult(expected.SequenceEqual(volume.Rows(CommitLog))), "the first row becomes an image");
         await CommitsAreAsync(volume, 0, writer, ends, from: 250);
+    }
+
+    [Fact]
+    public async Task Log_is_applied_as_soon_as_enough_has_gathered_however_long_it_may_gather()
+    {
+        await using var volume = await TestVolume.StartAsync(1, change: o => o with { GatherFor = TimeSpan.FromHours(1) });
+        await using var writer = await OpenAsync(volume, [0]);
+        for (int round = 0; round < 3; round++)
+        {
+            // A little at first, so that it begins to gather.
+            ulong before = (await CommitAsync(writer, [0], 1, before: (uint)round))[0];
+            for (uint block = 0; writer.End - before < 5 << 20; block++)
+            {
+                byte[] record = TestRecords.FullPage(Key(block), TestRecords.Page(1));
+                await writer.SendAsync(0, writer.Frame(record, (ulong)((record.Length + 7) & ~7)));
+            }
+
+            await DurableAsync(writer, [0]);
+            await TestVolume.Until(async () => (await volume.StateAsync(0)).Applied > before, "it is applied");
+        }
     }
 
     [Fact]
@@ -204,7 +223,7 @@ public sealed partial class PageTests
         await writer.HeartbeatAsync(0, writer.End);
         await TestVolume.Until(() => Task.FromResult(segment.Metrics.RowsCollected >= Records - 1), "the other page's rows go");
         await TestVolume.Until(() => Task.FromResult(segment.Metrics.CorruptionFound > 0), "the damage is reported");
-        Assert.Equal(2, (await RowsAsync(volume, 0, writer, CommitLog)).Count());
+        Assert.Equal(2, volume.Rows(CommitLog).Count);
     }
 
     [Fact]
@@ -226,40 +245,30 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public async Task A_copy_of_the_store_has_no_change_above_its_own_end()
-    {
-        await using var volume = await TestVolume.StartAsync(1);
-        await using var writer = await OpenAsync(volume, [0]);
-        var ends = await CommitAsync(writer, [0], 60, before: 0);
-        await ReadAsync(volume, 0, writer, writer.End, CommitLog);
-        Assert.Equal([(ends[0], 31)], await RowsAsync(volume, 0, writer, CommitLog, at: ends[30]));
-        Assert.Equal([(ends[0], 60)], await RowsAsync(volume, 0, writer, CommitLog, at: ends[59]));
-        Assert.Empty(await RowsAsync(volume, 0, writer, CommitLog, at: ends[0] - 1));
-    }
-
-    [Fact]
     public async Task A_rebuild_from_another_copy_keeps_nothing_of_the_first()
     {
-        long rate = 64 << 10;
+        long rate = 4 << 10;
         await using var volume = await StartWithSlowRebuildsAsync(() => rate);
         await using var writer = await OpenAsync(volume, All);
         string copy = await LoseTrimmedCopyAsync(volume, writer);
         var gossip = volume.Server(2).Host.Segments[0].Metrics;
         await TestVolume.Until(() => Task.FromResult(gossip.GossipBytes > 0), "the rebuild begins");
         await volume.StopAsync(2);
-        int source = PageStoreProbe.PlantInRebuild(copy, new PageKey(Table, Fork.Main, 4_000_000), 8);
+        int source = int.Parse(File.ReadAllText(Path.Combine(copy, "source")), CultureInfo.InvariantCulture);
+        File.WriteAllText(Path.Combine(copy, "planted"), "of the first");
         await volume.StopAsync(source);
         rate = 0;
         await volume.StartAsync(2);
         int other = 1 - source;
         await TestVolume.Until(async () => (await volume.StateAsync(2)) is { Joined: true } s && s.Applied == writer.End, "rebuilt");
         Assert.Equal(await ChecksumsAsync(volume, other, writer), await ChecksumsAsync(volume, 2, writer));
+        Assert.Empty(Directory.GetFiles(volume.DataDir(2), "planted", SearchOption.AllDirectories));
     }
 
     [Fact]
     public async Task A_rebuild_that_is_interrupted_goes_on_after_its_source_went_on_and_collected()
     {
-        long rate = 256 << 10;
+        long rate = 4 << 10;
         await using var volume = await StartWithSlowRebuildsAsync(() => rate);
         await using var writer = await OpenAsync(volume, All);
         string copy = await LoseTrimmedCopyAsync(volume, writer);
@@ -291,7 +300,9 @@ public sealed partial class PageTests
         await volume.StartAsync(2);
         await TestVolume.Until(async () => (await volume.StateAsync(2)) is { Joined: true, State: "complete" } s && s.Scl == writer.End, "rebuilt");
         Assert.Equal(await ChecksumsAsync(volume, 0, writer), await ChecksumsAsync(volume, 2, writer));
-        Assert.Equal(await ChecksumsAsync(volume, 0, writer, horizon), await ChecksumsAsync(volume, 2, writer, horizon));
+
+        // Its pages are of the moment at which it went on; what the source may have collected before that is refused.
+        Assert.Equal(StatusCode.OutOfRange, (await Assert.ThrowsAsync<RpcException>(() => ChecksumsAsync(volume, 2, writer, horizon - 8))).StatusCode);
 
         async Task InsertAsync()
         {
@@ -343,41 +354,6 @@ public sealed partial class PageTests
             var committed = Enumerable.Range(0, ends.Length).Where(x => ((page[(FirstXid + x) / 4] >> (int)((FirstXid + x) % 4 * 2)) & 3) == 1);
             Assert.Equal(Enumerable.Range(0, i + 1), committed);
         }
-    }
-
-    /// <summary>A page's rows as another copy would get them: LSN of the row, changes in it (0: an image).</summary>
-    private static async Task<List<(ulong Lsn, int Changes)>> RowsAsync(TestVolume volume, int index, TestWriter writer, PageKey key, ulong at = 0)
-    {
-        var request = new FetchPagesRequest { Segment = volume.Id(), Epoch = writer.Epoch };
-        if (at != 0)
-        {
-            byte[] token = new byte[Storage.Segments.StoreForPeers.TokenLength]; // of copy 0 and its first store, as it is open
-            BinaryPrimitives.WriteUInt64LittleEndian(token, at);
-            using (var lease = volume.Server(index).Host.Segments[0].Store.Acquire())
-            {
-                BinaryPrimitives.WriteInt64LittleEndian(token.AsSpan(16), lease.Store.Opening);
-            }
-
-            request.After = ByteString.CopyFrom(token);
-        }
-
-        var found = new List<(ulong, int)>();
-        await foreach (var chunk in volume.Client(index).FetchPages(request).ResponseStream.ReadAllAsync())
-        {
-            for (var rows = chunk.Entries.Span; rows.Length > 0;)
-            {
-                int keyLength = BinaryPrimitives.ReadUInt16LittleEndian(rows), valueLength = BinaryPrimitives.ReadInt32LittleEndian(rows[2..]);
-                ReadOnlySpan<byte> name = rows.Slice(6, keyLength), value = rows.Slice(6 + keyLength, valueLength);
-                if (name[0] == 'P' && PageKey.Read(name[1..]) == key)
-                {
-                    found.Add((BinaryPrimitives.ReadUInt64BigEndian(name[18..]), value[0] == 3 ? 0 : BinaryPrimitives.ReadInt32LittleEndian(value[9..])));
-                }
-
-                rows = rows[(6 + keyLength + valueLength)..];
-            }
-        }
-
-        return found;
     }
 
     /// <summary>A volume whose logs are trimmed early, and whose last copy is rebuilt at a rate of bytes a second that is asked for when it starts.</summary>

@@ -28,10 +28,8 @@ public sealed class StoreFailureTests
         await TestVolume.Until(async () => (await volume.StateAsync(0)).Applied == writer.End, "applied");
 
         segment.FlushNow();
-        byte[] atFlush = await TokenAsync(volume, null);
         await AppendAsync(writer, 4);
         await TestVolume.Until(async () => (await volume.StateAsync(0)).Applied == writer.End, "applied");
-        byte[] above = await TokenAsync(volume, null);
         string folder = Assert.Single(Directory.GetDirectories(volume.DataDir(0), "pages-*", SearchOption.AllDirectories));
         Forbid(folder, "+i");
         try
@@ -49,30 +47,12 @@ public sealed class StoreFailureTests
         await TestVolume.Until(async () => await volume.StateAsync(0) is { State: "complete" } s && s.Applied == writer.End, "everything goes on");
         Assert.True(clock.Elapsed < TimeSpan.FromSeconds(10), $"it took {clock.Elapsed}");
         segment.FlushNow();
-
-        // What was copied of rows that were not flushed cannot go on with those that were made of the same log again.
-        Assert.Equal(atFlush[..StoreForPeers.TokenLength], (await TokenAsync(volume, atFlush))[..StoreForPeers.TokenLength]);
-        Assert.NotEqual(above[..StoreForPeers.TokenLength], (await TokenAsync(volume, above))[..StoreForPeers.TokenLength]);
         for (byte i = 1; i <= 3; i++)
         {
             byte[] page = new byte[PageRedo.PageSize], found = new byte[1];
             await segment.ReadPagesAsync(new ReadAt(1, writer.End, writer.End), new[] { Key(i) }, page, found, CancellationToken.None);
             Assert.Equal((1, i), (found[0], page[100]));
         }
-    }
-
-    /// <summary>The token of a copy that begins, or goes on.</summary>
-    private static async Task<byte[]> TokenAsync(TestVolume volume, byte[]? after)
-    {
-        var request = new FetchPagesRequest { Segment = volume.Id(), Epoch = 1 };
-        if (after is not null)
-        {
-            request.After = Google.Protobuf.ByteString.CopyFrom(after);
-        }
-
-        using var call = volume.Client(0).FetchPages(request);
-        Assert.True(await call.ResponseStream.MoveNext(CancellationToken.None));
-        return call.ResponseStream.Current.Token.ToByteArray();
     }
 
     private static PageKey Key(byte block) => new(Table, Fork.Main, block);

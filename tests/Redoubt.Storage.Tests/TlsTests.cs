@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Tests;
 public sealed class TlsTests
 {
     private const ulong Epoch = 1;
-    private static readonly uint[] Magics = [LogStream.Magic, PageStream.Magic];
+    private static readonly uint[] Magics = [LogStream.Magic, PageStream.Magic, StoreStream.Magic];
 
     [Fact]
     public async Task Copies_with_tls_take_log_fill_gaps_from_each_other_and_serve_pages()
@@ -82,7 +82,7 @@ public sealed class TlsTests
         }
 
         Assert.True(await IsRefusedAsync(volume, null, credentials), $"gRPC with a {what} certificate was served");
-        Assert.Equal(3, volume.Server(0).Metrics.RefusedFor(Refusals.Certificate));
+        Assert.Equal(Magics.Length + 1, volume.Server(0).Metrics.RefusedFor(Refusals.Certificate));
         Assert.Contains(says, volume.Server(0).Refusals.Last, StringComparison.Ordinal);
     }
 

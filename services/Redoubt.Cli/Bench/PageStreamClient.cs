@@ -21,29 +21,13 @@ internal sealed class PageStreamClient : IDisposable
 
     /// <param name="server">Where.</param>
     /// <param name="hello">What the stream begins with.</param>
-    /// <param name="credentials">For TLS; null: none.</param>
+    /// <param name="identity">For TLS; null: none.</param>
     /// <exception cref="SocketException">Nobody listens there.</exception>
-    public PageStreamClient(IPEndPoint server, StreamHello hello, TlsCredentials? credentials)
+    public PageStreamClient(IPEndPoint server, StreamHello hello, TlsIdentity? identity)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = PatienceMs };
-        socket.Connect(server);
-        _channel = new StreamChannel(socket);
-        byte[] first = hello.Encode();
-        if (credentials is not null)
-        {
-            // In clear: the other side must know for whom the handshake is.
-            _channel.Send(first.AsSpan(0, StreamHello.MagicLength));
-            var handshake = _channel.AuthenticateAsClientAsync(credentials);
-            while (!handshake.IsCompleted)
-            {
-                socket.Poll(PatienceMs * 1000, SelectMode.SelectRead);
-                _channel.Readable();
-            }
-
-            handshake.GetAwaiter().GetResult();
-        }
-
-        _channel.Send(first);
+        using var dial = new StreamDial([server], hello, PatienceMs, identity);
+        _channel = dial.Finish(PatienceMs);
+        _channel.Socket.ReceiveTimeout = PatienceMs;
     }
 
     /// <summary>Reads a page; its bytes are thrown away.</summary>
@@ -55,9 +39,9 @@ internal sealed class PageStreamClient : IDisposable
         key.Write(_request.AsSpan(PageStream.RequestHeaderLength));
         long began = Stopwatch.GetTimestamp();
         _channel.Send(_request);
-        Receive(0, PageStream.ReplyHeaderLength);
+        _channel.ReceiveExactly(_reply.AsSpan(0, PageStream.ReplyHeaderLength));
         int length = BinaryPrimitives.ReadInt32LittleEndian(_reply) + 4;
-        Receive(PageStream.ReplyHeaderLength, length);
+        _channel.ReceiveExactly(_reply.AsSpan(PageStream.ReplyHeaderLength..length));
         double ms = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         return BinaryPrimitives.ReadUInt32LittleEndian(_reply.AsSpan(8)) == PageStream.Pages ? ms
             : throw new CliException($"A page was refused: {Encoding.UTF8.GetString(_reply.AsSpan(PageStream.ReplyHeaderLength, length - PageStream.ReplyHeaderLength))}");
@@ -65,13 +49,4 @@ internal sealed class PageStreamClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
-
-    private void Receive(int from, int to)
-    {
-        while (from < to)
-        {
-            int n = _channel.Receive(_reply.AsSpan(from, to - from));
-            from += n > 0 ? n : throw new CliException("The page server closed the stream.");
-        }
-    }
 }

@@ -114,7 +114,7 @@ internal static class PagesBench
     }
 
     private static (LatencyFigures Reads, double Seconds) Read(
-        IPEndPoint server, StreamHello hello, TlsCredentials? credentials, ulong epoch, GroupPosition at, PageKey[] keys, int clients, TimeSpan lasts, bool once)
+        IPEndPoint server, StreamHello hello, TlsIdentity? identity, ulong epoch, GroupPosition at, PageKey[] keys, int clients, TimeSpan lasts, bool once)
     {
         var took = new List<double>[clients];
         Exception? failure = null;
@@ -125,7 +125,7 @@ internal static class PagesBench
             {
                 var mine = took[client] = [];
                 var random = new Random(client);
-                using var stream = new PageStreamClient(server, hello, credentials);
+                using var stream = new PageStreamClient(server, hello, identity);
                 for (int i = 0; clock.Elapsed < lasts && !(once && i == keys.Length); i++)
                 {
                     mine.Add(stream.Read(keys[once ? i : random.Next(keys.Length)], epoch, at));
@@ -153,7 +153,7 @@ internal static class PagesBench
             var hello = new StreamHello(PageStream.Magic, segment.Volume, (int)segment.Group, state.Epoch);
             double before = CpuOf(member.Pid!.Value);
             var (reads, seconds) = await Task.Run(
-                () => Read(IPEndPoint.Parse(new Uri(member.Endpoint!).Authority), hello, redoubt.Identity?.Current, state.Epoch, new GroupPosition(state.ReadPoint, state.Applied), keys, clients, lasts, once), cancellation);
+                () => Read(IPEndPoint.Parse(new Uri(member.Endpoint!).Authority), hello, redoubt.Identity, state.Epoch, new GroupPosition(state.ReadPoint, state.Applied), keys, clients, lasts, once), cancellation);
             return new Turn(reads, seconds, CpuOf(member.Pid.Value) - before);
         }
 

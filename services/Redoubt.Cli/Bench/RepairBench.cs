@@ -51,7 +51,8 @@ internal static class RepairBench
     public static long PagesIn(string folder) =>
         Directory.EnumerateDirectories(folder, "pages-*", SearchOption.AllDirectories).Sum(BytesIn);
 
-    private static long BytesIn(string folder)
+    /// <summary>Bytes of all files below a folder.</summary>
+    public static long BytesIn(string folder)
     {
         long bytes = 0;
         foreach (var file in new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories))

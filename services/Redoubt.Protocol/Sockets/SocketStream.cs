@@ -20,6 +20,9 @@ internal sealed class SocketStream(Socket socket) : Stream, IValueTaskSource<int
     /// <summary>Whether writes wait until the socket has taken everything.</summary>
     public bool WritesWait { get; set; }
 
+    /// <summary>Whether writes are only kept, for one <see cref="SendKept"/>.</summary>
+    public bool Gathers { get; set; }
+
     /// <summary>Something that was written is not in the socket yet.</summary>
     public bool HasUnsent => _keptEnd > _keptStart;
 
@@ -103,7 +106,7 @@ internal sealed class SocketStream(Socket socket) : Stream, IValueTaskSource<int
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        if (SendKept())
+        if (!Gathers && SendKept())
         {
             while (buffer.Length > 0)
             {

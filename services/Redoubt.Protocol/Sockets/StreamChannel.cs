@@ -15,6 +15,9 @@ public sealed class StreamChannel : IDisposable
     /// <summary><see cref="TrySend"/> takes no more at once: what the socket does not take is kept (bytes).</summary>
     private const int MostTaken = 128 << 10;
 
+    /// <summary>Bytes that a TLS record holds at most (RFC 8446, 5.1).</summary>
+    private const int RecordLength = 16 << 10;
+
     private readonly SocketStream _socket;
     private SslStream? _tls;
     private Stream _stream;
@@ -59,6 +62,17 @@ public sealed class StreamChannel : IDisposable
         catch (IOException e)
         {
             throw Broken(e);
+        }
+    }
+
+    /// <summary>Waits until a buffer is filled.</summary>
+    /// <exception cref="SocketException">The stream is broken or closed, or nothing came within the socket's time.</exception>
+    public void ReceiveExactly(Span<byte> buffer)
+    {
+        while (buffer.Length > 0)
+        {
+            int n = Receive(buffer);
+            buffer = n > 0 ? buffer[n..] : throw new SocketException((int)SocketError.ConnectionReset, "the other side has closed the stream");
         }
     }
 
@@ -114,6 +128,11 @@ public sealed class StreamChannel : IDisposable
     public void Send(ReadOnlySpan<byte> bytes)
     {
         _socket.WritesWait = true;
+        for (; bytes.Length > MostTaken; bytes = bytes[MostTaken..])
+        {
+            Write(bytes[..MostTaken]);
+        }
+
         Write(bytes);
     }
 
@@ -138,6 +157,19 @@ public sealed class StreamChannel : IDisposable
     {
         _socket.WritesWait = false;
         return _socket.SendKept();
+    }
+
+    /// <summary>Makes the stream's thread end, whatever it waits for.</summary>
+    public void Break()
+    {
+        try
+        {
+            Socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // it has ended
+        }
     }
 
     public void Dispose()
@@ -169,7 +201,14 @@ public sealed class StreamChannel : IDisposable
     {
         try
         {
+            // TLS hands over record by record: each would be a system call here, and a wake-up on the other side.
+            _socket.Gathers = _tls is not null && bytes.Length > RecordLength;
             _stream.Write(bytes);
+            if (_socket.Gathers)
+            {
+                _socket.Gathers = false;
+                _socket.SendKept();
+            }
         }
         catch (IOException e)
         {

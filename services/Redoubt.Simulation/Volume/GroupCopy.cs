@@ -32,7 +32,8 @@ internal sealed class GroupCopy
     private readonly ILogger _logger;
     private LogPlace _scrubAt;
 
-    public GroupCopy(StorageOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger)
+    public GroupCopy(StorageOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self,
+        Func<Peer, int, CancellationToken, Task<byte[]>> copyOf, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger)
     {
         string folder = $"{options.DataDir}/group-{group}";
         disk.CreateFolder(folder);
@@ -50,7 +51,7 @@ internal sealed class GroupCopy
         _logger = logger;
         Group = group;
         Ledger = new SegmentLedger(context, () => { });
-        Pages = new ModelPages(context, Ledger, disk);
+        Pages = new ModelPages(context, Ledger, disk, copyOf);
         Pages.Follow();
         _logForPeers = new LogForPeers(Ledger);
         _placing = new Placing(context, Ledger, set);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Google.Protobuf;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
@@ -12,7 +11,7 @@ namespace Redoubt.Simulation.Volume;
 
 /// <summary>Stands in for the page store: takes log as the production's applier does, keeps the versions that may be read, comes back as it was last flushed, is
 /// copied from a peer when the log does not reach.</summary>
-internal sealed class ModelPages(SegmentContext context, SegmentLedger ledger, SimulatedDisk disk) : IStoreRebuild
+internal sealed class ModelPages(SegmentContext context, SegmentLedger ledger, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf) : IStoreRebuild
 {
     /// <summary>Of an entry.</summary>
     public const int BodyLength = WalRecord.HeaderLength + 9;
@@ -109,23 +108,21 @@ internal sealed class ModelPages(SegmentContext context, SegmentLedger ledger, S
     public Row? Newest(int page, ulong at) => _rows.Where(r => r.Page == page && r.End <= at).Cast<Row?>().LastOrDefault();
 
     /// <summary>All pages, for a peer.</summary>
-    public PageChunk Copy()
+    public byte[] Copy()
     {
         Follow();
-        return new PageChunk { At = Applied, Entries = UnsafeByteOperations.UnsafeWrap(Bytes(Applied, _rows)), Last = true };
+        return Bytes(Applied, _rows);
     }
 
     public int BegunFrom() => -1;
 
     public async Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation)
     {
-        using var call = source.Client.FetchPages(new FetchPagesRequest { Segment = new SegmentId { Group = (uint)context.Group } }, cancellationToken: cancellation);
-        await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false);
-        var (applied, rows) = Read(call.ResponseStream.Current.Entries.ToByteArray());
+        var (applied, rows) = Read(await copyOf(source, context.Group, cancellation).ConfigureAwait(false));
         Write(StoreFolders.Rebuild(context.Folder), applied, rows);
         await learn().ConfigureAwait(false);
         var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = new SegmentId { Group = (uint)context.Group } }, cancellationToken: cancellation).ConfigureAwait(false);
-        ledger.TakeRebuilt(applied, applied, [.. synced.Pins.Select(SnapshotPin.Of)]);
+        ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)]);
         Follow();
     }
 

@@ -95,7 +95,7 @@ internal sealed class StorageNode(
         };
         int life = Life;
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
-            options, g, _disk, time, Clock, random, Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf), PeerOf(index),
+            options, g, _disk, time, Clock, random, Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf), PeerOf(index), CopyOfAsync,
             archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace)))];
         Groups = groups;
         Say("has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
@@ -277,6 +277,13 @@ internal sealed class StorageNode(
     private Peer PeerOf(int peer) => new(peer, ConfiguredAt(peer), address => new SimulatedInvoker((method, request, deadline, cancellation) =>
         network.Call(number, processes.At(address).Number, () => processes.At(address).Answer(method, request), deadline, cancellation)));
 
+    /// <summary>As a <c>StoreStream</c>.</summary>
+    private Task<byte[]> CopyOfAsync(Peer peer, int group, CancellationToken cancellation)
+    {
+        var source = processes.At(peer.Address);
+        return network.Call(number, source.Number, () => source.Handler(group, (g, _) => Task.FromResult(g.Pages.Copy())), null, cancellation);
+    }
+
     private Func<CancellationToken, Task<IReadOnlyList<object>>>? Answer(string method, object request) => (method, request) switch
     {
         ("GetState", SegmentId id) => Handler((int)id.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([g.State()])),
@@ -285,7 +292,6 @@ internal sealed class StorageNode(
         ("LocateLsn", LocateLsnRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([PinMessages.Answer(g.Ledger, r, (_, _) => [])])),
         ("PutPin", PutPinRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([Put(g, r)])),
         ("SyncPins", SyncPinsRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([PinMessages.Answer(g.Ledger, r)])),
-        ("FetchPages", FetchPagesRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([g.Pages.Copy()])),
         _ => throw new NotSupportedException(method),
     };
 }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Hosting;
@@ -18,24 +19,11 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
     /// <summary>The writer's clock in its newest batch.</summary>
     public ulong Clock { set => Volatile.Write(ref _clock, value); }
 
-    /// <summary>Makes the stream's thread end, whatever it waits for.</summary>
-    public static void Break(StreamChannel channel)
-    {
-        try
-        {
-            channel.Socket.Shutdown(SocketShutdown.Both);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // it has ended
-        }
-    }
-
     public void Send()
     {
         if (session.Failure is not null || drills.Partitioned)
         {
-            Break(channel);
+            channel.Break();
         }
         else if (drills.DelayMs is > 0 and int delay)
         {
@@ -73,7 +61,13 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
                 return; // another thread has said more already
             }
 
-            LogStream.WriteAck(_ack, scl, applied, epoch, clock, (segment.IsTight ? LogStream.TightBit : 0) | (segment.IsLow ? LogStream.LowBit : 0), segment.CheckpointsAsked, segment.IsFollowed, membership);
+            uint room = segment.Room switch
+            {
+                >= DiskState.Tight => LogStream.TightBit | LogStream.LowBit,
+                DiskState.Low => LogStream.LowBit,
+                _ => 0,
+            };
+            LogStream.WriteAck(_ack, scl, applied, epoch, clock, room, segment.CheckpointsAsked, segment.IsFollowed, membership);
             try
             {
                 if (channel.TrySend(_ack) > 0)
@@ -83,7 +77,7 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                Break(channel);
+                channel.Break();
             }
         }
     }

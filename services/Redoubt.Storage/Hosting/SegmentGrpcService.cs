@@ -40,14 +40,6 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         }
     }
 
-    public override async Task FetchPages(FetchPagesRequest request, IServerStreamWriter<PageChunk> stream, ServerCallContext context)
-    {
-        await foreach (var chunk in host.Find(request.Segment).FetchPagesAsync(request, context.CancellationToken).ConfigureAwait(false))
-        {
-            await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
-        }
-    }
-
     public override async Task ChecksumPages(ChecksumPagesRequest request, IServerStreamWriter<PageChecksums> stream, ServerCallContext context)
     {
         await foreach (var chunk in host.Find(request.Segment).ChecksumPagesAsync(request, context.CancellationToken).ConfigureAwait(false))

@@ -213,6 +213,12 @@ internal sealed class SegmentHost : IDisposable
         {
             _hurried.Set();
         }
+
+        // Enough has gathered: with twice as much the writer would wait, for a thread that sleeps.
+        if (Segments.Exists(static s => s.ApplyLag >= GatherBytes))
+        {
+            _awaited.Set();
+        }
     }
 
     /// <summary>A read waits for it.</summary>

@@ -68,20 +68,6 @@ internal sealed class ChangeRun
         return value;
     }
 
-    /// <summary>What of a row's value is at or below an LSN, as a value of its own.</summary>
-    /// <exception cref="StoreCorruptException">The row fails its CRC.</exception>
-    public ReadOnlySpan<byte> Cut(scoped in PageKey key, ulong first, scoped ReadOnlySpan<byte> value, ulong last)
-    {
-        var reader = new ChangeRunReader(key, first, RowValue.Open(key, first, value, out _kind));
-        Start(first, 0, _kind == RowKind.FirstChange);
-        while (reader.MoveNext() && reader.Lsn <= last)
-        {
-            reader.Change.CopyTo(Take(reader.Lsn, reader.Change.Length));
-        }
-
-        return Seal();
-    }
-
     private Span<byte> Take(ulong lsn, int length)
     {
         int needed = _used + ItemOverhead + length;

@@ -42,9 +42,6 @@ internal sealed class PageStore : IDisposable
     /// <summary>LSN that a crash now would come back to, at least.</summary>
     public ulong FlushedApplied { get; private set; }
 
-    /// <summary>What <see cref="FlushedApplied"/> was when it was opened: rows up to there are as any earlier opening left them.</summary>
-    public ulong OpenedApplied { get; private set; }
-
     /// <summary>By chance, of this opening: what was not flushed before it is applied again into other runs.</summary>
     public long Opening { get; } = Random.Shared.NextInt64();
 
@@ -69,6 +66,7 @@ internal sealed class PageStore : IDisposable
     public static PageStore Open(string folder, RocksCache cache, long writeBufferBytes, bool isSeed = false)
     {
         string filling = Path.Combine(folder, FillingFile);
+        PageStore? store = null;
         try
         {
             if (isSeed)
@@ -78,29 +76,29 @@ internal sealed class PageStore : IDisposable
             }
 
             bool isFilled = File.Exists(filling);
-            var store = new PageStore(folder, cache, writeBufferBytes, isFilled);
+            store = new PageStore(folder, cache, writeBufferBytes, isFilled);
             if (isFilled && !isSeed && store.Get(StoreKeys.Hydrated) is null)
             {
                 store.Dispose();
+                store = null;
                 File.Delete(filling);
                 store = new PageStore(folder, cache, writeBufferBytes, isFilled: false);
             }
 
             store.LoadCuts();
-            store.FlushedApplied = store.OpenedApplied = store.ReadApplied();
+            store.FlushedApplied = store.ReadApplied();
             return store;
         }
-        catch (RocksDbException e)
+        catch (Exception e) when (e is RocksDbException or StoreCorruptException)
         {
-            throw new StoreCorruptException($"page store {folder}: {e.Message}", e.IsCorruption);
+            // It holds the folder's lock, also when the folder is removed and made again.
+            store?.Dispose();
+            throw new StoreCorruptException($"page store {folder}: {e.Message}", StoreCorruptException.SaysStore(e));
         }
     }
 
     /// <summary>The applied LSN as of the last write.</summary>
-    public ulong ReadApplied() => GetLsn(StoreKeys.Applied);
-
-    /// <summary>An LSN of the store's own state; 0 when it is not there.</summary>
-    public ulong GetLsn(byte[] key) => Get(key) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;
+    public ulong ReadApplied() => Get(StoreKeys.Applied) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;
 
     public byte[]? Get(byte[] key) => _db.Get(key);
 
@@ -163,6 +161,28 @@ internal sealed class PageStore : IDisposable
         _db.Flush();
         FlushedApplied = applied;
     }
+
+    /// <summary>Makes a store of hard links in a new folder: of all that was written, or, where the disk has no room for that, of what was durable before.</summary>
+    /// <exception cref="RocksDbException">It cannot be made.</exception>
+    public void Checkpoint(string folder)
+    {
+        try
+        {
+            Flush();
+        }
+        catch (RocksDbException e) when (e.IsNoSpace)
+        {
+            // The log has the rest.
+        }
+
+        _db.Checkpoint(folder);
+    }
+
+    /// <inheritdoc cref="RocksDb.VerifyTables"/>
+    public void VerifyTables() => _db.VerifyTables();
+
+    /// <inheritdoc cref="RocksDb.FitMerges"/>
+    public void FitMerges(long freeBytes) => _db.FitMerges(freeBytes);
 
     /// <inheritdoc cref="RocksDb.CollectBlobs"/>
     public void CollectBlobs() => _db.CollectBlobs();

@@ -39,13 +39,9 @@ internal static class StoreKeys
     public const ushort AfterAll = ushort.MaxValue;
 
     public static readonly byte[] Applied = "Mapplied"u8.ToArray();
-    public static readonly byte[] Rebuild = "Mresume"u8.ToArray();
 
     /// <summary>Up to which key the pages of another volume's snapshot are copied; not there: the store is whole.</summary>
     public static readonly byte[] Hydrated = "Mhydrated"u8.ToArray();
-
-    /// <summary>LSN up to which images may stand between changes that are still to be applied.</summary>
-    public static readonly byte[] ImagesAhead = "Mimages"u8.ToArray();
 
     public static void WritePage(Span<byte> to, in PageKey key, ulong lsn, ushort ordinal)
     {

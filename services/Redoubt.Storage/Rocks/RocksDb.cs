@@ -21,6 +21,8 @@ internal sealed unsafe class RocksDb : IDisposable
     private const nuint DeletionWindow = 4096;
     private const double MuchGarbage = 0.4;
     private const double LittleGarbage = 0.2;
+    private const int MostNewTables = 8;
+    private const long RoomForTable = 128 << 20;
     private readonly nint _reads = ReadOptions(fillCache: true);
     private readonly nint _scans = ReadOptions(fillCache: false);
     private readonly nint _walks = ReadOptions(fillCache: false, withBlobs: false);
@@ -30,6 +32,7 @@ internal sealed unsafe class RocksDb : IDisposable
     private readonly string _folder;
     private nint _handle;
     private bool _collectsBlobs;
+    private int _newTables = MostNewTables;
 
     /// <summary>Opens or makes a database.</summary>
     /// <param name="folder">Where.</param>
@@ -147,6 +150,43 @@ internal sealed unsafe class RocksDb : IDisposable
         RocksNative.Check(error);
     }
 
+    /// <summary>Makes a database of what is flushed in a folder that is not there yet; its large files are hard links.</summary>
+    /// <exception cref="RocksDbException">It cannot be made.</exception>
+    public void Checkpoint(string folder)
+    {
+        byte* error = null;
+        nint checkpoint = RocksNative.rocksdb_checkpoint_object_create(Handle, &error);
+        RocksNative.Check(error);
+        fixed (byte* path = Encoding.UTF8.GetBytes(folder + '\0'))
+        {
+            RocksNative.rocksdb_checkpoint_create(checkpoint, path, logSizeForFlush: ulong.MaxValue, &error);
+        }
+
+        RocksNative.rocksdb_checkpoint_object_destroy(checkpoint);
+        RocksNative.Check(error);
+    }
+
+    /// <summary>Compares every block of every table with its checksum; for the other files see <see cref="BlobFile"/>.</summary>
+    /// <exception cref="RocksDbException">One differs.</exception>
+    public void VerifyTables()
+    {
+        byte* error = null;
+        RocksNative.rocksdb_verify_checksum(Handle, &error);
+        RocksNative.Check(error);
+    }
+
+    /// <summary>A merge frees nothing until it has written all that stays: with little room (bytes) fewer new tables wait for one.</summary>
+    /// <exception cref="RocksDbException">The change is refused.</exception>
+    public void FitMerges(long freeBytes)
+    {
+        int tables = (int)Math.Clamp(freeBytes / RoomForTable, 2, MostNewTables);
+        if (tables != _newTables)
+        {
+            _newTables = tables;
+            SetOption("level0_file_num_compaction_trigger", tables.ToString(CultureInfo.InvariantCulture));
+        }
+    }
+
     /// <summary>Takes over a file of rows as it is: they are durable then. They stand below all that the database has, so that nothing needs to be merged with them; above it,
     /// where a file of the same keys was taken before.</summary>
     /// <exception cref="RocksDbException">It is refused.</exception>
@@ -186,8 +226,8 @@ internal sealed unsafe class RocksDb : IDisposable
         bool collects = garbage > all * (_collectsBlobs ? LittleGarbage : MuchGarbage);
         if (collects != _collectsBlobs)
         {
-            SetOption("enable_blob_garbage_collection", collects ? "true" : "false");
             _collectsBlobs = collects;
+            SetOption("enable_blob_garbage_collection", collects ? "true" : "false");
         }
     }
 
@@ -233,6 +273,7 @@ internal sealed unsafe class RocksDb : IDisposable
         RocksNative.rocksdb_flushoptions_destroy(_flush);
     }
 
+    /// <remarks>It is in force also when it cannot be written down, as on a full disk: that fails once, and is not to be tried again.</remarks>
     private void SetOption(string name, string value)
     {
         byte* error = null;
@@ -299,7 +340,7 @@ internal sealed unsafe class RocksDb : IDisposable
         RocksNative.rocksdb_options_set_max_bytes_for_level_base(options, 64 << 20);
 
         // Log changes pages all over the store, so that each merge of new files goes through all of the level below: twice as many at once, half as often.
-        RocksNative.rocksdb_options_set_level0_file_num_compaction_trigger(options, 8);
+        RocksNative.rocksdb_options_set_level0_file_num_compaction_trigger(options, MostNewTables);
         RocksNative.rocksdb_options_set_bytes_per_sync(options, 1 << 20);
 
         // What was dropped is rows of deletions, small beside what they delete: without this they would wait for as much new data before anything is freed.
@@ -310,6 +351,14 @@ internal sealed unsafe class RocksDb : IDisposable
         RocksNative.rocksdb_options_set_min_blob_size(options, MinBlobBytes);
         RocksNative.rocksdb_options_set_blob_file_size(options, BlobFileBytes);
         RocksNative.rocksdb_options_set_blob_compression_type(options, RocksNative.Lz4);
+        fixed (byte* quicker = "blob_compression_opts={level=-6}\0"u8)
+        {
+            // LZ4's acceleration: all that a load logs is packed once by every copy.
+            byte* error = null;
+            RocksNative.rocksdb_get_options_from_string(options, quicker, options, &error);
+            RocksNative.Check(error);
+        }
+
         RocksNative.rocksdb_options_set_blob_cache(options, cache.Handle);
         RocksNative.rocksdb_options_set_enable_blob_gc(options, 0);
         RocksNative.rocksdb_options_set_blob_gc_age_cutoff(options, 1);

@@ -35,6 +35,21 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_free(void* pointer);
 
     [LibraryImport(Library)]
+    public static partial nint rocksdb_checkpoint_object_create(nint database, byte** error);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_checkpoint_create(nint checkpoint, byte* folder, ulong logSizeForFlush, byte** error);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_checkpoint_object_destroy(nint checkpoint);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_verify_checksum(nint database, byte** error);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_get_options_from_string(nint from, byte* changes, nint to, byte** error);
+
+    [LibraryImport(Library)]
     public static partial nint rocksdb_create_default_env();
 
     [LibraryImport(Library)]

@@ -93,9 +93,11 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             Flush(store);
         }
 
+        TrimLog(store);
+
         // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
         store.CollectBlobs();
-        TrimLog(store);
+        store.FitMerges(context.Space.Room.Free);
         if (horizon > 0 && context.Hydration.Current is null)
         {
             Collect(lease, horizon, applier.Rows);

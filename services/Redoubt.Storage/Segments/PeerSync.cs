@@ -3,6 +3,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Wal;
 
@@ -12,6 +13,9 @@ namespace Redoubt.Storage.Segments;
 internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, PeerSet peers, Joining joining, IStoreRebuild rebuilding)
 {
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>By copy: how often its page store was of no use. Another one is asked next.</summary>
+    private readonly int[] _failedSources = new int[context.Options.Shape.Copies];
     private int _fetching;
 
     /// <summary>Fills gaps from peers, joins the volume, learns of truncations missed; until cancelled.</summary>
@@ -187,14 +191,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             var reach = ahead.Where(s => s.State.LogStart <= ledger.Scl).ToArray();
             if (rebuild || (ahead.Length > 0 && reach.Length == 0))
             {
-                int begunFrom = rebuilding.BegunFrom();
-                var source = states.Where(s => s.State.Joined && !s.State.Hydrating && s.State.State != "failed" && s.State.Applied > 0)
-                    .OrderByDescending(s => s.State.PinsHeld).ThenByDescending(s => s.Peer.Index == begunFrom).ThenByDescending(s => s.State.Applied).Select(s => s.Peer).FirstOrDefault();
-                if (source is not null)
-                {
-                    await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), cancellation).ConfigureAwait(false);
-                }
-
+                await RebuildAsync(states, cancellation).ConfigureAwait(false);
                 return;
             }
 
@@ -224,6 +221,29 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         finally
         {
             Volatile.Write(ref _fetching, 0);
+        }
+    }
+
+    private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
+    {
+        int begunFrom = rebuilding.BegunFrom();
+        var source = states.Where(s => s.State.Joined && !s.State.Hydrating && s.State.State != "failed" && s.State.Applied > 0)
+            .OrderBy(s => _failedSources[s.Peer.Index]).ThenByDescending(s => s.State.PinsHeld).ThenByDescending(s => s.Peer.Index == begunFrom)
+            .ThenByDescending(s => s.State.Applied).Select(s => s.Peer).FirstOrDefault();
+        if (source is null)
+        {
+            return;
+        }
+
+        try
+        {
+            await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), cancellation).ConfigureAwait(false);
+            Array.Clear(_failedSources);
+        }
+        catch (StoreCorruptException)
+        {
+            _failedSources[source.Index]++;
+            throw;
         }
     }
 

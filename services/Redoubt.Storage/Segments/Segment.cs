@@ -157,11 +157,8 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="Applier.AwaitLag"/>
     public void AwaitApply(AppendSession session, ulong lag, int atMostMs) => _applier.AwaitLag(session, lag, atMostMs);
 
-    /// <summary>The disk is so full that relations shall not grow.</summary>
-    public bool IsTight => _context.Space.Room.State >= DiskState.Tight;
-
-    /// <summary>Room is running out: what nobody needs shall go soon.</summary>
-    public bool IsLow => _context.Space.Room.State >= DiskState.Low;
+    /// <summary>How much room its disk has.</summary>
+    public DiskState Room => _context.Space.Room.State;
 
     /// <summary>Blocks while room is tight: the longer the less there is, and while more log is kept than has to be.</summary>
     /// <param name="session">The writer's.</param>
@@ -269,9 +266,8 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="LogForReplicas.ReadAsync"/>
     public IAsyncEnumerable<FollowedLog> FollowLogAsync(FollowLogRequest request, CancellationToken cancellation) => _logForReplicas.ReadAsync(request, cancellation);
 
-    /// <inheritdoc cref="StoreForPeers.ReadAsync"/>
-    public IAsyncEnumerable<PageChunk> FetchPagesAsync(FetchPagesRequest request, CancellationToken cancellation) =>
-        _storeForPeers.ReadAsync(request, cancellation);
+    /// <inheritdoc cref="StoreForPeers.Read"/>
+    public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) => _storeForPeers.Read(held);
 
     /// <inheritdoc cref="PeerSync.RunAsync"/>
     public Task RunGossipAsync(CancellationToken cancellation) => _peerSync.RunAsync(cancellation);

@@ -216,10 +216,9 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>A store that was copied from a peer counts from now on, with the log behind it.</summary>
-    /// <param name="at">What it has applied.</param>
-    /// <param name="oldest">Versions older than this may have been collected where it came from.</param>
+    /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
     /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
-    public void TakeRebuilt(ulong at, ulong oldest, IReadOnlyCollection<SnapshotPin> sourcePins)
+    public void TakeRebuilt(ulong at, IReadOnlyCollection<SnapshotPin> sourcePins)
     {
         Merge(sourcePins);
         using var change = _changes.EnterScope();
@@ -235,8 +234,8 @@ internal sealed partial class SegmentLedger
                 StoreGeneration = generation,
                 BaseEnd = movesOn ? at : _core.Chain.Base,
                 BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
-                Horizon = Math.Max(_file.Horizon, oldest),
-                Pins = PinsAfterRebuild(oldest, sourcePins),
+                Horizon = Math.Max(_file.Horizon, at),
+                Pins = PinsAfterRebuild(at, sourcePins),
             });
             _core.Rebase(at);
             (_applied, _applyPosition, _applyFailure) = (at, at, null);

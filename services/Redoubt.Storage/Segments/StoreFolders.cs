@@ -7,12 +7,25 @@ namespace Redoubt.Storage.Segments;
 internal static class StoreFolders
 {
     private const string Pages = "pages-";
+    private const string Checkpoint = "checkpoint-";
 
     /// <summary>Of a store.</summary>
     public static string Of(string folder, int generation) => Path.Combine(folder, $"{Pages}{generation}");
 
     /// <summary>Of the copy being made.</summary>
     public static string Rebuild(string folder) => Path.Combine(folder, "rebuild");
+
+    /// <summary>For a checkpoint that a peer copies; nothing has this name yet.</summary>
+    public static string NewCheckpoint(string folder) => Path.Combine(folder, $"{Checkpoint}{Guid.NewGuid():N}");
+
+    /// <summary>Removes one of these folders, if it is there.</summary>
+    public static void Remove(string path)
+    {
+        if (Directory.Exists(path))
+        {
+            Directory.Delete(path, recursive: true);
+        }
+    }
 
     /// <summary>A number for another store: no folder has it, not even one that a failure left.</summary>
     public static int NextGeneration(IDisk disk, string folder, int current)
@@ -33,10 +46,11 @@ internal static class StoreFolders
         disk.SyncFolder(folder);
     }
 
-    /// <summary>Removes all stores but the one that counts.</summary>
+    /// <summary>Removes all stores but the one that counts, and checkpoints that a crash left.</summary>
     public static void RemoveOthers(string folder, int generation)
     {
-        foreach (string other in Directory.EnumerateDirectories(folder, Pages + "*").Where(d => d != Of(folder, generation)).ToArray())
+        foreach (string other in Directory.EnumerateDirectories(folder, Pages + "*").Concat(Directory.EnumerateDirectories(folder, Checkpoint + "*"))
+            .Where(d => d != Of(folder, generation)).ToArray())
         {
             Directory.Delete(other, recursive: true);
         }

@@ -1,143 +1,126 @@
-using System.Buffers.Binary;
-using Google.Protobuf;
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>Copies a peer's page store (<see cref="StoreForPeers"/>) and makes it this segment's. A copy that was interrupted goes on where it was, if
-/// its source has the same store still: the rows of two stores do not go together.</summary>
+/// <summary>Copies the files of a peer's page store (<see cref="StoreForPeers"/>) and makes them this segment's. A copy that was interrupted keeps the
+/// files that its source still has.</summary>
 internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers) : IStoreRebuild
 {
-    /// <summary>Which copy a rebuild that was interrupted copies from; -1: none was.</summary>
-    public int BegunFrom()
-    {
-        if (!Directory.Exists(StoreFolders.Rebuild(context.Folder)))
-        {
-            return -1;
-        }
+    private const int ConnectMs = 5_000;
 
-        using var store = slot.OpenRebuild(anew: false);
-        return SourceOf(store.Get(StoreKeys.Rebuild) ?? []);
-    }
+    /// <summary>A rebuild is so much ahead of its rate before it pauses, and makes up for no longer a delay.</summary>
+    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(20);
+    private readonly string _folder = StoreFolders.Rebuild(context.Folder);
 
-    /// <exception cref="RpcException">The peer went away: what was copied is kept.</exception>
-    /// <exception cref="StoreCorruptException">What it sent is damaged.</exception>
+    /// <summary>Holds the index of the copy that the files beside it come from.</summary>
+    private string SourceFile => Path.Combine(_folder, "source");
+
+    public int BegunFrom() => File.Exists(SourceFile) && int.TryParse(File.ReadAllText(SourceFile), CultureInfo.InvariantCulture, out int index) ? index : -1;
+
+    /// <exception cref="SocketException">The peer went away: what was copied is kept.</exception>
+    /// <exception cref="RpcException">The same, after the last file.</exception>
+    /// <exception cref="StoreCorruptException">What it sent is damaged, or of no use.</exception>
     public async Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation)
     {
         ledger.Repairing = $"rebuilding from {source.Name}";
         context.Logger.RebuildBegun(context.Group, source.Name, new Lsn(ledger.Scl));
         try
         {
-            var (at, ahead, bytes, pins) = await CopyRowsAsync(source, cancellation).ConfigureAwait(false);
+            long bytes = await Task.Factory.StartNew(() => Copy(source, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+            ulong at = Verify();
+
+            // A pin that the source serves now it served all the time since it was made: its versions are in the files, or come with the log behind them.
+            var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = peers.Id(context.Group) }, cancellationToken: cancellation).ConfigureAwait(false);
             await learn().ConfigureAwait(false);
-            ledger.TakeRebuilt(at, Math.Max(at, ahead), pins);
+            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)]);
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
         }
-        catch (Exception e) when (e is RpcException or StoreCorruptException)
+        catch (Exception e) when (e is RpcException or SocketException)
         {
             ledger.Repairing = $"rebuilding from {source.Name} is interrupted and goes on soon: {(e is RpcException rpc ? rpc.Status.Detail : e.Message)}";
             throw;
         }
-    }
-
-    private async Task<(ulong At, ulong Ahead, long Bytes, SnapshotPin[] Pins)> CopyRowsAsync(Peer source, CancellationToken cancellation)
-    {
-        var store = slot.OpenRebuild(anew: false);
-        try
+        catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException)
         {
-            byte[] token = store.Get(StoreKeys.Rebuild) ?? [];
-            if (SourceOf(token) != source.Index)
-            {
-                token = [];
-                Anew(ref store);
-            }
-
-            ulong at = 0, ahead = store.GetLsn(StoreKeys.ImagesAhead);
-            long bytes = 0;
-            byte[] number = new byte[8];
-            using var batch = new WriteBatch();
-            using var call = source.Client.FetchPages(
-                new FetchPagesRequest { Segment = peers.Id(context.Group), Epoch = ledger.Epoch, After = ByteString.CopyFrom(token) }, cancellationToken: cancellation);
-            bool complete = false;
-            await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
-            {
-                if (Crc32C.Compute(chunk.Entries.Span) != chunk.Crc32C || chunk.Token.Length < StoreForPeers.TokenLength)
-                {
-                    throw new StoreCorruptException($"{source.Name} sent a damaged chunk of its page store");
-                }
-
-                if (token.Length > 0 && !chunk.Token.Span.StartsWith(token.AsSpan(0, StoreForPeers.TokenLength)))
-                {
-                    // The source has another store now, and begins anew.
-                    Anew(ref store);
-                    ahead = 0;
-                }
-
-                token = [];
-                at = chunk.At;
-                ahead = Math.Max(ahead, AddRows(batch, chunk.Entries.Span));
-                BinaryPrimitives.WriteUInt64LittleEndian(number, ahead);
-                batch.Put(StoreKeys.ImagesAhead, number);
-                batch.Put(StoreKeys.Rebuild, chunk.Token.ToByteArray());
-                store.Write(batch);
-                batch.Clear();
-                bytes += chunk.Entries.Length;
-                context.Metrics.Gossiped(chunk.Entries.Length);
-                complete |= chunk.Last;
-                if (context.Options.RebuildBytesPerSecond > 0)
-                {
-                    await Task.Delay(TimeSpan.FromSeconds((double)chunk.Entries.Length / context.Options.RebuildBytesPerSecond), cancellation).ConfigureAwait(false);
-                }
-            }
-
-            if (!complete)
-            {
-                throw new StoreCorruptException($"{source.Name} ended the copy of its page store early");
-            }
-
-            // A pin that the source serves now it served all the time since it was made: its versions were there whenever its rows were copied.
-            var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = peers.Id(context.Group) }, cancellationToken: cancellation).ConfigureAwait(false);
-            BinaryPrimitives.WriteUInt64LittleEndian(number, at);
-            batch.Put(StoreKeys.Applied, number);
-            batch.Delete(StoreKeys.Rebuild);
-            store.Write(batch);
-            store.Flush();
-            return (at, ahead, bytes, [.. synced.Pins.Select(SnapshotPin.Of)]);
-        }
-        finally
-        {
-            store.Dispose();
+            // Also of a disk that is full: files that the source has merged away since would keep it so.
+            StoreFolders.Remove(_folder);
+            string failure = $"rebuilding from {source.Name} failed and begins anew: {e.Message}";
+            ledger.Repairing = failure;
+            throw new StoreCorruptException(failure);
         }
     }
 
-    private void Anew(ref PageStore store)
+    /// <returns>Bytes that came.</returns>
+    private long Copy(Peer source, CancellationToken cancellation)
     {
-        store.Dispose();
-        store = slot.OpenRebuild(anew: true);
+        if (BegunFrom() != source.Index)
+        {
+            StoreFolders.Remove(_folder);
+        }
+
+        using var incoming = new IncomingStore(_folder);
+        File.WriteAllText(SourceFile, source.Index.ToString(CultureInfo.InvariantCulture));
+        var address = new Uri(source.Address);
+        var hello = new StreamHello(StoreStream.Magic, context.Options.Volume, context.Group, ledger.Epoch);
+        using var dial = new StreamDial(Dns.GetHostAddresses(address.IdnHost).Select(a => new IPEndPoint(a, address.Port)), hello, StoreStream.PatienceMs, context.Options.Tls);
+        using var channel = dial.Finish(ConnectMs);
+        using var ending = cancellation.Register(channel.Break);
+        channel.Socket.ReceiveTimeout = StoreStream.PatienceMs;
+        StoreStream.Send(channel, new StoreRequest { Held = { incoming.Held } });
+        byte[] buffer = new byte[StoreStream.MaxChunk];
+        var clock = Stopwatch.StartNew();
+        var due = TimeSpan.Zero;
+        long bytes = 0;
+        StoreChunk chunk;
+        while ((chunk = StoreStream.Receive(channel, StoreChunk.Parser)).File is not null)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var data = chunk.Length <= buffer.Length ? buffer.AsSpan(0, (int)chunk.Length) : throw new IOException($"a chunk of {chunk.Length} bytes is not legal");
+            channel.ReceiveExactly(data);
+            incoming.Add(chunk.File, data);
+            bytes += data.Length;
+            context.Metrics.Gossiped(data.Length);
+            if (context.Options.RebuildBytesPerSecond is > 0 and long rate)
+            {
+                var now = clock.Elapsed;
+                due = (due > now - Burst ? due : now - Burst) + TimeSpan.FromSeconds((double)data.Length / rate);
+                if (due > now + Burst)
+                {
+                    cancellation.WaitHandle.WaitOne(due - now);
+                }
+            }
+        }
+
+        if (chunk.Failure.Length > 0)
+        {
+            throw new IOException(chunk.Failure);
+        }
+
+        incoming.Finish();
+        return bytes;
     }
 
-    private static int SourceOf(byte[] token) => token.Length < StoreForPeers.TokenLength ? -1 : BinaryPrimitives.ReadInt32LittleEndian(token.AsSpan(8));
-
-    /// <returns>The newest image's LSN, 0 for none.</returns>
-    private static ulong AddRows(WriteBatch batch, ReadOnlySpan<byte> rows)
+    /// <summary>What has rotted on the source's disk must not become a second copy's.</summary>
+    /// <returns>What the store has applied.</returns>
+    private ulong Verify()
     {
-        ulong image = 0;
-        StoreRows.ForEach(rows, (name, value) =>
-        {
-            batch.Put(name, value);
-            if (name.Length == StoreKeys.PageLength && name[0] == StoreKeys.Page && value.Length > 0 && (RowKind)value[0] == RowKind.Image)
-            {
-                image = Math.Max(image, StoreKeys.PageLsn(name));
-            }
-        });
-        return image;
+        using var store = slot.OpenRebuild();
+        store.VerifyTables();
+        ulong at = store.ReadApplied();
+        return at > 0 && at >= ledger.LogStart ? at
+            : throw new StoreCorruptException($"its pages are of {new Lsn(at)}, and the log here begins at {new Lsn(ledger.LogStart)}");
     }
 }

@@ -51,29 +51,8 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
     }
 
     /// <summary>Opens the store that a peer's is copied into, of which this slot knows nothing.</summary>
-    /// <param name="anew">True: what was copied before goes.</param>
-    public PageStore OpenRebuild(bool anew)
-    {
-        string path = StoreFolders.Rebuild(folder);
-        if (!anew)
-        {
-            try
-            {
-                return PageStore.Open(path, cache, writeBufferBytes);
-            }
-            catch (StoreCorruptException e) when (e.IsStore)
-            {
-                // It is copied again.
-            }
-        }
-
-        if (Directory.Exists(path))
-        {
-            Directory.Delete(path, recursive: true);
-        }
-
-        return PageStore.Open(path, cache, writeBufferBytes);
-    }
+    /// <exception cref="StoreCorruptException">It cannot be opened.</exception>
+    public PageStore OpenRebuild() => PageStore.Open(StoreFolders.Rebuild(folder), cache, writeBufferBytes);
 
     /// <summary>Closes a store once nobody uses it any more; who acquires it next opens it again, with what it had made durable.</summary>
     /// <param name="store">Does nothing when it is not the one that is open.</param>

@@ -2,11 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Redoubt.Processes;
-using Redoubt.Protocol;
-using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.Tls;
 
-namespace Redoubt.Compute.Volume;
+namespace Redoubt.Protocol.Sockets;
 
 /// <summary>A raw stream (docs/decisions/0008) on its way to a storage process: tries the addresses of its name in turn, shakes hands, never waits by itself, and
 /// says hello when it is through.</summary>
