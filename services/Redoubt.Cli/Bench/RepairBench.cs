@@ -28,8 +28,10 @@ internal static class RepairBench
 
         string folder = (await redoubt.StatusAsync()).Processes.First(p => p.Name == victim).DataDir;
         options.Say($"{mib} MiB are loaded; {victim} has {BytesIn(folder) >> 20} MiB and is wiped");
-        var clock = Stopwatch.StartNew();
+
+        // Deleting the old files is the drill's work, not the repair's: it returns as the new process starts.
         await redoubt.WipeAsync(victim);
+        var clock = Stopwatch.StartNew();
         await redoubt.CompleteAsync(victim, end, cancellation);
         double seconds = clock.Elapsed.TotalSeconds;
 

@@ -250,15 +250,32 @@ internal sealed partial class SegmentLog : IDisposable
     }
 
     /// <summary>Removes all files up to and including a sequence; so many as <paramref name="spares"/> says are kept to be written again.</summary>
+    /// <remarks>A file system may take long to free a file: nobody waits for that.</remarks>
     public void RemoveUpTo(ulong sequence, int spares)
     {
-        lock (_filesLock)
+        while (true)
         {
-            foreach (var file in _files.Values.Where(f => f.Sequence <= sequence && f != _current).ToArray())
+            LogFile? file;
+            lock (_filesLock)
             {
+                file = _files.Values.FirstOrDefault(f => f.Sequence <= sequence && f != _current);
+                if (file is null)
+                {
+                    return;
+                }
+
                 _files.Remove(file.Sequence);
-                Retire(file, spares);
+                if (_retired.Count < spares && file.Size == _fileSize)
+                {
+                    file.Retire();
+                    _retired.Enqueue(file);
+                    continue;
+                }
             }
+
+            LogIndex.Remove(_disk, file.Path);
+            _disk.Delete(file.Path);
+            file.Dispose();
         }
     }
 
@@ -324,20 +341,6 @@ internal sealed partial class SegmentLog : IDisposable
         {
             _disk.Delete(path);
         }
-    }
-
-    private void Retire(LogFile file, int spares)
-    {
-        if (_retired.Count < spares && file.Size == _fileSize)
-        {
-            file.Retire();
-            _retired.Enqueue(file);
-            return;
-        }
-
-        LogIndex.Remove(_disk, file.Path);
-        _disk.Delete(file.Path);
-        file.Dispose();
     }
 
     /// <summary>A file is not written any more: what is known of it goes from memory into its index.</summary>

@@ -6,18 +6,20 @@ using Redoubt.Storage.Rocks;
 
 namespace Redoubt.Storage.Segments;
 
-/// <summary>The folder into which a peer's files come. While one is written, the one before is checked and made durable. Not thread-safe.</summary>
+/// <summary>The folder into which a peer's files come. While one is written, those before it are checked and made durable. Not thread-safe.</summary>
 internal sealed class IncomingStore : IDisposable
 {
+    private const int MostClosing = 4;
+
     /// <summary>Bytes after which the disk is told to begin with them: all at the end would hold up the log's writes.</summary>
     private const ulong WriteBackEvery = 4 << 20;
 
     private readonly string _folder;
     private readonly Dictionary<string, StoreFile> _held;
     private readonly HashSet<string> _named = [];
+    private readonly Queue<Task> _closing = new();
     private StoreFile _file = new();
     private SafeFileHandle? _handle;
-    private Task _closing = Task.CompletedTask;
 
     /// <summary>Reads what is there: after a crash only the bytes say what was copied.</summary>
     public IncomingStore(string folder)
@@ -68,7 +70,7 @@ internal sealed class IncomingStore : IDisposable
     public void Finish()
     {
         Close();
-        _closing.GetAwaiter().GetResult();
+        AwaitClosed(but: 0);
         foreach (string path in Directory.GetFiles(_folder).Where(p => !_named.Contains(Path.GetFileName(p))))
         {
             File.Delete(path);
@@ -80,28 +82,38 @@ internal sealed class IncomingStore : IDisposable
     public void Dispose()
     {
         _handle?.Dispose();
-        _closing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+        Task.WhenAll(_closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
     }
 
     private void Close()
     {
-        _closing.GetAwaiter().GetResult();
+        AwaitClosed(but: MostClosing - 1);
         if (_handle is { } handle)
         {
             string name = _file.Name;
             _handle = null;
-            _closing = Task.Run(() =>
-            {
-                using (handle)
-                {
-                    if (name.EndsWith(BlobFile.Extension, StringComparison.Ordinal))
-                    {
-                        BlobFile.Verify(handle, name);
-                    }
+            _closing.Enqueue(Task.Factory.StartNew(() => Close(handle, name), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        }
+    }
 
-                    RandomAccess.FlushToDisk(handle);
-                }
-            });
+    private void AwaitClosed(int but)
+    {
+        while (_closing.Count > but)
+        {
+            _closing.Dequeue().GetAwaiter().GetResult();
+        }
+    }
+
+    private static void Close(SafeFileHandle handle, string name)
+    {
+        using (handle)
+        {
+            if (name.EndsWith(BlobFile.Extension, StringComparison.Ordinal))
+            {
+                BlobFile.Verify(handle, name);
+            }
+
+            RandomAccess.FlushToDisk(handle);
         }
     }
 }

@@ -38,10 +38,10 @@ internal sealed partial class SegmentLedger
         {
             RequireInService();
             _core.RequireReadable(epoch, completeAt);
-            if (readPoint < _file.Horizon && !_file.Pins.Exists(p => p.At == readPoint && p.Holds()))
+            if (readPoint < OldestReadPoint && !_file.Pins.Exists(p => p.At == readPoint && p.Holds()))
             {
                 throw new HorizonException(
-                    $"{_context.Name} keeps versions from {new Lsn(_file.Horizon)} on, the read asks for {new Lsn(readPoint)}");
+                    $"{_context.Name} keeps versions from {new Lsn(OldestReadPoint)} on, the read asks for {new Lsn(readPoint)}");
             }
 
             _pins.Add(readPoint);
@@ -53,40 +53,6 @@ internal sealed partial class SegmentLedger
         lock (_gate)
         {
             _pins.Remove(readPoint);
-        }
-    }
-
-    /// <summary>Persists the collecting horizon, before anything below it goes; it never goes back. It moves only as far as the other copies know of no pin
-    /// that this one has not heard of (<see cref="GrantHorizon"/>).</summary>
-    public void PersistHorizon()
-    {
-        var room = _context.Space.Room.State;
-        using var change = _changes.EnterScope();
-        lock (_gate)
-        {
-            _horizonAsked = 0;
-            if (!_pins.IsDue(_file.Horizon, room, out ulong horizon))
-            {
-                return;
-            }
-
-            if (_context.Options.Shape is { Copies: var copies, WriteQuorum: var quorum } && copies == quorum)
-            {
-                _horizonGranted = horizon;
-            }
-
-            ulong granted = Math.Min(horizon, _horizonGranted);
-            if (granted > _file.Horizon)
-            {
-                Persist(_file with { Horizon = granted });
-                _pins.Moved();
-            }
-
-            if (granted < horizon)
-            {
-                _horizonAsked = horizon;
-                PinsWanted.Set();
-            }
         }
     }
 
@@ -307,62 +273,6 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    /// <summary>Moves the log's beginning behind the newest of some files at its front behind which a record begins.</summary>
-    /// <param name="finished">Log files, oldest first.</param>
-    /// <param name="flushed">What the page store would come back to after a crash.</param>
-    /// <param name="limit">Of a file that ends at an LSN: it may go while more bytes than this are kept.</param>
-    /// <returns>That file, and where the log begins; null when there is none.</returns>
-    public (ulong File, ulong Base)? BeginLogBehind(IReadOnlyList<(ulong Sequence, int Size, ulong MaxEnd)> finished, ulong flushed, Func<ulong, long> limit)
-    {
-        long total = finished.Sum(f => (long)f.Size);
-        using var change = _changes.EnterScope();
-        lock (_gate)
-        {
-            var removable = new List<ulong>();
-            foreach (var (sequence, size, maxEnd) in finished)
-            {
-                if (total <= limit(maxEnd) || maxEnd > flushed || _damage.Count > 0
-                    || _core.Chain.Waiting.Any(w => w.At.File <= sequence))
-                {
-                    break;
-                }
-
-                removable.Add(sequence);
-                total -= size;
-            }
-
-            return BeginLogBehind(removable) is var last and not 0 ? (last, _file.BaseEnd) : null;
-        }
-    }
-
-    private ulong BeginLogBehind(List<ulong> files)
-    {
-        for (int i = files.Count - 1; i >= 0; i--)
-        {
-            ulong last = files[i];
-            if (!_core.Chain.HasRunsUpTo(last))
-            {
-                return last;
-            }
-
-            if (_core.Chain.TrimPoint(last) is not { } end)
-            {
-                continue;
-            }
-
-            // The new beginning is durable before what was before it goes.
-            if (end.To > _file.BaseEnd)
-            {
-                Persist(_file with { BaseEnd = end.To, BaseStart = end.RecordStart });
-            }
-
-            _core.Chain.Trim(last);
-            return last;
-        }
-
-        return 0;
-    }
-
     private List<LogRun> RunsAfter(ulong after, ulong before, long bytes)
     {
         var runs = new List<LogRun>();
@@ -409,16 +319,12 @@ internal sealed partial class SegmentLedger
     private bool MendSegmentFile()
     {
         using var change = _changes.EnterScope();
-        lock (_gate)
+        if (_file.IsOn(_context.Disk, _context.Folder))
         {
-            if (_file.IsOn(_context.Disk, _context.Folder))
-            {
-                return true;
-            }
-
-            Persist(_file);
+            return true;
         }
 
+        Persist(_file);
         Mended(Path.Combine(_context.Folder, SegmentFile.FileName));
         return false;
     }

@@ -56,7 +56,7 @@ internal sealed partial class SegmentLedger
                 AskForCheckpointLocked();
             }
 
-            return new AttendReply { State = StateLocked(), Horizon = _file.Horizon };
+            return new AttendReply { State = StateLocked(), Horizon = OldestReadPoint };
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class StoreForPeers(SegmentContext context, StoreSlot slot, LogR
 
     private static IEnumerable<(StoreFile, ReadOnlyMemory<byte>)> Chunks(string path, StoreFile? held, byte[] buffer)
     {
-        using var file = File.OpenHandle(path);
+        using var file = File.OpenHandle(path, options: FileOptions.SequentialScan);
         ulong length = (ulong)RandomAccess.GetLength(file);
         var sent = held is not null && held.Equals(StoreFiles.Describe(path, held.Length)) ? held : StoreFiles.Empty(Path.GetFileName(path));
         do
