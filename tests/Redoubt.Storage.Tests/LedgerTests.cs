@@ -250,15 +250,12 @@ public sealed class LedgerTests
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100));
         var acknowledged = new List<ulong>();
-        disk.Syncing = folder =>
+        Meanwhile(disk, test, () =>
         {
-            if (folder == test.Folder)
-            {
-                ulong scl = Begin + (100UL * (ulong)(acknowledged.Count + 1));
-                Assert.True(Task.Run(() => test.Append(writer, test.Frame(1, scl, scl + 100))).Wait(TimeSpan.FromSeconds(10)), "the append waits for the pin");
-                acknowledged.Add(scl + 100);
-            }
-        };
+            ulong scl = Begin + (100UL * (ulong)(acknowledged.Count + 1));
+            test.Append(writer, test.Frame(1, scl, scl + 100));
+            acknowledged.Add(scl + 100);
+        });
         var pin = test.Ledger.Put(1, new SnapshotPin { Id = "one", Name = "one", At = Begin + 100, GroupEnd = Begin + 100, CreatedUnixMs = 0 });
         test.Ledger.Merge([pin.Deleted(long.MaxValue)]);
         Assert.Equal([Begin + 200, Begin + 300], acknowledged);
@@ -267,4 +264,53 @@ public sealed class LedgerTests
         test.Restart();
         Assert.False(Assert.Single(test.Ledger.Pins).IsInForce());
     }
+
+    [Fact]
+    public void Log_is_acknowledged_and_pages_are_read_while_old_versions_and_old_log_are_given_up()
+    {
+        var disk = new FaultyDisk();
+        using var test = new TestLedger(copies: 1, disk: disk);
+        var writer = FillTwoFiles(test);
+        ulong horizon = test.Ledger.Scl;
+        test.Ledger.Hear(writer, horizon, horizon, horizon);
+        Meanwhile(disk, test, () =>
+        {
+            test.Append(writer, test.Frame(1, test.Ledger.Scl, test.Ledger.Scl + 100));
+            test.Ledger.BeginRead(1, horizon, horizon);
+            Assert.Throws<HorizonException>(() => test.Ledger.BeginRead(1, horizon - 100, horizon - 100));
+        });
+        test.Ledger.PersistHorizon();
+        Assert.NotNull(test.Ledger.BeginLogBehind(test.Ledger.Log.Finished(), horizon, _ => 0));
+        Assert.Equal((horizon, horizon + 200), (test.Ledger.Positions().Horizon, test.Ledger.Scl));
+    }
+
+    [Fact]
+    public void No_log_goes_when_damage_is_found_while_its_new_beginning_is_made_durable()
+    {
+        var disk = new FaultyDisk();
+        using var test = new TestLedger(disk: disk);
+        FillTwoFiles(test);
+        ulong end = test.Ledger.Scl;
+        Meanwhile(disk, test, () => test.Ledger.FoundBadFrame(test.Ledger.RunsBetween(0, end)[3]));
+        Assert.Null(test.Ledger.BeginLogBehind(test.Ledger.Log.Finished(), end, _ => 0));
+        Assert.Equal(0UL, test.Ledger.LogStart);
+        disk.Syncing = null;
+        test.Restart();
+        Assert.Equal(end, test.Ledger.Scl);
+    }
+
+    private static TestLedger.Writer FillTwoFiles(TestLedger test)
+    {
+        var writer = test.OpenWriter(1);
+        while (test.Ledger.Log.Finished().Count < 2)
+        {
+            test.Append(writer, test.LongFrame(1, test.Ledger.Scl, Math.Max(Begin, test.Ledger.Scl) + 100));
+        }
+
+        return writer;
+    }
+
+    /// <summary>Another thread does something whenever the segment file is being made durable, and must not have to wait for that.</summary>
+    private static void Meanwhile(FaultyDisk disk, TestLedger test, Action action) => disk.Syncing = folder =>
+        Assert.True(folder != test.Folder || Task.Run(action).Wait(TimeSpan.FromSeconds(10)), "it waits for the segment file");
 }

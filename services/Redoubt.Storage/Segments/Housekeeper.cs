@@ -31,7 +31,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
     public bool CoalesceSome(int pages)
     {
-        if (context.Hydration.Current is not null)
+        if (context.Hydration.Current is not null || context.Handover.IsUnderWay)
         {
             return false;
         }
@@ -126,7 +126,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             _removed += removed;
             _collectRows -= CollectSliceRows;
         }
-        while (_collectRows > 0 && !_collector.IsAtEnd);
+        while (_collectRows > 0 && !_collector.IsAtEnd && !context.Handover.IsUnderWay);
         reads.Repair(damaged);
 
         if (_collector.IsAtEnd && _removed > (context.Time.GetElapsedTime(_lastFlush) > FlushEvery ? 0 : low ? ManyRemovedWhenLow : ManyRemoved))

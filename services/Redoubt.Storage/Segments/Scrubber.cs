@@ -26,7 +26,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     public void RunSafely()
     {
         long rate = context.Options.ScrubBytesPerSecond;
-        if (rate == 0)
+        if (rate == 0 || context.Handover.IsUnderWay)
         {
             return;
         }

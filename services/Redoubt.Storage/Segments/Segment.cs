@@ -143,7 +143,13 @@ internal sealed partial class Segment : IDisposable
         return session;
     }
 
-    public void CloseAppend(AppendSession session) => _ledger.Leave(session);
+    /// <summary>A writer's stream has ended: the next one will want all log applied.</summary>
+    public void CloseAppend(AppendSession session)
+    {
+        _ledger.Leave(session);
+        _context.Handover.Begin();
+        _hurry();
+    }
 
     /// <summary>Breaks all writers' streams: a drill, or the process stops.</summary>
     public void DropSessions() => _ledger.DropWriters();
@@ -279,7 +285,7 @@ internal sealed partial class Segment : IDisposable
     public bool CoalesceSome(int pages) => _housekeeper.CoalesceSome(pages);
 
     /// <inheritdoc cref="FreeSpaceReads.RefreshSafely"/>
-    public bool RefreshFreeSpaceSafely() => _freeSpace.RefreshSafely();
+    public bool RefreshFreeSpaceSafely() => !_context.Handover.IsUnderWay && _freeSpace.RefreshSafely();
 
     /// <inheritdoc cref="Housekeeper.Upkeep"/>
     public void Upkeep() => _housekeeper.Upkeep();

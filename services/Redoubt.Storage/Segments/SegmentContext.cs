@@ -36,6 +36,9 @@ internal sealed record SegmentContext(
     /// <summary>Whether pages of another volume's snapshot are still being copied.</summary>
     public HydrationState Hydration { get; } = new();
 
+    /// <summary>Whether a new compute is expected.</summary>
+    public Handover Handover { get; } = new(TimeProvider.System);
+
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;
 
