@@ -140,6 +140,12 @@ public sealed class Schedule
             writer.FallSilent();
             _isOver = true;
         }
+        else if (writer.IsDead)
+        {
+            // Fenced by a request that a dead writer had sent: the operator makes another compute.
+            NewWriter();
+            SilenceSoon(_writers[^1]);
+        }
         else
         {
             SilenceSoon(writer);

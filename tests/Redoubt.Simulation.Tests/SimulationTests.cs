@@ -19,6 +19,9 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    public void The_volume_is_served_again_after_a_dead_writers_late_request_has_fenced_its_successor() => Assert.Null(new Schedule(9929).Run());
+
+    [Fact]
     public void A_seed_is_one_history()
     {
         var (one, other) = (new Schedule(7), new Schedule(7));

@@ -273,6 +273,7 @@ public sealed class LedgerTests
         var writer = FillTwoFiles(test);
         ulong horizon = test.Ledger.Scl;
         test.Ledger.Hear(writer, horizon, horizon, horizon);
+        test.Ledger.PublishApplied(test.Ledger.StoreGeneration, horizon, horizon);
         Meanwhile(disk, test, () =>
         {
             test.Append(writer, test.Frame(1, test.Ledger.Scl, test.Ledger.Scl + 100));

@@ -38,6 +38,7 @@ public sealed partial class PageTests
         }
 
         await DurableAsync(writer, [0]);
+        await writer.UntilApplied([0]);
         byte[] first = (await ReadAsync(volume, 0, writer, ends[1], Key(0)))!;
         Assert.Equal(first[8..], (await ReadAsync(volume, 0, writer, ends[3], Key(0)))![8..]);
         Assert.Equal(9, (await ReadAsync(volume, 0, writer, ends[4], Key(0)))![100]);
@@ -60,6 +61,7 @@ public sealed partial class PageTests
         }
 
         await DurableAsync(writer, [0]);
+        await writer.UntilApplied([0]);
         Assert.NotNull(await ReadAsync(volume, 0, writer, ends[1], CommitLog));
         Assert.Null(await ReadAsync(volume, 0, writer, ends[2], CommitLog));
         Assert.Equal([(ends[0], 1), (ends[3], 1)], volume.Rows(CommitLog));
@@ -163,7 +165,9 @@ public sealed partial class PageTests
         for (int round = 0; round < 3; round++)
         {
             // A little at first, so that it begins to gather.
-            ulong before = (await CommitAsync(writer, [0], 1, before: (uint)round))[0];
+            await AppendAsync(writer, [0], TestRecords.Commit(FirstXid + (uint)round));
+            await DurableAsync(writer, [0]);
+            ulong before = writer.End;
             for (uint block = 0; writer.End - before < 5 << 20; block++)
             {
                 byte[] record = TestRecords.FullPage(Key(block), TestRecords.Page(1));
@@ -332,6 +336,7 @@ public sealed partial class PageTests
         }
 
         await DurableAsync(writer, to);
+        await writer.UntilApplied(to);
         return ends;
     }
 

@@ -25,6 +25,9 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
 
     public ulong Vdl { get; set; }
 
+    /// <summary>Waits until copies have applied all by themselves, in one batch: a read that came meanwhile would end the batch where it is.</summary>
+    public Task UntilApplied(int[] on) => Task.WhenAll(on.Select(i => TestVolume.Until(async () => (await volume.StateAsync(i, group)).Applied >= End, "applied")));
+
     /// <summary>The latest reply of a segment.</summary>
     public (ulong Epoch, ulong Scl) Reply(int index)
     {

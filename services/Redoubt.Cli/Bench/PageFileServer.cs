@@ -14,7 +14,7 @@ internal sealed partial class PageFileServer : IDisposable
     private const int ThreadClock = 3; // CLOCK_THREAD_CPUTIME_ID
     private readonly string _path;
     private readonly SafeFileHandle _file;
-    private readonly Socket _listener = new(SocketType.Stream, ProtocolType.Tcp);
+    private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly ConcurrentBag<Socket> _served = [];
     private readonly List<Thread> _threads = [];
     private long _cpuNs;
