@@ -29,9 +29,8 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
 
     public int BegunFrom() => File.Exists(SourceFile) && int.TryParse(File.ReadAllText(SourceFile), CultureInfo.InvariantCulture, out int index) ? index : -1;
 
-    /// <exception cref="SocketException">The peer went away: what was copied is kept.</exception>
-    /// <exception cref="RpcException">The same, after the last file.</exception>
-    /// <exception cref="StoreCorruptException">What it sent is damaged, or of no use.</exception>
+    /// <exception cref="RpcException">The peer went away: what was copied is kept.</exception>
+    /// <exception cref="StoreCorruptException">It sent nothing, or what is damaged or of no use: another one should be asked.</exception>
     public async Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation)
     {
         ledger.Repairing = $"rebuilding from {source.Name}";
@@ -48,12 +47,17 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
         }
-        catch (Exception e) when (e is RpcException or SocketException)
+        catch (SocketException) when (cancellation.IsCancellationRequested)
         {
-            ledger.Repairing = $"rebuilding from {source.Name} is interrupted and goes on soon: {(e is RpcException rpc ? rpc.Status.Detail : e.Message)}";
-            throw;
+            throw new OperationCanceledException(cancellation);
         }
-        catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException)
+        catch (Exception e) when (e is RpcException || (e is SocketException && Directory.EnumerateFiles(_folder).Any(f => f != SourceFile)))
+        {
+            string why = e is RpcException rpc ? rpc.Status.Detail : e.Message;
+            ledger.Repairing = $"rebuilding from {source.Name} is interrupted and goes on soon: {why}";
+            throw new RpcException(new Status(StatusCode.Unavailable, why, e));
+        }
+        catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException or SocketException)
         {
             // Also of a disk that is full: files that the source has merged away since would keep it so.
             StoreFolders.Remove(_folder);
