@@ -69,12 +69,14 @@ public sealed class FullDiskTests
         Assert.All(status.Processes.Where(p => p.Role == "storage"), p => Assert.True(p.Disk!.Free > 100 << 20, $"{p.Name}: {p.Disk.Free} bytes are left"));
     }
 
-    [Fact]
-    public async Task A_replica_that_does_not_replay_does_not_fill_a_volume()
+    [Theory]
+    [InlineData(MiB)]
+    [InlineData(330)] // room for one merge, if the log leaves it alone
+    public async Task Neither_a_table_that_is_written_over_and_over_nor_a_replica_that_does_not_replay_fills_a_volume(int mib)
     {
         Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         SmallDisks.RequireMounts();
-        using var disks = new SmallDisks(1, MiB);
+        using var disks = new SmallDisks(1, mib);
         await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1, prepare: disks.Mount);
         await cluster.ExecuteAsync("create table t as select i, 0 as v, md5(i::text) || md5((i * 7)::text) as text from generate_series(1, 200000) i");
         _ = await cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");

@@ -18,8 +18,10 @@ public sealed class SimulationTests
             $"from seed {first}: the schedules did too little: {result.Acknowledged} records, {result.Opened} writers, {result.Reads} reads, {result.Faults} faults, {result.Believed} times believed, {result.LeasesLost} leases lost, {result.Restored} moments restored");
     }
 
-    [Fact]
-    public void The_volume_is_served_again_after_a_dead_writers_late_request_has_fenced_its_successor() => Assert.Null(new Schedule(9929).Run());
+    [Theory]
+    [InlineData(8563)] // pages come from a peer that are older than the log that is left
+    [InlineData(9929)] // a dead writer's late request fences its successor
+    public void What_a_long_run_found_stays_mended(int seed) => Assert.Null(new Schedule(seed).Run());
 
     [Fact]
     public void A_seed_is_one_history()

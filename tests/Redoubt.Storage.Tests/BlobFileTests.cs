@@ -122,6 +122,6 @@ public sealed class BlobFileTests : IDisposable
         }
 
         _db.Flush();
-        _db.CollectBlobs();
+        _db.CollectBlobs(long.MaxValue);
     }
 }

@@ -279,6 +279,19 @@ internal sealed partial class SegmentLog : IDisposable
         }
     }
 
+    /// <summary>Removes files that are kept to be written again, but for so many.</summary>
+    public void KeepSpares(int spares)
+    {
+        lock (_filesLock)
+        {
+            while (_retired.Count > spares)
+            {
+                using var file = _retired.Dequeue();
+                _disk.Delete(file.Path);
+            }
+        }
+    }
+
     /// <summary>A frame of a file turned out damaged: the next start reads the whole file.</summary>
     public void Distrust(ulong sequence)
     {

@@ -48,6 +48,9 @@ internal sealed class PageStore : IDisposable
     /// <summary>Bytes on disk.</summary>
     public long Bytes => (_db.GetNumber("rocksdb.total-sst-files-size") ?? 0) + (_db.GetNumber("rocksdb.total-blob-file-size") ?? 0);
 
+    /// <summary>True while it flushes or merges.</summary>
+    public bool IsWritingFiles => _db.GetNumber("rocksdb.num-running-compactions") > 0 || _db.GetNumber("rocksdb.num-running-flushes") > 0;
+
     /// <summary>Blocks that were found in the cache, and that were not, since this was asked last.</summary>
     public (ulong Hits, ulong Misses) TakeCacheCounts()
     {
@@ -185,7 +188,7 @@ internal sealed class PageStore : IDisposable
     public void FitMerges(long freeBytes) => _db.FitMerges(freeBytes);
 
     /// <inheritdoc cref="RocksDb.CollectBlobs"/>
-    public void CollectBlobs() => _db.CollectBlobs();
+    public void CollectBlobs(long freeBytes) => _db.CollectBlobs(freeBytes);
 
     /// <summary>Newest version at or below an LSN of something that is not a page; null when there is none.</summary>
     public byte[]? Newest(byte kind, ReadOnlySpan<byte> name, ulong readPoint, out ulong lsn)

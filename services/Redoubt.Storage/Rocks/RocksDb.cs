@@ -32,6 +32,7 @@ internal sealed unsafe class RocksDb : IDisposable
     private readonly string _folder;
     private nint _handle;
     private bool _collectsBlobs;
+    private double _blobShare = 1;
     private int _newTables = MostNewTables;
 
     /// <summary>Opens or makes a database.</summary>
@@ -219,11 +220,26 @@ internal sealed unsafe class RocksDb : IDisposable
 
     /// <summary>Has values moved out of blob files that are garbage for a good part, until there is little of it. RocksDB would do so at every compaction, to
     /// the oldest files first, however little garbage they hold: a load that replaces nothing would be written over and over.</summary>
+    /// <param name="freeBytes">Of the disk. A file goes only when all has left it, so no more of them are emptied at once than there is room for.</param>
     /// <exception cref="RocksDbException">The change is refused.</exception>
-    public void CollectBlobs()
+    public void CollectBlobs(long freeBytes)
     {
         long all = GetNumber("rocksdb.live-blob-file-size") ?? 0, garbage = GetNumber("rocksdb.live-blob-file-garbage-size") ?? 0;
         bool collects = garbage > all * (_collectsBlobs ? LittleGarbage : MuchGarbage);
+        double share = 1;
+        for (long files = GetNumber("rocksdb.num-blob-files") ?? 0; all * share > freeBytes / 2 && files * share >= 2;)
+        {
+            share /= 2;
+        }
+
+        if (collects && share != _blobShare)
+        {
+            // It is the oldest ones' turn, also when the garbage is in others.
+            _blobShare = share;
+            SetOption("blob_garbage_collection_age_cutoff", share.ToString(CultureInfo.InvariantCulture));
+            SetOption("blob_garbage_collection_force_threshold", (share < 1 ? 0 : LittleGarbage).ToString(CultureInfo.InvariantCulture));
+        }
+
         if (collects != _collectsBlobs)
         {
             _collectsBlobs = collects;

@@ -73,6 +73,20 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
     }
 
+    /// <summary>True while the page store writes files after which others can go, or is about to.</summary>
+    public bool IsMakingRoom()
+    {
+        if (ledger.ApplyFailure is not null)
+        {
+            return false;
+        }
+
+        using var lease = slot.Acquire();
+        return lease.Store.IsWritingFiles || (IsFlushDue(lease.Store) && context.Space.Room.State != DiskState.Full);
+    }
+
+    private bool IsFlushDue(PageStore store) => ledger.Applied > store.FlushedApplied + (ulong)retention.FlushAfter;
+
     private void UpkeepOnce()
     {
         var (epoch, scl, applied, vdl, horizon) = ledger.Positions();
@@ -86,9 +100,8 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         var store = lease.Store;
         var (hits, misses) = store.TakeCacheCounts();
         context.Metrics.Cache(hits, misses);
-        bool dueBySize = applied > store.FlushedApplied + (ulong)retention.FlushAfter;
         bool dueByTime = applied > store.FlushedApplied && context.Time.GetElapsedTime(_lastFlush) > FlushEvery;
-        if (dueBySize || dueByTime)
+        if (IsFlushDue(store) || dueByTime)
         {
             Flush(store);
         }
@@ -96,7 +109,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         TrimLog(store);
 
         // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
-        store.CollectBlobs();
+        store.CollectBlobs(context.Space.Room.Free);
         store.FitMerges(context.Space.Room.Free);
         if (horizon > 0 && context.Hydration.Current is null)
         {
@@ -174,6 +187,13 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Removes files from the front of the log that are applied, flushed, and wanted by no other copy, or beyond the budget.</summary>
     private void TrimLog(PageStore store)
     {
+        if (ledger.Need() == PeerNeed.Pages)
+        {
+            // The pages that come from a peer will want it.
+            retention.Promise(ledger.LogStart);
+        }
+
+        ledger.Log.KeepSpares(retention.Spares);
         if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(NeededBySlots(store))) is var (last, begins))
         {
             ledger.Log.RemoveUpTo(last, retention.Spares);

@@ -28,6 +28,9 @@ internal sealed partial class Segment : IDisposable
     private const int LongestWaitForRoomMs = 100;
     private const int LongLogWaitMs = 50;
 
+    /// <summary>A merge of the page store's files may need so much room.</summary>
+    private const long MergeBytes = 512 << 20;
+
     /// <summary>While room is tight, log would take so long to fill what is left: old versions go meanwhile.</summary>
     private const int FillMs = 60_000;
     private readonly SegmentContext _context;
@@ -166,11 +169,17 @@ internal sealed partial class Segment : IDisposable
     /// <summary>How much room its disk has.</summary>
     public DiskState Room => _context.Space.Room.State;
 
-    /// <summary>Blocks while room is tight: the longer the less there is, and while more log is kept than has to be.</summary>
+    /// <summary>Blocks while room is tight: the longer the less there is, and while more log is kept than has to be. What is left of a small volume belongs to the page
+    /// store for as long as it merges: a merge that runs out of room frees nothing, and the next one needs more.</summary>
     /// <param name="session">The writer's.</param>
     /// <param name="bytes">So much log has just come.</param>
     public void AwaitRoom(AppendSession session, long bytes)
     {
+        while (_context.Space.Room is { State: >= DiskState.Tight, Free: < MergeBytes } && session is { Failure: null, IsReplaced: false } && _housekeeper.IsMakingRoom())
+        {
+            Thread.Sleep(10);
+        }
+
         for (long began = Environment.TickCount64; _context.Space.Room is { State: >= DiskState.Tight, Free: var free } && session.Failure is null;)
         {
             long wait = (long)((double)bytes * FillMs / (free + 1)) + (LogRetention.IsLong(_context.Options, Log.Bytes) ? LongLogWaitMs : 0);

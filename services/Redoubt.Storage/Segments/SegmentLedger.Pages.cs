@@ -62,7 +62,9 @@ internal sealed partial class SegmentLedger
         lock (_gate)
         {
             limit = _core.ApplyLimit;
-            return limit <= _applyPosition ? [] : RunsAfter(_applyPosition, limit, bytes);
+
+            // Pages of a peer may be older than the log that is left here: then others have to be copied.
+            return limit <= _applyPosition || _applyPosition < _core.Chain.Base ? [] : RunsAfter(_applyPosition, limit, bytes);
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     public int BegunFrom() => File.Exists(SourceFile) && int.TryParse(File.ReadAllText(SourceFile), CultureInfo.InvariantCulture, out int index) ? index : -1;
 
     /// <exception cref="RpcException">The peer went away: what was copied is kept.</exception>
-    /// <exception cref="StoreCorruptException">It sent nothing, or what is damaged or of no use: another one should be asked.</exception>
+    /// <exception cref="StoreCorruptException">It sent nothing, or what is damaged: another one should be asked.</exception>
     public async Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation)
     {
         ledger.Repairing = $"rebuilding from {source.Name}";
@@ -123,8 +123,6 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     {
         using var store = slot.OpenRebuild();
         store.VerifyTables();
-        ulong at = store.ReadApplied();
-        return at > 0 && at >= ledger.LogStart ? at
-            : throw new StoreCorruptException($"its pages are of {new Lsn(at)}, and the log here begins at {new Lsn(ledger.LogStart)}");
+        return store.ReadApplied();
     }
 }
