@@ -21,9 +21,6 @@ internal ref struct ChangeRunReader(PageKey key, ulong first, ReadOnlySpan<byte>
     /// <summary>Length of <see cref="Change"/>.</summary>
     public int Length { get; private set; }
 
-    /// <summary>The encoded change.</summary>
-    public readonly ReadOnlySpan<byte> Change => _payload.Slice(Offset, Length);
-
     /// <exception cref="StoreCorruptException">The row contradicts itself.</exception>
     public bool MoveNext()
     {

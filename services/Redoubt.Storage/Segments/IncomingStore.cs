@@ -66,12 +66,13 @@ internal sealed class IncomingStore : IDisposable
     }
 
     /// <summary>All has come: afterwards the folder holds these files and no other, durably.</summary>
+    /// <param name="keep">Path of one more that stays.</param>
     /// <exception cref="RocksDbException">One has rotted where it comes from.</exception>
-    public void Finish()
+    public void Finish(string? keep = null)
     {
         Close();
         AwaitClosed(but: 0);
-        foreach (string path in Directory.GetFiles(_folder).Where(p => !_named.Contains(Path.GetFileName(p))))
+        foreach (string path in Directory.GetFiles(_folder).Where(p => p != keep && !_named.Contains(Path.GetFileName(p))))
         {
             File.Delete(path);
         }

@@ -43,6 +43,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             // A pin that the source serves now it served all the time since it was made: its versions are in the files, or come with the log behind them.
             var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = peers.Id(context.Group) }, cancellationToken: cancellation).ConfigureAwait(false);
             await learn().ConfigureAwait(false);
+            File.Delete(SourceFile);
             ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)]);
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
@@ -113,7 +114,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             throw new IOException(chunk.Failure);
         }
 
-        incoming.Finish();
+        incoming.Finish(keep: SourceFile);
         return bytes;
     }
 
