@@ -20,8 +20,9 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     private static readonly TimeSpan PromiseTime = TimeSpan.FromMinutes(2);
 
     private readonly Lock _gate = new();
-    private ulong _promised;
-    private long _promisedUntil;
+
+    /// <summary>From which LSN on, and when that was said last. Each ends by itself: a later rebuild does not keep an earlier one's log.</summary>
+    private readonly Dictionary<ulong, long> _promises = [];
 
     /// <summary>Bytes of log that copies which are behind may hold, at most.</summary>
     public long Budget
@@ -54,9 +55,16 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
         ulong wanted = peersHave();
         lock (_gate)
         {
-            if (Environment.TickCount64 < _promisedUntil)
+            foreach (var (from, at) in _promises)
             {
-                wanted = Math.Min(wanted, _promised);
+                if (options.Time.GetElapsedTime(at) < PromiseTime)
+                {
+                    wanted = Math.Min(wanted, from);
+                }
+                else
+                {
+                    _promises.Remove(from);
+                }
             }
         }
 
@@ -66,11 +74,9 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     /// <summary>A copy takes pages as of an LSN: it will want the log from there on.</summary>
     public void Promise(ulong from)
     {
-        long now = Environment.TickCount64;
         lock (_gate)
         {
-            _promised = now < _promisedUntil ? Math.Min(_promised, from) : from;
-            _promisedUntil = now + (long)PromiseTime.TotalMilliseconds;
+            _promises[from] = options.Time.GetTimestamp();
         }
     }
 }
