@@ -87,7 +87,7 @@ public readonly record struct PageKey(RelFileLocator Rel, Fork Fork, uint Block)
         int c = Rel.SpcOid.CompareTo(other.Rel.SpcOid);
         c = c != 0 ? c : Rel.DbOid.CompareTo(other.Rel.DbOid);
         c = c != 0 ? c : Rel.RelNumber.CompareTo(other.Rel.RelNumber);
-        c = c != 0 ? c : Fork.CompareTo(other.Fork);
+        c = c != 0 ? c : (int)Fork - (int)other.Fork; // an enum's own CompareTo allocates
         return c != 0 ? c : Block.CompareTo(other.Block);
     }
 
