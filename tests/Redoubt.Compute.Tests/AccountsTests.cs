@@ -116,14 +116,19 @@ public sealed class AccountsTests
         agent = await volume.StartAgentAsync("compute", settings, untilReady: false);
         using var end = new CancellationTokenSource();
         int oldLogins = 0, refused = 0;
+        var gotIn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var crowd = Enumerable.Range(0, 30).Select(i => Task.Run(async () =>
         {
             while (!end.IsCancellationRequested)
             {
                 try
                 {
-                    await agent.AskAsync("SELECT pg_sleep(0.05)", i % 2 == 0 ? "app" : "dba", "geheim");
-                    Interlocked.Add(ref oldLogins, i % 2 == 0 ? 1 : 0);
+                    await agent.AskAsync("SELECT pg_sleep(0.05)", i % 2 == 0 ? "app" : "dba", i % 4 == 0 ? "newer" : "geheim");
+                    Interlocked.Add(ref oldLogins, i % 4 == 2 ? 1 : 0);
+                    if (i % 4 == 0)
+                    {
+                        gotIn.TrySetResult();
+                    }
                 }
                 catch (NpgsqlException)
                 {
@@ -134,9 +139,9 @@ public sealed class AccountsTests
         })).ToArray();
         await agent.WhenReadyAsync(TimeSpan.FromMinutes(1));
 
-        // All slots are taken nearly always; a new password gets through all the same.
+        // All slots are taken nearly always; a new password gets through all the same. One client alone would seldom get a slot to show that.
         volume.WriteFile("app", "newer");
-        await WithinAsync(() => agent.AskAsync("SELECT 1", "app", "newer"));
+        await gotIn.Task.WaitAsync(TimeSpan.FromMinutes(1));
         await end.CancelAsync();
         await Task.WhenAll(crowd);
         Assert.Equal(0, oldLogins);
