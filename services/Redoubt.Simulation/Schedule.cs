@@ -124,6 +124,11 @@ public sealed class Schedule
             _time.After(TimeSpan.FromMilliseconds(_random.Next(2000, 10_000)), LeaveTheRottenBehind);
         }
 
+        if (Seed % 5 == 2)
+        {
+            NextFaultyRequest();
+        }
+
         while (_violation is null && _time.Failure is null && !_truth.IsUnknown && !IsOver() && _time.Step())
         {
             Events++;
@@ -238,6 +243,16 @@ public sealed class Schedule
             FaultCount++;
             Fault();
             NextFault();
+        }
+    });
+
+    private void NextFaultyRequest() => _time.After(TimeSpan.FromMilliseconds(_random.Next(1000)), () =>
+    {
+        if (!_isPeace)
+        {
+            FaultCount++;
+            Attempt(() => _nodes[_random.Next(_nodes.Length)].Do(_random.Next(4) == 0 ? FaultyClient.Contradict : FaultyClient.ReadAhead));
+            NextFaultyRequest();
         }
     });
 

@@ -17,10 +17,18 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
         {
             foreach (var group in node.Disk is { IsDead: false } ? node.Groups : [])
             {
-                var (epoch, scl, applied, vdl, _) = group.Ledger.Positions();
+                var (epoch, scl, applied, vdl, horizon) = group.Ledger.Positions();
                 _seen.TryGetValue((node.Index, group.Group), out var before);
                 ulong cut = group.Ledger.IsSettled ? epoch : before.CutEpoch;
-                if (before == new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, before.IsDamaged))
+
+                // It is told no higher than what is applied, which a crash takes back.
+                ulong highest = before.Disks == node.Disks && before.Horizon >= FirstRecord ? Math.Max(before.Horizon, horizon) : horizon;
+                if (horizon < Math.Min(highest, applied))
+                {
+                    throw new SimulationException($"storage-{node.Index} group {group.Group} had the horizon {highest:X} and has {horizon:X}");
+                }
+
+                if (before == new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, highest, before.IsDamaged))
                 {
                     continue;
                 }
@@ -36,7 +44,7 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
                     Require(applied <= truth.End || applied < FirstRecord || applied <= truth.Pinned.Max, $"{who} has applied {applied:X}; durable is {truth.End:X}");
                 }
 
-                _seen[(node.Index, group.Group)] = new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, node.IsDamaged);
+                _seen[(node.Index, group.Group)] = new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, highest, node.IsDamaged);
             }
         }
     }
@@ -136,5 +144,5 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
         return null;
     }
 
-    private readonly record struct Seen(int Life, int Disks, ulong Epoch, ulong CutEpoch, ulong Scl, ulong Applied, ulong Vdl, bool IsDamaged);
+    private readonly record struct Seen(int Life, int Disks, ulong Epoch, ulong CutEpoch, ulong Scl, ulong Applied, ulong Vdl, ulong Horizon, bool IsDamaged);
 }

@@ -105,7 +105,7 @@ internal sealed class ModelPages(SegmentContext context, SegmentLedger ledger, S
     public long Value(int page, ulong at) => Newest(page, at)?.Value ?? 0;
 
     /// <summary>What made a page what it was at an LSN; null: it was not there.</summary>
-    public Row? Newest(int page, ulong at) => _rows.Where(r => r.Page == page && r.End <= at).Cast<Row?>().LastOrDefault();
+    public Row? Newest(int page, ulong at) => _rows.FindLastIndex(r => r.Page == page && r.End <= at) is >= 0 and int last ? _rows[last] : null;
 
     /// <summary>All pages, for a peer.</summary>
     public byte[] Copy()

@@ -109,7 +109,7 @@ internal sealed class Truth(int groups)
 
     /// <summary>The value of a page as of an LSN that is durable.</summary>
     public long Value(int group, int page, ulong at) =>
-        _pages.TryGetValue((group, page), out var rows) ? rows.Where(r => r.End <= at).Select(r => r.Value).LastOrDefault() : 0;
+        _pages.TryGetValue((group, page), out var rows) ? rows.FindLast(r => r.End <= at).Value : 0;
 
     /// <summary>Records of a group.</summary>
     public IEnumerable<Record> Records(int group) => _log.Values.Where(r => (r.Mask & (1UL << group)) != 0);
