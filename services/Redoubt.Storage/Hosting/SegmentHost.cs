@@ -56,7 +56,9 @@ internal sealed class SegmentHost : IDisposable
         var (archive, store) = options.Archive?.Open(options.Volume, drills) ?? default;
         _archive = store;
         RocksThreads.Start(BackgroundNice);
-        _cache = new RocksCache(options.BlockCacheBytes);
+
+        // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
+        _cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = Math.Clamp(Descriptors.Limit / 8 / options.Shape.Groups, 128, 4096) };
         try
         {
             for (int group = 0; group < options.Shape.Groups; group++)

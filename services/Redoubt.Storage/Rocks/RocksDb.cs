@@ -348,7 +348,7 @@ internal sealed unsafe class RocksDb : IDisposable
         RocksNative.rocksdb_options_set_max_write_buffer_number(options, 2);
         RocksNative.rocksdb_options_set_block_based_table_factory(options, table);
         RocksNative.rocksdb_options_set_compression(options, RocksNative.Lz4);
-        RocksNative.rocksdb_options_set_max_open_files(options, 128);
+        RocksNative.rocksdb_options_set_max_open_files(options, cache.OpenFiles);
         RocksNative.rocksdb_options_set_max_background_compactions(options, 1);
         RocksNative.rocksdb_options_set_max_background_flushes(options, 1);
         RocksNative.rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
