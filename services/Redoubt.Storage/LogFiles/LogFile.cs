@@ -191,7 +191,7 @@ internal sealed class LogFile : IDisposable
         void* memory = NativeMemory.AlignedAlloc(FillLength, DirectWriter.BlockLength);
         try
         {
-            var zeros = new Span<byte>(memory, FillLength);
+            var zeros = new Span<byte>(memory, Math.Min(FillLength, size));
             zeros.Clear();
             WriteHeader(zeros, sequence, size);
             for (int at = 0; at < size; at += zeros.Length)

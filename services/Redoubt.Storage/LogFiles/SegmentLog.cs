@@ -36,7 +36,7 @@ internal sealed partial class SegmentLog : IDisposable
     {
         _disk = disk;
         _writer = new DirectWriter(disk);
-        _recent = new RecentLog((int)Math.Min(RecentBytes, 8L * fileSize));
+        _recent = new RecentLog((int)Math.Min(RecentBytes, 4L * fileSize));
         _folder = folder;
         _fileSize = fileSize;
         _sink = sink;
@@ -250,7 +250,6 @@ internal sealed partial class SegmentLog : IDisposable
     }
 
     /// <summary>Removes all files up to and including a sequence; so many as <paramref name="spares"/> says are kept to be written again.</summary>
-    /// <remarks>A file system may take long to free a file: nobody waits for that.</remarks>
     public void RemoveUpTo(ulong sequence, int spares)
     {
         while (true)
@@ -274,21 +273,33 @@ internal sealed partial class SegmentLog : IDisposable
             }
 
             LogIndex.Remove(_disk, file.Path);
-            _disk.Delete(file.Path);
-            file.Dispose();
+            Remove(file);
         }
     }
 
     /// <summary>Removes files that are kept to be written again, but for so many.</summary>
     public void KeepSpares(int spares)
     {
+        while (TakeSpareBeyond(spares) is { } file)
+        {
+            Remove(file);
+        }
+    }
+
+    private LogFile? TakeSpareBeyond(int spares)
+    {
         lock (_filesLock)
         {
-            while (_retired.Count > spares)
-            {
-                using var file = _retired.Dequeue();
-                _disk.Delete(file.Path);
-            }
+            return _retired.Count > spares ? _retired.Dequeue() : null;
+        }
+    }
+
+    /// <remarks>Under no lock: a file system may take long to free a file.</remarks>
+    private void Remove(LogFile file)
+    {
+        using (file)
+        {
+            _disk.Delete(file.Path);
         }
     }
 

@@ -147,7 +147,7 @@ internal sealed partial class SegmentLedger
     /// <summary>Why log cannot be applied; null: it can.</summary>
     public string? ApplyFailure
     {
-        get => Locked(() => _applyFailure);
+        get => Volatile.Read(ref _applyFailure);
         set
         {
             lock (_gate)

@@ -53,8 +53,12 @@ internal sealed partial class SegmentLedger
         {
             lock (_gate)
             {
+                if (_file.Horizon == _horizonComing)
+                {
+                    _pins.Moved();
+                }
+
                 _horizonComing = 0;
-                _pins.Moved();
             }
         }
     }
