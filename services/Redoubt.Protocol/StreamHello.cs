@@ -9,7 +9,7 @@ namespace Redoubt.Protocol;
 /// </summary>
 /// <remarks>Little-endian: u32 magic, u32 length of what follows, u64 epoch, u32 group, u16 length and bytes of the volume id. With TLS the magic number comes
 /// first in clear, then the handshake, then all of the hello.</remarks>
-/// <param name="Magic"><see cref="LogStream.Magic"/>, <see cref="PageStream.Magic"/> or <see cref="StoreStream.Magic"/>.</param>
+/// <param name="Magic"><see cref="LogStream.Magic"/>, <see cref="PageStream.Magic"/>, <see cref="TailStream.Magic"/> or <see cref="StoreStream.Magic"/>.</param>
 /// <param name="Volume">Volume id.</param>
 /// <param name="Group">Protection group.</param>
 /// <param name="Epoch">The caller's.</param>

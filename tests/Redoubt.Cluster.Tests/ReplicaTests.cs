@@ -16,6 +16,8 @@ public sealed class ReplicaTests
     private const int Pages = 16_000;
     private const string PagesText = "16000";
     private const int UserSignal = 10; // SIGUSR1
+    private const int ContinueSignal = 18; // SIGCONT
+    private const int StopSignal = 19; // SIGSTOP
     private static readonly TimeSpan Load = TimeSpan.FromSeconds(15);
 
     /// <summary>Every writer holds the gate shared, so that who holds it alone finds the same contents everywhere.</summary>
@@ -128,6 +130,49 @@ public sealed class ReplicaTests
         await TestCluster.UntilAsync(async () => await CountAsync("replica-1") == 1001, "the replica that is left to come back");
 
         async Task<long> CountAsync(string replica) => await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: replica);
+    }
+
+    [Fact]
+    public async Task A_replica_misses_no_log_that_came_while_it_took_none_or_while_its_copies_moved()
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2, replicas: 1);
+        await cluster.ExecuteAsync("CREATE TABLE t (pad text)");
+        long rows = 0;
+        await CatchUpAsync("the table");
+        int postmaster = await ReplicaPidAsync();
+
+        // As a disk that hangs: for longer than a copy may be silent, and for more log than sockets hold.
+        int receiver = await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_wal_receiver", process: "replica-0");
+        Assert.True(ProcessTree.Signal(receiver, StopSignal));
+        await using (var connection = await cluster.ConnectAsync())
+        await using (var insert = new NpgsqlCommand("INSERT INTO t SELECT repeat('x', 1000) FROM generate_series(1, 20)", connection))
+        {
+            for (long began = Environment.TickCount64; rows < 10_000 || Environment.TickCount64 - began < 5_000;)
+            {
+                rows += await insert.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+            }
+        }
+
+        Assert.True(ProcessTree.Signal(receiver, ContinueSignal));
+        await CatchUpAsync("what came meanwhile");
+
+        for (int copy = 0; copy < 3; copy++)
+        {
+            await cluster.Supervisor.ReplaceAsync($"storage-{copy}").WaitAsync(TestCluster.Patience);
+        }
+
+        await CatchUpAsync("log from processes that it was never told of");
+        Assert.Equal(postmaster, await ReplicaPidAsync());
+
+        async Task<int> ReplicaPidAsync() => (await cluster.StatusAsync()).Processes.Single(p => p.Role == "replica").PostgresPid!.Value;
+
+        async Task CatchUpAsync(string what)
+        {
+            await cluster.ExecuteAsync("INSERT INTO t VALUES ('')");
+            string end = await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");
+            await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>($"SELECT pg_last_wal_replay_lsn() >= '{end}'", process: "replica-0"), "the replica to have " + what);
+            Assert.Equal(++rows, await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: "replica-0"));
+        }
     }
 
     [Fact]

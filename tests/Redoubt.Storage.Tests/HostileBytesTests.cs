@@ -63,7 +63,7 @@ public sealed class HostileBytesTests
         await using var frames = new TestWriter(volume, Epoch);
         using var served = Served.Open(volume, tls: true);
         byte[] batch = Batch(volume);
-        Gen.Select(Gen.Int[0, 3].Select(i => new[] { LogStream.Magic, PageStream.Magic, StoreStream.Magic, 0u }[i]), Damage, Gen.Bool, Gen.Bool).Sample(
+        Gen.Select(Gen.Int[0, 4].Select(i => new[] { LogStream.Magic, PageStream.Magic, TailStream.Magic, StoreStream.Magic, 0u }[i]), Damage, Gen.Bool, Gen.Bool).Sample(
             (magic, damage, hasSaidHello, beneath) =>
             {
                 using var socket = RawStream.Connect(volume);
@@ -76,7 +76,7 @@ public sealed class HostileBytesTests
                 var identity = TlsIdentity.Open(volume.Certificates.Compute, volume.Volume);
                 identity.Current.AuthenticateAsClientAsync(stream, magic == 0 ? [SslApplicationProtocol.Http2] : null).GetAwaiter().GetResult();
                 byte[] hello = magic == 0 ? Preface() : new StreamHello(magic, volume.Volume, 0, Epoch).Encode();
-                byte[] more = magic == LogStream.Magic ? batch : magic == PageStream.Magic ? Request()
+                byte[] more = magic == LogStream.Magic ? batch : magic == PageStream.Magic ? Request() : magic == TailStream.Magic ? new byte[sizeof(ulong)]
                     : magic == StoreStream.Magic ? [7, 0, 0, 0, 0x0A, 5, 0x0A, 1, 0x41, 0x10, 1] : [0, 0, 4, 1, 4, 0, 0, 0, 1, 0x82, 0x86, 0x84, 0x41];
                 Say(() =>
                 {

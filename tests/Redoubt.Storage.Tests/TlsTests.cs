@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Tests;
 public sealed class TlsTests
 {
     private const ulong Epoch = 1;
-    private static readonly uint[] Magics = [LogStream.Magic, PageStream.Magic, StoreStream.Magic];
+    private static readonly uint[] Magics = [LogStream.Magic, PageStream.Magic, TailStream.Magic, StoreStream.Magic];
 
     [Fact]
     public async Task Copies_with_tls_take_log_fill_gaps_from_each_other_and_serve_pages()

@@ -21,7 +21,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         }
         while (volume.Vdl < VdlRecovery.FirstRecord);
 
-        Lsn at = moment.Lsn ?? await LastCommitAsync(moment.Time, cancellationToken).ConfigureAwait(false);
+        Lsn at = moment.Lsn ?? LastCommit(moment.Time, cancellationToken);
         if (at.Value > volume.Vdl)
         {
             throw new NoSuchMomentException($"there is no {at} yet: the log ends at {new Lsn(volume.Vdl)}");
@@ -50,13 +50,16 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
     }
 
     /// <summary>End of the last commit up to a time.</summary>
-    private async Task<Lsn> LastCommitAsync(DateTimeOffset time, CancellationToken cancellationToken)
+    private Lsn LastCommit(DateTimeOffset time, CancellationToken cancellationToken)
     {
         ulong until = volume.Vdl;
         Lsn found = default;
-        await foreach (var entries in new LogTail(volume, logger).ReadAsync(new Lsn(volume.Horizon), cancellationToken).ConfigureAwait(false))
+        using var tail = new LogTail(volume, new Lsn(volume.Horizon), logger);
+        while (tail.Position.Value < until)
         {
-            foreach (var entry in entries)
+            cancellationToken.ThrowIfCancellationRequested();
+            tail.Receive(timeoutMs: 100);
+            while (tail.TryTake(out var entry))
             {
                 if (entry.CommittedAt is { } committed)
                 {
@@ -67,11 +70,6 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 
                     found = entry.End;
                 }
-            }
-
-            if (entries[^1].End.Value >= until)
-            {
-                break;
             }
         }
 

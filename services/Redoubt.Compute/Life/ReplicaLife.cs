@@ -71,7 +71,7 @@ internal sealed class ReplicaLife(
         status.Replica = progress;
         await MakeDirectoryAsync(stop).ConfigureAwait(false);
         _sender = new WalSender(
-            _files.SocketFolder, account, () => new WalSenderSession(_control, options.PgVersion, new LogTail(_volume, logger), progress, _facts!, PagesOfReplay()), logger);
+            _files.SocketFolder, account, receiver => new WalSenderSession(receiver, _control, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay()), logger);
         _files.WriteConfiguration(_directory, settings, isOpen: true, Parameters());
         status.Set("recovering", "starting postgres");
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);

@@ -1,124 +1,133 @@
-using System.Threading.Channels;
-using Grpc.Core;
+using System.Buffers.Binary;
+using System.Net.Sockets;
+using System.Text;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
-using Redoubt.Protocol.V1;
+using Redoubt.Protocol.Sockets;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Replica;
 
-/// <summary>Follows one group's durable log, from one copy until that fails or falls behind, then from another.</summary>
+/// <summary>Follows one group's durable log (<see cref="TailStream"/>), from one copy until that fails or falls behind, then from another. Its user polls.</summary>
 /// <param name="volume">Knows the copies.</param>
 /// <param name="group">The group.</param>
+/// <param name="from">Entries that end above it are wanted.</param>
 /// <param name="logger">Told when the copy changes.</param>
-internal sealed class GroupTail(VolumeWatch volume, int group, ILogger logger)
+internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger logger) : IDisposable
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    /// <summary>Between two tries to connect.</summary>
+    public const int PauseMs = 20;
+
     private const int MostLatenessMs = 1_500;
+    private readonly byte[] _received = GC.AllocateUninitializedArray<byte>(TailStream.HeaderLength + TailStream.MaxPayload);
+    private int _length;
+    private GrpcSegment? _segment;
+    private StreamChannel? _channel;
+    private ulong _last;
+    private int _failures;
+    private long _failedAt;
+    private long _inTimeAt;
 
-    /// <summary>Writes entries that end above a position, in order, each once; ends by an error or the token only.</summary>
-    /// <exception cref="OutdatedReplicaException">No copy keeps the log from there on.</exception>
-    public async Task FollowAsync(Lsn from, ChannelWriter<(int Group, List<TailEntry> Entries)> output, CancellationToken cancellationToken)
+    /// <summary>What has come and was not taken yet: in order, each once.</summary>
+    public Queue<TailEntry> Entries { get; } = new();
+
+    private ulong Position => Math.Max(from.Value, _last);
+
+    /// <summary>Connects to a copy, unless it is connected.</summary>
+    /// <returns>The descriptor to poll; -1: there is none for <see cref="PauseMs"/>.</returns>
+    public int Connect()
     {
-        ulong at = from.Value;
-        int refusals = 0;
-        while (true)
+        if (_channel is null && Environment.TickCount64 - _failedAt >= PauseMs && (_segment = volume.LogSource(group, _failures)) is not null)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            if (volume.LogSource(group, refusals) is not { } segment)
-            {
-                await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-                continue;
-            }
-
-            using var stream = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var progress = new Progress { At = at };
-            var watching = WatchAsync(progress, stream);
-            string why = "it ended the stream";
+            Span<byte> request = stackalloc byte[sizeof(ulong)];
+            BinaryPrimitives.WriteUInt64LittleEndian(request, Position);
             try
             {
-                using var call = segment.Process.Client.FollowLog(new FollowLogRequest { Segment = segment.Id, From = at }, cancellationToken: stream.Token);
-                while (await call.ResponseStream.MoveNext(stream.Token).ConfigureAwait(false))
-                {
-                    var entries = new List<TailEntry>();
-                    segment.Read(call.ResponseStream.Current.Frame, (in LogEntry e) =>
-                    {
-                        if (e.End.Value > at || (e.Kind.IsPart() && at == from.Value))
-                        {
-                            entries.Add(new TailEntry(e.Kind, e.PrevEnd, e.Start, e.End, e.GroupMask, e.Body.ToArray()));
-                        }
-                    });
-                    progress.At = Math.Max(at, call.ResponseStream.Current.Durable);
-                    if (entries.Count > 0)
-                    {
-                        at = Math.Max(at, entries[^1].End.Value);
-                        await output.WriteAsync((group, entries), stream.Token).ConfigureAwait(false);
-                    }
-
-                    refusals = 0;
-                }
+                _channel = _segment.OpenStream(TailStream.Magic, epoch: 0, MostLatenessMs);
+                _channel.Send(request);
+                (_length, _inTimeAt) = (0, Environment.TickCount64);
             }
-            catch (Exception e) when (e is RpcException or OperationCanceledException or SegmentUnavailableException && !cancellationToken.IsCancellationRequested)
+            catch (SocketException e)
             {
-                why = e is RpcException rpc ? rpc.Status.Detail : progress.IsLate ? "it is behind" : e.Message;
-                if (e is RpcException gone && gone.Refusal() == Refusal.Horizon && refusals >= volume.Copies)
-                {
-                    throw new OutdatedReplicaException(why);
-                }
+                Leave(e.Message);
             }
-            finally
-            {
-                await stream.CancelAsync().ConfigureAwait(false);
-                await watching.ConfigureAwait(false);
-            }
-
-            if (refusals++ == 0)
-            {
-                logger.LogMovesOn(group, segment.Name, why);
-            }
-
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
         }
+
+        return _channel is null ? -1 : (int)_channel.Socket.Handle;
     }
 
-    /// <summary>Ends the stream of a copy that says nothing while others have more.</summary>
-    private async Task WatchAsync(Progress progress, CancellationTokenSource stream)
+    /// <summary>The descriptor is readable.</summary>
+    /// <exception cref="OutdatedReplicaException">No copy keeps the log from there on.</exception>
+    public void Receive()
     {
-        using var timer = new PeriodicTimer(LookEvery);
-        long since = Environment.TickCount64;
-        ulong seen = progress.At;
+        _inTimeAt = Environment.TickCount64;
         try
         {
-            while (await timer.WaitForNextTickAsync(stream.Token).ConfigureAwait(false))
+            _channel!.Readable();
+            while (_channel is not null && _channel.TryReceive(_received.AsMemory(_length), out int count))
             {
-                if (progress.At != seen || volume.DurableEnd(group) <= seen)
-                {
-                    (seen, since) = (progress.At, Environment.TickCount64);
-                }
-                else if (Environment.TickCount64 - since > MostLatenessMs)
-                {
-                    progress.IsLate = true;
-                    await stream.CancelAsync().ConfigureAwait(false);
-                }
+                _length += count > 0 ? count : throw new SocketException((int)SocketError.ConnectionReset, "it ended the stream");
+                TakeMessages();
             }
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is SocketException or LogFrameException or SegmentUnavailableException)
         {
-            // The stream has ended.
+            Leave(e.Message);
         }
     }
 
-    private sealed class Progress
+    /// <summary>The descriptor is not readable: a copy that says nothing for long while others have more is left.</summary>
+    public void NoteSilence()
     {
-        private ulong _at;
-
-        public ulong At
+        if (volume.DurableEnd(group) <= Math.Max(Position, VdlRecovery.FirstRecord))
         {
-            get => Volatile.Read(ref _at);
-            set => Volatile.Write(ref _at, value);
+            _inTimeAt = Environment.TickCount64;
+        }
+        else if (Environment.TickCount64 - _inTimeAt > MostLatenessMs)
+        {
+            Leave("it is behind");
+        }
+    }
+
+    public void Dispose() => _channel?.Dispose();
+
+    private void TakeMessages()
+    {
+        ReadOnlySpan<byte> rest = _received.AsSpan(0, _length);
+        while (TailStream.TryRead(ref rest, out uint kind, out var payload))
+        {
+            if (kind != TailStream.Log)
+            {
+                string why = Encoding.UTF8.GetString(payload);
+                Leave(kind == TailStream.Gone && _failures >= volume.Copies ? throw new OutdatedReplicaException(why) : why);
+                return;
+            }
+
+            _segment!.Read(payload, Take);
+            _failures = 0;
         }
 
-        public volatile bool IsLate;
+        rest.CopyTo(_received);
+        _length = rest.Length;
+    }
+
+    /// <remarks>A stream that begins inside a long record brings all its parts.</remarks>
+    private void Take(in LogEntry entry)
+    {
+        if (entry.End.Value > _last)
+        {
+            Entries.Enqueue(new TailEntry(entry.Kind, entry.PrevEnd, entry.Start, entry.End, entry.GroupMask, entry.Body.ToArray()));
+            _last = entry.End.Value;
+        }
+    }
+
+    private void Leave(string why)
+    {
+        _channel?.Dispose();
+        (_channel, _failedAt) = (null, Environment.TickCount64);
+        if (_failures++ == 0)
+        {
+            logger.LogMovesOn(group, _segment!.Name, why);
+        }
     }
 }

@@ -1,78 +1,79 @@
-using System.Runtime.CompilerServices;
-using System.Threading.Channels;
 using Redoubt.Compute.Volume;
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Replica;
 
-/// <summary>Follows the volume's durable log: the records of all groups, each once, in the order in which PostgreSQL wrote them.</summary>
+/// <summary>Follows the volume's durable log: the records of all groups, each once, in the order in which PostgreSQL wrote them. For one thread.</summary>
+/// <remarks>A group is read only when all that came of it was taken. So what a slow reader, or one that waits for another group, is behind by stays in storage.</remarks>
 /// <param name="volume">Knows the copies.</param>
+/// <param name="from">The first record is the one that ends above it.</param>
 /// <param name="logger">Told when a copy changes.</param>
-internal sealed class LogTail(VolumeWatch volume, ILogger logger)
+internal sealed class LogTail(VolumeWatch volume, Lsn from, ILogger logger) : IDisposable
 {
-    private const int BatchesAhead = 64;
+    private readonly GroupTail[] _groups = [.. Enumerable.Range(0, volume.Groups).Select(g => new GroupTail(volume, g, from, logger))];
+    private readonly PollFd[] _polled = new PollFd[volume.Groups + 1];
+    private bool _hasBegun;
 
-    /// <summary>Entries from the record on that ends above a position; waits for more for ever.</summary>
+    /// <summary>End of the last entry taken.</summary>
+    public Lsn Position { get; private set; } = from;
+
+    /// <summary>Waits for something to come, which need not be a whole entry.</summary>
+    /// <param name="timeoutMs">How long; connecting to a copy comes on top.</param>
+    /// <param name="alsoFor">A descriptor that ends the wait by being readable; -1: none.</param>
     /// <exception cref="OutdatedReplicaException">Storage does not keep the log from there on.</exception>
-    public async IAsyncEnumerable<List<TailEntry>> ReadAsync(Lsn from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public void Receive(int timeoutMs, int alsoFor = -1)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-
-        // Who brings log goes on with it himself: waking another thread for each commit costs more than what it would do.
-        var incoming = Channel.CreateBounded<(int Group, List<TailEntry> Entries)>(new BoundedChannelOptions(BatchesAhead) { SingleReader = true, AllowSynchronousContinuations = true });
-        var waiting = new Queue<TailEntry>[volume.Groups];
-        var tails = Enumerable.Range(0, volume.Groups).Select(g =>
+        for (int g = 0; g < _groups.Length; g++)
         {
-            waiting[g] = new Queue<TailEntry>();
-            return Task.Run(() => new GroupTail(volume, g, logger).FollowAsync(from, incoming.Writer, stop.Token), CancellationToken.None);
-        }).ToArray();
-        _ = Task.WhenAny(tails).Unwrap().ContinueWith(t => incoming.Writer.TryComplete(t.Exception?.InnerException), TaskScheduler.Default);
-        try
-        {
-            Lsn at = from;
-            bool begun = false;
-            await foreach (var (group, entries) in incoming.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            bool isWanted = _groups[g].Entries.Count == 0;
+            _polled[g] = new PollFd { Fd = isWanted ? _groups[g].Connect() : -1, Events = NativePoll.Readable };
+            if (isWanted && _polled[g].Fd < 0)
             {
-                entries.ForEach(waiting[group].Enqueue);
-                var ready = new List<TailEntry>(entries.Count);
-                while (Next(waiting, at, begun) is { } entry)
-                {
-                    ready.Add(entry);
-                    (at, begun) = (entry.End, true);
-                }
-
-                if (ready.Count > 0)
-                {
-                    yield return ready;
-                }
+                timeoutMs = Math.Min(timeoutMs, GroupTail.PauseMs);
             }
         }
-        finally
+
+        _polled[^1] = new PollFd { Fd = alsoFor, Events = NativePoll.Readable };
+        NativePoll.Wait(_polled, timeoutMs);
+        for (int g = 0; g < _groups.Length; g++)
         {
-            await stop.CancelAsync().ConfigureAwait(false);
-            await Task.WhenAll(tails).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_polled[g].Returned != 0)
+            {
+                _groups[g].Receive();
+            }
+            else if (_polled[g].Fd >= 0)
+            {
+                _groups[g].NoteSilence();
+            }
         }
     }
 
-    /// <summary>The entry that continues the log, from whichever group has it; the first may have begun before the position. The volume's
-    /// first record is in group 0, wherever it begins.</summary>
-    private static TailEntry? Next(Queue<TailEntry>[] waiting, Lsn at, bool begun)
+    /// <summary>The entry that continues the log, from whichever group has it; false: it has not come.</summary>
+    public bool TryTake(out TailEntry entry)
     {
-        TailEntry? found = null;
-        foreach (var queue in waiting)
+        for (int g = 0; g < _groups.Length; g++)
         {
-            while (begun && queue.TryPeek(out var old) && old.End <= at)
+            var entries = _groups[g].Entries;
+            while (_hasBegun && entries.TryPeek(out var old) && old.End <= Position)
             {
-                queue.Dequeue(); // another group had it too
+                entries.Dequeue(); // taken, from this group or another
             }
 
-            if (found is null && queue.TryPeek(out var next)
-                && (begun ? next.Follows(at) : at.Value < VdlRecovery.FirstRecord ? queue == waiting[0] : !next.ContinuesRecord && next.Start <= WalAddress.NextRecordStart(at)))
+            if (entries.TryPeek(out entry) && (_hasBegun ? entry.Follows(Position) : IsFirst(entry, g)))
             {
-                found = next;
+                (Position, _hasBegun) = (entry.End, true);
+                return true;
             }
         }
 
-        return found;
+        entry = default;
+        return false;
     }
+
+    public void Dispose() => Array.ForEach(_groups, static g => g.Dispose());
+
+    /// <summary>It may have begun before the position. The volume's first record is in group 0, wherever it begins.</summary>
+    private bool IsFirst(in TailEntry entry, int group) =>
+        Position.Value < VdlRecovery.FirstRecord ? group == 0 : !entry.ContinuesRecord && entry.Start <= WalAddress.NextRecordStart(Position);
 }

@@ -101,8 +101,8 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
     /// <param name="catalogXmin">The same for catalogs.</param>
     public void Needs(ulong xmin, ulong catalogXmin) => volume.Xmin = xmin == 0 || catalogXmin == 0 ? Math.Max(xmin, catalogXmin) : Math.Min(xmin, catalogXmin);
 
-    /// <summary>PostgreSQL says how far it has replayed.</summary>
-    public void Replayed(Lsn lsn)
+    /// <summary>PostgreSQL says how far it had replayed at a time.</summary>
+    public void Replayed(Lsn lsn, DateTimeOffset at)
     {
         lock (_gate)
         {
@@ -114,7 +114,7 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
             _replayed = lsn;
             while (_commits.TryPeek(out var commit) && commit.End <= lsn)
             {
-                _lagMs = (DateTimeOffset.UtcNow - commit.At).TotalMilliseconds;
+                _lagMs = (at - commit.At).TotalMilliseconds;
                 _commits.Dequeue();
             }
         }

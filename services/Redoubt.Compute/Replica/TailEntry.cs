@@ -6,11 +6,9 @@ namespace Redoubt.Compute.Replica;
 /// <summary>A log entry that outlives the frame that it came in; its members are those of <see cref="LogEntry"/>.</summary>
 internal readonly record struct TailEntry(LogEntryKind Kind, Lsn PrevEnd, Lsn Start, Lsn End, ulong GroupMask, byte[] Body)
 {
-    private static readonly DateTimeOffset PostgresEpoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     /// <summary>When the transaction committed that it ends; null: it commits none.</summary>
     public DateTimeOffset? CommittedAt =>
-        Kind == LogEntryKind.WalRecord && new WalRecord(Start, End, Body).CommitTime is { } time ? PostgresEpoch.AddTicks(time * TimeSpan.TicksPerMicrosecond) : null;
+        Kind == LogEntryKind.WalRecord && new WalRecord(Start, End, Body).CommitTime is { } time ? PostgresTime.Of(time) : null;
 
     /// <summary>True when it goes on with a record whose first bytes came before.</summary>
     public bool ContinuesRecord => Kind.IsPart() && PrevEnd > Start;

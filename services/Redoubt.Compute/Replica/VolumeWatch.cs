@@ -241,6 +241,10 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             var request = new AttendRequest { Segment = copy.Segment.Id, Replica = _options.Name, ReadPoint = readPoint, WantsCheckpoint = wantsCheckpoint, Xmin = Xmin };
             var reply = await copy.Segment.Process.Client.AttendAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
             copy.Heard(reply);
+            foreach (var member in reply.State.Members)
+            {
+                _copies[copy.Segment.Group][member.Copy].Segment.Follow(member);
+            }
         }
         catch (RpcException)
         {

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Net.Sockets;
 using Redoubt.Processes;
-using Redoubt.Wal;
+using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// What PostgreSQL's walreceiver takes for a primary: the agent, on a unix socket, with storage's durable log [I]. Each connection follows the log by itself.
+/// What PostgreSQL's walreceiver takes for a primary: the agent, on a unix socket, with storage's durable log [I]. Each connection follows the log by itself, on a thread of its own.
 /// </summary>
 internal sealed class WalSender : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class WalSender : IAsyncDisposable
     private readonly string _folder;
     private readonly Socket _listener;
     private readonly CancellationTokenSource _stop = new();
-    private readonly Func<WalSenderSession> _makeSession;
+    private readonly Func<WalReceiver, WalSenderSession> _makeSession;
     private readonly ILogger _logger;
     private readonly TaskCompletionSource<string> _outdated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _accepting;
@@ -26,7 +26,7 @@ internal sealed class WalSender : IAsyncDisposable
     /// <param name="owner">That user.</param>
     /// <param name="makeSession">Serves one connection.</param>
     /// <param name="logger">Told when one ends.</param>
-    public WalSender(string folder, OsAccount owner, Func<WalSenderSession> makeSession, ILogger logger)
+    public WalSender(string folder, OsAccount owner, Func<WalReceiver, WalSenderSession> makeSession, ILogger logger)
     {
         _folder = folder;
         _makeSession = makeSession;
@@ -68,39 +68,38 @@ internal sealed class WalSender : IAsyncDisposable
             {
                 var socket = await _listener.AcceptAsync(_stop.Token).ConfigureAwait(false);
                 sessions.RemoveAll(s => s.IsCompleted);
-                sessions.Add(Task.Run(() => ServeAsync(socket)));
+                sessions.Add(Task.Factory.StartNew(() => Serve(socket), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
             }
-            catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
+            catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException or TaskSchedulerException)
             {
-                // The end, or the walreceiver has gone already: it comes again.
+                // The end, the walreceiver has gone already, or there is no thread for it: it comes again.
             }
         }
 
         await Task.WhenAll(sessions).ConfigureAwait(false);
     }
 
-    private async Task ServeAsync(Socket socket)
+    private void Serve(Socket socket)
     {
-        using (socket)
+        using var channel = new StreamChannel(socket);
+        using var ending = _stop.Token.Register(channel.Break);
+        try
         {
-            try
-            {
-                using var session = _makeSession();
-                await session.RunAsync(socket, _stop.Token).ConfigureAwait(false);
-            }
-            catch (OutdatedReplicaException e)
-            {
-                _outdated.TrySetResult(e.Message);
-            }
-            catch (OperationCanceledException)
-            {
-                // The replica ends.
-            }
-            catch (Exception e)
-            {
-                // The walreceiver sees its connection end, and comes again.
-                _logger.WalReceiverGone(e.Message);
-            }
+            using var session = _makeSession(new WalReceiver(channel));
+            session.Run();
+        }
+        catch (OutdatedReplicaException e)
+        {
+            _outdated.TrySetResult(e.Message);
+        }
+        catch (Exception e) when (e is EndOfStreamException || _stop.IsCancellationRequested)
+        {
+            // It ends, or the replica does.
+        }
+        catch (Exception e)
+        {
+            // The walreceiver sees its connection end, and comes again.
+            _logger.WalReceiverGone(e.Message);
         }
     }
 }

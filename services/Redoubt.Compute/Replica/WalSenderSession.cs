@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using Redoubt.Compute.Cache;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -13,98 +13,47 @@ namespace Redoubt.Compute.Replica;
 /// One walreceiver's connection: the sender's side of PostgreSQL's streaming replication protocol (protocol-replication.html), as far as a physical standby
 /// uses it: IDENTIFY_SYSTEM, START_REPLICATION, log and keepalives one way, status updates the other.
 /// </summary>
+/// <param name="receiver">The other side.</param>
 /// <param name="control">System identifier and timeline, and from where on PostgreSQL replays.</param>
 /// <param name="version">PostgreSQL's.</param>
-/// <param name="tail">Storage's durable log.</param>
+/// <param name="follow">Storage's durable log from a position on.</param>
 /// <param name="progress">Told what is sent and replayed.</param>
 /// <param name="facts">Told of each record before PostgreSQL has it.</param>
 /// <param name="pages">Has the pages that it changes there by then; the session's own.</param>
-internal sealed partial class WalSenderSession(ControlState control, PgVersion version, LogTail tail, ReplicaProgress progress, LogFacts facts, ReplayPages pages) : IDisposable
+internal sealed partial class WalSenderSession(
+    WalReceiver receiver, ControlState control, PgVersion version, Func<Lsn, LogTail> follow, ReplicaProgress progress, LogFacts facts, ReplayPages pages) : IDisposable
 {
-    private const int ProtocolVersion = 196608;
-    private const int MaxStartup = 10_000;
-    private const int MaxMessage = 1 << 20;
-    private const int MostLogAtOnce = 128 << 10; // MAX_SEND_SIZE, walsender.c
-    private const int LogHeaderLength = 1 + 4 + 25;
-    private static readonly TimeSpan AskWhileBehind = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan AskWhileIdle = TimeSpan.FromSeconds(1);
-    private static readonly DateTime PostgresEpoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
-    private readonly SemaphoreSlim _sending = new(1);
-    private ulong _sent;
+    private const int AskWhileBehindMs = 100;
+    private const int AskWhileIdleMs = 1_000;
 
-    /// <summary>Serves it until it ends.</summary>
+    /// <summary>PostgreSQL answers each piece of log three times: written, flushed, replayed. For so long after one, its answers wake nobody and are read with the next.</summary>
+    private const int AnswersGatherMs = 10;
+    private readonly List<(Lsn, DateTimeOffset)> _commits = [];
+    private long _askedAt = Environment.TickCount64;
+
+    /// <summary>Serves it; ends by an exception only.</summary>
+    /// <exception cref="EndOfStreamException">The walreceiver has gone.</exception>
     /// <exception cref="OutdatedReplicaException">Storage does not keep the log that it asks for.</exception>
-    public async Task RunAsync(Socket socket, CancellationToken cancellationToken)
+    public void Run()
     {
-        await using var stream = new NetworkStream(socket);
-        if (!await GreetAsync(stream, cancellationToken).ConfigureAwait(false))
+        receiver.Greet();
+        while (receiver.TryRead('Q', waits: true, out var body))
         {
-            return;
-        }
-
-        while (await ReadMessageAsync(stream, cancellationToken).ConfigureAwait(false) is var (type, body) && type == 'Q')
-        {
-            string query = Encoding.UTF8.GetString(body.AsSpan(0, Math.Max(0, body.Length - 1)));
+            string query = Encoding.UTF8.GetString(body.TrimEnd((byte)0));
             if (StartPattern().Match(query) is { Success: true } start)
             {
-                await StreamAsync(stream, Lsn.Parse(start.Groups[1].Value), cancellationToken).ConfigureAwait(false);
-                return;
+                Stream(Lsn.Parse(start.Groups[1].Value));
             }
-
-            await stream.WriteAsync(query.StartsWith("IDENTIFY_SYSTEM", StringComparison.Ordinal) ? Identity() : Refusal(query), cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    public void Dispose()
-    {
-        pages.Dispose();
-        _sending.Dispose();
-    }
-
-    private static async Task<bool> GreetAsync(NetworkStream stream, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var header = new byte[8];
-            await stream.ReadExactlyAsync(header, cancellationToken).ConfigureAwait(false);
-            int length = BinaryPrimitives.ReadInt32BigEndian(header), code = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(4));
-            if (length is < 8 or > MaxStartup)
+            else
             {
-                return false;
+                receiver.Send(query.StartsWith("IDENTIFY_SYSTEM", StringComparison.Ordinal) ? Identity() : Refusal(query));
             }
-
-            await stream.ReadExactlyAsync(new byte[length - 8], cancellationToken).ConfigureAwait(false);
-            if (code == ProtocolVersion)
-            {
-                var hello = new ReplicationMessages();
-                hello.Add('R', 0);
-                hello.AddText('S', "server_encoding", "UTF8");
-                hello.AddText('S', "client_encoding", "UTF8");
-                hello.Add('K', 0, 0);
-                hello.AddReady();
-                await stream.WriteAsync(hello.Bytes, cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-
-            await stream.WriteAsync("N"u8.ToArray(), cancellationToken).ConfigureAwait(false); // no TLS on this socket
         }
     }
 
-    private static async Task<(char Type, byte[] Body)> ReadMessageAsync(NetworkStream stream, CancellationToken cancellationToken)
-    {
-        var header = new byte[5];
-        if (await stream.ReadAtLeastAsync(header, 5, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) < 5)
-        {
-            return ('X', []);
-        }
+    public void Dispose() => pages.Dispose();
 
-        int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4;
-        var body = length is >= 0 and <= MaxMessage ? new byte[length] : throw new InvalidDataException($"a message of {length} bytes is not legal here");
-        await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
-        return ((char)header[0], body);
-    }
-
-    private ReadOnlyMemory<byte> Identity()
+    private ReplicationMessages Identity()
     {
         var answer = new ReplicationMessages();
         answer.AddRow(
@@ -115,164 +64,131 @@ internal sealed partial class WalSenderSession(ControlState control, PgVersion v
             ]);
         answer.AddText('C', "IDENTIFY_SYSTEM");
         answer.AddReady();
-        return answer.Bytes;
+        return answer;
     }
 
-    private static ReadOnlyMemory<byte> Refusal(string query)
+    private static ReplicationMessages Refusal(string query)
     {
         var answer = new ReplicationMessages();
         answer.AddError("0A000", $"the log of this cluster is storage's: a replica is not asked for '{query}'");
         answer.AddReady();
-        return answer.Bytes;
+        return answer;
     }
 
-    private async Task StreamAsync(NetworkStream stream, Lsn from, CancellationToken cancellationToken)
+    private void Stream(Lsn from)
     {
         var begin = new ReplicationMessages();
         begin.AddCopyBoth();
-        await stream.WriteAsync(begin.Bytes, cancellationToken).ConfigureAwait(false);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] tasks = [SendLogAsync(stream, from, stop.Token), ListenAsync(stream, stop.Token), AskAsync(stream, stop.Token)];
-        var first = await Task.WhenAny(tasks).ConfigureAwait(false);
-        await stop.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first.ConfigureAwait(false);
-    }
-
-    private async Task SendLogAsync(NetworkStream stream, Lsn from, CancellationToken cancellationToken)
-    {
+        receiver.Send(begin);
         var image = new LogImage(version, control.Timeline, control.SystemIdentifier, from);
 
         // PostgreSQL asks from a file's start, and of what is before the log that it replays it looks at the file's first header only.
-        ulong until = progress.Until?.Value ?? ulong.MaxValue;
         Lsn needed = control.LastOnlineCheckpointRedo;
         if (WalAddress.PageStart(needed) > from + WalAddress.PageSize)
         {
             image.FillTo(from + WalAddress.PageSize);
-            await SendAsync(stream, image, cancellationToken).ConfigureAwait(false);
+            Send(image);
             image = new LogImage(version, control.Timeline, control.SystemIdentifier, WalAddress.PageStart(needed));
         }
 
-        await foreach (var entries in tail.ReadAsync(needed > from ? needed : from, cancellationToken).ConfigureAwait(false))
+        using (var tail = follow(needed > from ? needed : from))
         {
-            var commits = new List<(Lsn, DateTimeOffset)>();
-            foreach (var entry in entries.TakeWhile(e => e.End.Value <= until))
-            {
-                if (entry.Kind == LogEntryKind.WalRecord)
-                {
-                    var record = new WalRecord(entry.Start, entry.End, entry.Body);
-                    if (control.IsOutgrownBy(record))
-                    {
-                        // PostgreSQL would stop replaying and wait for somebody.
-                        throw new OutdatedReplicaException("the primary's parameters have grown, and a replica's may not be smaller");
-                    }
-
-                    facts.Follow(version, record);
-                    pages.Expect(record);
-                }
-
-                image.Add(entry.Start, entry.End, entry.Body);
-                if (entry.CommittedAt is { } at)
-                {
-                    commits.Add((entry.End, at));
-                }
-            }
-
-            pages.Fetch();
-            progress.Sent(image.Position, commits);
-            await SendAsync(stream, image, cancellationToken).ConfigureAwait(false);
-            if (image.Position.Value >= until)
-            {
-                break;
-            }
+            Relay(tail, image, progress.Until ?? new Lsn(ulong.MaxValue));
         }
 
-        await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false); // the past does not go on
-    }
-
-    /// <summary>Sends what the image has: XLogData, <c>w</c>, start, end of the log, time.</summary>
-    private async Task SendAsync(NetworkStream stream, LogImage image, CancellationToken cancellationToken)
-    {
-        await _sending.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            ulong at = image.Position.Value - (ulong)image.Bytes.Length;
-            while (image.Take(MostLogAtOnce) is { IsEmpty: false } bytes)
-            {
-                var message = new byte[LogHeaderLength + bytes.Length];
-                message[0] = (byte)'d';
-                BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), message.Length - 1);
-                message[5] = (byte)'w';
-                BinaryPrimitives.WriteUInt64BigEndian(message.AsSpan(6), at);
-                BinaryPrimitives.WriteUInt64BigEndian(message.AsSpan(14), image.Position.Value);
-                BinaryPrimitives.WriteInt64BigEndian(message.AsSpan(22), Now());
-                bytes.CopyTo(message.AsMemory(LogHeaderLength));
-                await stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
-                at += (ulong)bytes.Length;
-            }
-
-            _sent = at;
-        }
-        finally
-        {
-            _sending.Release();
-        }
-    }
-
-    /// <summary>Asks how far PostgreSQL has replayed. When it has replayed all that it has, it says so itself (<c>WalRcvForceReply</c> in xlogrecovery.c).</summary>
-    private async Task AskAsync(NetworkStream stream, CancellationToken cancellationToken)
-    {
-        long asked = Environment.TickCount64;
+        // The past does not go on.
         while (true)
         {
-            await Task.Delay(AskWhileBehind, cancellationToken).ConfigureAwait(false);
-            if (!progress.IsBehind && Environment.TickCount64 - asked < AskWhileIdle.TotalMilliseconds)
+            NativePoll.Wait([new PollFd { Fd = receiver.Descriptor, Events = NativePoll.Readable }], AskWhileBehindMs);
+            Listen(image.Position);
+        }
+    }
+
+    private void Relay(LogTail tail, LogImage image, Lsn until)
+    {
+        for (bool any = false; tail.Position < until;)
+        {
+            tail.Receive(any ? AnswersGatherMs : AskWhileBehindMs, alsoFor: any ? -1 : receiver.Descriptor);
+            for (any = false; tail.TryTake(out var entry) && entry.End <= until; any = true)
             {
-                continue;
+                Add(entry, image);
             }
 
-            asked = Environment.TickCount64;
-            var message = new byte[1 + 4 + 18];
-            message[0] = (byte)'d';
-            BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), message.Length - 1);
-            message[5] = (byte)'k';
-            BinaryPrimitives.WriteUInt64BigEndian(message.AsSpan(6), Volatile.Read(ref _sent));
-            BinaryPrimitives.WriteInt64BigEndian(message.AsSpan(14), Now());
-            message[22] = 1;
-            await _sending.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
+            if (any)
             {
-                await stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
+                pages.Fetch();
+                progress.Sent(image.Position, _commits);
+                _commits.Clear();
+                Send(image);
             }
-            finally
+            else
             {
-                _sending.Release();
+                Listen(image.Position);
             }
         }
     }
 
-    /// <summary>Status updates: <c>r</c>, written, flushed, applied, time, whether to answer; and what queries need: <c>h</c>, time, xmin and its epoch, the same for
-    /// catalogs. Returns when the walreceiver ends.</summary>
-    private async Task ListenAsync(NetworkStream stream, CancellationToken cancellationToken)
+    private void Add(in TailEntry entry, LogImage image)
     {
-        while (await ReadMessageAsync(stream, cancellationToken).ConfigureAwait(false) is var (type, body) && type == 'd')
+        if (entry.Kind == LogEntryKind.WalRecord)
+        {
+            var record = new WalRecord(entry.Start, entry.End, entry.Body);
+            if (control.IsOutgrownBy(record))
+            {
+                // PostgreSQL would stop replaying and wait for somebody.
+                throw new OutdatedReplicaException("the primary's parameters have grown, and a replica's may not be smaller");
+            }
+
+            facts.Follow(version, record);
+            pages.Expect(record);
+        }
+
+        image.Add(entry.Start, entry.End, entry.Body);
+        if (entry.CommittedAt is { } at)
+        {
+            _commits.Add((entry.End, at));
+        }
+    }
+
+    /// <summary>Sends what the image has. A walreceiver whose answers nobody reads takes no more, so they are read in between.</summary>
+    private void Send(LogImage image)
+    {
+        ulong at = image.Position.Value - (ulong)image.Bytes.Length;
+        while (image.Take(WalReceiver.MostLogAtOnce) is { IsEmpty: false } bytes)
+        {
+            receiver.SendLog(bytes.Span, new Lsn(at), image.Position);
+            at += (ulong)bytes.Length;
+            Listen(image.Position);
+        }
+    }
+
+    /// <summary>Takes status updates: <c>r</c>, written, flushed, applied, time, whether to answer; and what queries need: <c>h</c>, time, xmin and its epoch, the same for
+    /// catalogs. Asks for one now and then; when PostgreSQL has replayed all that it has, it says so itself (<c>WalRcvForceReply</c> in xlogrecovery.c).</summary>
+    private void Listen(Lsn logEnd)
+    {
+        while (receiver.TryRead('d', waits: false, out var body))
         {
             if (body.Length >= 34 && body[0] == 'r')
             {
-                progress.Replayed(new Lsn(BinaryPrimitives.ReadUInt64BigEndian(body.AsSpan(17))));
+                long saidAt = BinaryPrimitives.ReadInt64BigEndian(body[25..]);
+                progress.Replayed(new Lsn(BinaryPrimitives.ReadUInt64BigEndian(body[17..])), PostgresTime.Of(saidAt));
             }
             else if (body.Length >= 25 && body[0] == 'h')
             {
-                progress.Needs(Transaction(body.AsSpan(9)), Transaction(body.AsSpan(17)));
+                progress.Needs(Transaction(body[9..]), Transaction(body[17..]));
             }
+        }
+
+        if (Environment.TickCount64 - _askedAt >= (progress.IsBehind ? AskWhileBehindMs : AskWhileIdleMs))
+        {
+            _askedAt = Environment.TickCount64;
+            receiver.Ask(logEnd);
         }
     }
 
     private static ulong Transaction(ReadOnlySpan<byte> from) => BinaryPrimitives.ReadUInt32BigEndian(from) is > 0 and var xid
         ? ((ulong)BinaryPrimitives.ReadUInt32BigEndian(from[4..]) << 32) | xid
         : 0;
-
-    private static long Now() => (DateTime.UtcNow - PostgresEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     [GeneratedRegex("^START_REPLICATION (?:SLOT \\S+ )?(?:PHYSICAL )?([0-9A-F]+/[0-9A-F]+)")]
     private static partial Regex StartPattern();

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
@@ -24,7 +23,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     public SegmentId Id { get; } = new() { Volume = volume, Group = (uint)group };
 
     /// <summary>Connects a raw stream and says hello.</summary>
-    /// <param name="magic">Which kind: <see cref="LogStream.Magic"/> or <see cref="PageStream.Magic"/>.</param>
+    /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>
     /// <param name="epoch">The caller's.</param>
     /// <param name="timeoutMs">For finding the process, for connecting, and for each send.</param>
     /// <exception cref="SocketException">The process does not answer.</exception>
@@ -35,7 +34,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     }
 
     /// <summary>Begins to connect a raw stream.</summary>
-    /// <param name="magic">Which kind: <see cref="LogStream.Magic"/> or <see cref="PageStream.Magic"/>.</param>
+    /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>
     /// <param name="epoch">The caller's.</param>
     /// <param name="timeoutMs">For finding the process, and for each send.</param>
     /// <exception cref="SocketException">The process cannot be found or reached.</exception>
@@ -87,7 +86,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         {
             positions.Clear();
             Read(
-                call.ResponseStream.Current.Frame,
+                call.ResponseStream.Current.Frame.Span,
                 (in LogEntry entry) => positions.Add(new LogPosition(entry.Start.Value, entry.End.Value, entry.PrevEnd.Value, entry.GroupMask, entry.Kind)));
             foreach (var position in positions)
             {
@@ -124,7 +123,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
             using var call = process.Client.FetchLog(new FetchLogRequest { Segment = Id, Epoch = epoch, From = from, To = to }, cancellationToken: cancellationToken);
             await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellationToken).ConfigureAwait(false))
             {
-                Read(chunk.Frame, each);
+                Read(chunk.Frame.Span, each);
             }
         }
         catch (RpcException e)
@@ -135,9 +134,9 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
 
     /// <summary>Takes the frames that a copy sent apart.</summary>
     /// <exception cref="SegmentUnavailableException">They are damaged: another copy has to be asked.</exception>
-    internal void Read(ByteString bytes, EntryAction each)
+    internal void Read(ReadOnlySpan<byte> bytes, EntryAction each)
     {
-        var rest = bytes.Span;
+        var rest = bytes;
         try
         {
             while (rest.Length > 0)

@@ -50,14 +50,6 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
 
     public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context) => Task.FromResult(host.Find(request.Segment).Attend(request));
 
-    public override async Task FollowLog(FollowLogRequest request, IServerStreamWriter<FollowedLog> stream, ServerCallContext context)
-    {
-        await foreach (var log in host.Find(request.Segment).FollowLogAsync(request, context.CancellationToken).ConfigureAwait(false))
-        {
-            await stream.WriteAsync(log, context.CancellationToken).ConfigureAwait(false);
-        }
-    }
-
     public override Task<SpillReply> PutSpill(PutSpillRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);

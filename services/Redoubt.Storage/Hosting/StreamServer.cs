@@ -8,7 +8,7 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>Raw streams on the gRPC port (docs/decisions/0008): writers' logs, computes' page reads, and page stores for peers. One blocking thread each.</summary>
+/// <summary>Raw streams on the gRPC port (docs/decisions/0008): writers' logs, computes' page reads, log for replicas, and page stores for peers. One blocking thread each.</summary>
 internal sealed class StreamServer(StorageOptions options, DrillState drills, ServedConnections served, Func<SegmentHost> host, ILogger logger)
 {
     private readonly ConcurrentDictionary<StreamChannel, bool> _channels = [];
@@ -25,7 +25,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
     internal ICollection<StreamChannel> Channels => _channels.Keys;
 
     /// <summary>True for the first bytes of a raw stream.</summary>
-    public static bool IsStream(uint magic) => magic is LogStream.Magic or PageStream.Magic or StoreStream.Magic;
+    public static bool IsStream(uint magic) => magic is LogStream.Magic or PageStream.Magic or TailStream.Magic or StoreStream.Magic;
 
     /// <summary>Serves a connection on a thread of its own, which then owns it.</summary>
     /// <returns>Null, or why not: one of <see cref="Refusals"/>.</returns>
@@ -43,7 +43,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
 
         _channels[channel] = true;
         _running.AddCount();
-        string name = hello.Magic switch { LogStream.Magic => "log-stream", PageStream.Magic => "page-stream", _ => "store-stream" };
+        string name = hello.Magic switch { LogStream.Magic => "log-stream", PageStream.Magic => "page-stream", TailStream.Magic => "tail-stream", _ => "store-stream" };
         if (ConnectionThread.TryStart(name, () => Run(channel, hello), StartThread))
         {
             return null;
@@ -76,6 +76,10 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
             {
                 channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
                 LogStreamHandler.Run(channel, segment, hello.Epoch, drills);
+            }
+            else if (hello.Magic == TailStream.Magic)
+            {
+                TailStreamHandler.Run(channel, segment, drills);
             }
             else if (hello.Magic == StoreStream.Magic)
             {

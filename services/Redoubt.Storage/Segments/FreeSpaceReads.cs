@@ -51,14 +51,14 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
         }
 
         long now = Environment.TickCount64;
-        long due = now - _freeSpaceAt;
-        if (due * context.Options.FreeSpacePagesPerSecond < HeapStripe.Blocks * 1_000L || now < _freeSpacePassAt)
+        long due = now - _freeSpaceAt, cost = HeapStripe.Blocks * 1_000L * context.Load.Slowdown;
+        if (due * context.Options.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt)
         {
             return false;
         }
 
         // Time saved up beyond a second is lost.
-        _freeSpaceAt = now - Math.Min(due - (HeapStripe.Blocks * 1_000L / context.Options.FreeSpacePagesPerSecond), 1_000);
+        _freeSpaceAt = now - Math.Min(due - (cost / context.Options.FreeSpacePagesPerSecond), 1_000);
         try
         {
             if (RefreshSome(HeapStripe.Blocks))

@@ -31,7 +31,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
     public bool CoalesceSome(int pages)
     {
-        if (context.Hydration.Current is not null || context.Handover.IsUnderWay)
+        if (context.Hydration.Current is not null)
         {
             return false;
         }
@@ -90,6 +90,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private void UpkeepOnce()
     {
         var (epoch, scl, applied, vdl, horizon) = ledger.Positions();
+        context.Load.Look(scl, Environment.TickCount64);
         context.Metrics.Positions(epoch, scl, applied, vdl, ledger.Log.Bytes);
         context.Metrics.Store(slot.Bytes, ledger.State().State == "repairing");
         context.Metrics.Pins(ledger.Pins);
@@ -139,7 +140,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             _removed += removed;
             _collectRows -= CollectSliceRows;
         }
-        while (_collectRows > 0 && !_collector.IsAtEnd && !context.Handover.IsUnderWay);
+        while (_collectRows > 0 && !_collector.IsAtEnd);
         reads.Repair(damaged);
 
         if (_collector.IsAtEnd && _removed > (context.Time.GetElapsedTime(_lastFlush) > FlushEvery ? 0 : low ? ManyRemovedWhenLow : ManyRemoved))

@@ -15,6 +15,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     private long _readRowBytes;
     private byte[] _rowsAt = [StoreKeys.Page];
     private LogPlace _logAt;
+    private long _logBudget;
     private bool _readAllOnce;
     private long _logRounds;
     private long _rowRounds;
@@ -26,26 +27,17 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     public void RunSafely()
     {
         long rate = context.Options.ScrubBytesPerSecond;
-        if (rate == 0 || context.Handover.IsUnderWay)
+        if (rate == 0)
         {
             return;
         }
 
         try
         {
-            // What the start took from indexes has not been read yet; what came since was checked when it came.
-            _lastAtStart ??= ledger.Log.Newest;
-            long left = _readAllOnce ? PerSecond(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond);
-            do
-            {
-                (_logAt, long bytes, _) = ledger.Scrub(_logAt, left);
-                context.Metrics.ScrubbedLog(bytes);
-                left -= bytes;
-            }
-            while (left > 0 && _logAt != default);
-            _logRounds += _logAt == default ? 1 : 0;
-            _readAllOnce |= _logAt == default || _logAt.File > _lastAtStart;
-            ReadRows(PerSecond(rate, _rowBytes));
+            ReadLog(rate);
+
+            // Before a round has counted the rows, and after a load, their files say more.
+            ReadRows(PerSecond(rate, Math.Max(_rowBytes, slot.Bytes)));
         }
         catch (Exception e)
         {
@@ -54,7 +46,27 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
         }
     }
 
-    private static long PerSecond(long rate, long all) => Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds));
+    /// <summary>Bytes to read of so many in all. A disk that has lied once is read at full pace, whatever else there is to do.</summary>
+    private long PerSecond(long rate, long all) =>
+        Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Load.Slowdown));
+
+    private void ReadLog(long rate)
+    {
+        // What the start took from indexes has not been read yet; what came since was checked when it came.
+        _lastAtStart ??= ledger.Log.Newest;
+
+        // No less is read at once than a frame may have: what was too much is owed.
+        _logBudget = Math.Min(_logBudget, 0) + (_readAllOnce ? PerSecond(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond));
+        for (bool ended = false; _logBudget > 0 && !ended;)
+        {
+            (_logAt, long bytes, _) = ledger.Scrub(_logAt, _logBudget);
+            context.Metrics.ScrubbedLog(bytes);
+            _logBudget -= bytes;
+            ended = _logAt == default;
+            _logRounds += ended ? 1 : 0;
+            _readAllOnce |= ended || _logAt.File > _lastAtStart;
+        }
+    }
 
     private void ReadRows(long budget)
     {
@@ -67,15 +79,15 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
             for (scan.Seek(_rowsAt); scan.Valid() && scan.GetKeySpan()[0] == StoreKeys.Page; scan.Next())
             {
                 var key = scan.GetKeySpan();
-                _rowsAt = key.ToArray();
                 if (bytes >= budget)
                 {
+                    _rowsAt = key.ToArray();
                     ended = false;
                     break;
                 }
 
                 var value = scan.GetValueSpan();
-                bytes += value.Length;
+                bytes += key.Length + value.Length;
                 var page = PageKey.Read(key[1..]);
                 try
                 {

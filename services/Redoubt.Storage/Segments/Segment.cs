@@ -42,7 +42,6 @@ internal sealed partial class Segment : IDisposable
     private readonly FreeSpaceReads _freeSpace;
     private readonly BootstrapReads _bootstrap;
     private readonly LogForPeers _logForPeers;
-    private readonly LogForReplicas _logForReplicas;
     private readonly StoreForPeers _storeForPeers;
     private readonly Joining _joining;
     private readonly Placing _placing;
@@ -90,7 +89,6 @@ internal sealed partial class Segment : IDisposable
         _bootstrap = new BootstrapReads(_context, _ledger, _reads);
         var retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
         _logForPeers = new LogForPeers(_ledger);
-        _logForReplicas = new LogForReplicas(_ledger);
         _pinned = new PinnedPages(_context, _ledger, _reads);
         _storeForPeers = new StoreForPeers(_context, _slot, retention);
         _placing = new Placing(_context, _ledger, peers);
@@ -150,7 +148,6 @@ internal sealed partial class Segment : IDisposable
     public void CloseAppend(AppendSession session)
     {
         _ledger.Leave(session);
-        _context.Handover.Begin();
         _hurry();
     }
 
@@ -278,8 +275,8 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="SegmentLedger.IsFollowed"/>
     public bool IsFollowed => _ledger.IsFollowed;
 
-    /// <inheritdoc cref="LogForReplicas.ReadAsync"/>
-    public IAsyncEnumerable<FollowedLog> FollowLogAsync(FollowLogRequest request, CancellationToken cancellation) => _logForReplicas.ReadAsync(request, cancellation);
+    /// <inheritdoc cref="LogForReplica"/>
+    public LogForReplica FollowLog(ulong from) => new(_ledger, from);
 
     /// <inheritdoc cref="StoreForPeers.Read"/>
     public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) => _storeForPeers.Read(held);
@@ -294,7 +291,7 @@ internal sealed partial class Segment : IDisposable
     public bool CoalesceSome(int pages) => _housekeeper.CoalesceSome(pages);
 
     /// <inheritdoc cref="FreeSpaceReads.RefreshSafely"/>
-    public bool RefreshFreeSpaceSafely() => !_context.Handover.IsUnderWay && _freeSpace.RefreshSafely();
+    public bool RefreshFreeSpaceSafely() => _freeSpace.RefreshSafely();
 
     /// <inheritdoc cref="Housekeeper.Upkeep"/>
     public void Upkeep() => _housekeeper.Upkeep();

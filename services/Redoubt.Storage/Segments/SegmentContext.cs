@@ -36,8 +36,8 @@ internal sealed record SegmentContext(
     /// <summary>Whether pages of another volume's snapshot are still being copied.</summary>
     public HydrationState Hydration { get; } = new();
 
-    /// <summary>Whether a new compute is expected.</summary>
-    public Handover Handover { get; } = new(TimeProvider.System);
+    /// <summary>Whether work that can wait should.</summary>
+    public WriteLoad Load { get; } = new();
 
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;

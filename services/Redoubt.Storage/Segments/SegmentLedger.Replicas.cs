@@ -7,32 +7,32 @@ namespace Redoubt.Storage.Segments;
 /// <content>What replicas ask: durable log as it comes, versions that are kept for them, a checkpoint to start from.</content>
 internal sealed partial class SegmentLedger
 {
-    private TaskCompletionSource? _moreDurable;
     private uint _checkpointsAsked;
-    private int _followers;
+    private ManualResetEventSlim[] _followers = [];
+    private ulong _followersKnow;
 
     /// <summary>How many checkpoints replicas have asked for since the process started; told to the writer, who has them made.</summary>
     public uint CheckpointsAsked => Volatile.Read(ref _checkpointsAsked);
 
     /// <summary>True while a replica follows the log here; told to the writer, whose log then comes here at once.</summary>
-    public bool IsFollowed => Volatile.Read(ref _followers) > 0;
+    public bool IsFollowed => Volatile.Read(ref _followers).Length > 0;
 
-    /// <summary>Completes when more log may have become durable than there is now.</summary>
-    public Task WhenMoreIsDurable
-    {
-        get
-        {
-            var mine = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return (Interlocked.CompareExchange(ref _moreDurable, mine, null) ?? mine).Task;
-        }
-    }
-
-    /// <summary>Replicas begin (1) or end (-1) to follow the log here.</summary>
-    public void Followed(int change)
+    /// <summary>A replica begins to follow the log here; its event is set whenever more has become durable.</summary>
+    public void AddFollower(ManualResetEventSlim more)
     {
         lock (_gate)
         {
-            _followers += change;
+            _followers = [.. _followers, more];
+            WakeWriters();
+        }
+    }
+
+    /// <summary>Ends what <see cref="AddFollower"/> began.</summary>
+    public void RemoveFollower(ManualResetEventSlim more)
+    {
+        lock (_gate)
+        {
+            _followers = Array.FindAll(_followers, f => f != more);
             WakeWriters();
         }
     }
@@ -67,6 +67,23 @@ internal sealed partial class SegmentLedger
         {
             AskForCheckpointLocked();
         }
+    }
+
+    private void WakeFollowers()
+    {
+        if (!IsFollowed)
+        {
+            return;
+        }
+
+        ManualResetEventSlim[] woken;
+        lock (_gate)
+        {
+            woken = _core.ApplyLimit == _followersKnow ? [] : _followers;
+            _followersKnow = _core.ApplyLimit;
+        }
+
+        Array.ForEach(woken, static more => more.Set());
     }
 
     private void AskForCheckpointLocked()

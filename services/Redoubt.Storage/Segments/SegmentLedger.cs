@@ -48,7 +48,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         _context = context;
         _kick = () =>
         {
-            Interlocked.Exchange(ref _moreDurable, null)?.TrySetResult();
+            WakeFollowers();
             kick();
         };
         _hasPeers = context.Options.Segments.Count > 1;
