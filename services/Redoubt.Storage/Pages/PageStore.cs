@@ -184,6 +184,9 @@ internal sealed class PageStore : IDisposable
     /// <inheritdoc cref="RocksDb.VerifyTables"/>
     public void VerifyTables() => _db.VerifyTables();
 
+    /// <inheritdoc cref="RocksDb.EndIdleReads"/>
+    public void EndIdleReads() => _db.EndIdleReads();
+
     /// <inheritdoc cref="RocksDb.FitMerges"/>
     public void FitMerges(long freeBytes) => _db.FitMerges(freeBytes);
 

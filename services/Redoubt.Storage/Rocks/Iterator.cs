@@ -1,7 +1,10 @@
 namespace Redoubt.Storage.Rocks;
 
 /// <summary>A cursor over a consistent view. Dispose it before the database closes; keys and values last until the next move.</summary>
-internal sealed unsafe class Iterator(nint handle) : IDisposable
+/// <param name="handle">RocksDB's.</param>
+/// <param name="idle">Gets it afterwards, unless it may have failed; null: nobody does.</param>
+/// <param name="made">See <see cref="IdleIterators.Take"/>.</param>
+internal sealed unsafe class Iterator(nint handle, IdleIterators? idle = null, (ulong Sequence, int Round) made = default) : IDisposable
 {
     private nint _handle = handle;
 
@@ -59,10 +62,11 @@ internal sealed unsafe class Iterator(nint handle) : IDisposable
 
     public void Dispose()
     {
-        if (_handle != 0)
+        if (_handle != 0 && !(idle is not null && Valid() && idle.TryKeep(_handle, made)))
         {
             RocksNative.rocksdb_iter_destroy(_handle);
-            _handle = 0;
         }
+
+        _handle = 0;
     }
 }

@@ -30,7 +30,9 @@ internal sealed unsafe class RocksDb : IDisposable
     private readonly nint _flush = RocksNative.rocksdb_flushoptions_create();
     private readonly nint _options;
     private readonly string _folder;
+    private readonly IdleIterators _idle = new();
     private nint _handle;
+    private volatile bool _hasTakenFiles;
     private bool _collectsBlobs;
     private double _blobShare = 1;
     private int _newTables = MostNewTables;
@@ -193,6 +195,7 @@ internal sealed unsafe class RocksDb : IDisposable
     /// <exception cref="RocksDbException">It is refused.</exception>
     public void Take(SortedFile file)
     {
+        _hasTakenFiles = true;
         try
         {
             Take(file, isLowest: true);
@@ -268,7 +271,20 @@ internal sealed unsafe class RocksDb : IDisposable
 
     /// <summary>A consistent view.</summary>
     /// <param name="fillCache">False for a pass over much, which should not push out what is read often.</param>
-    public Iterator NewIterator(bool fillCache) => new(RocksNative.rocksdb_create_iterator(Handle, fillCache ? _reads : _scans));
+    public Iterator NewIterator(bool fillCache)
+    {
+        // A file that is taken over moves no sequence number.
+        if (!fillCache || _hasTakenFiles)
+        {
+            return new Iterator(RocksNative.rocksdb_create_iterator(Handle, fillCache ? _reads : _scans));
+        }
+
+        nint used = _idle.Take(RocksNative.rocksdb_get_latest_sequence_number(Handle), out var made);
+        return new Iterator(used != 0 ? used : RocksNative.rocksdb_create_iterator(Handle, _reads), _idle, made);
+    }
+
+    /// <summary>Lets go of the memory and files that finished reads still hold (<see cref="IdleIterators"/>).</summary>
+    public void EndIdleReads() => _idle.Clear();
 
     /// <summary>A consistent view for a pass over much, in which values that stand in blob files are empty.</summary>
     public Iterator NewWalk() => new(RocksNative.rocksdb_create_iterator(Handle, _walks));
@@ -277,6 +293,7 @@ internal sealed unsafe class RocksDb : IDisposable
     {
         if (_handle != 0)
         {
+            _idle.Clear();
             RocksNative.rocksdb_close(_handle);
             _handle = 0;
         }
@@ -375,7 +392,7 @@ internal sealed unsafe class RocksDb : IDisposable
             RocksNative.Check(error);
         }
 
-        RocksNative.rocksdb_options_set_blob_cache(options, cache.Handle);
+        // They have no cache: who has read a page keeps it, and the blocks that it would push out serve many.
         RocksNative.rocksdb_options_set_enable_blob_gc(options, 0);
         RocksNative.rocksdb_options_set_blob_gc_age_cutoff(options, 1);
         RocksNative.rocksdb_options_set_blob_gc_force_threshold(options, LittleGarbage);

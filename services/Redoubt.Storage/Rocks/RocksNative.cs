@@ -164,9 +164,6 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_set_options(nint db, int count, byte** names, byte** values, byte** error);
 
     [LibraryImport(Library)]
-    public static partial void rocksdb_options_set_blob_cache(nint options, nint cache);
-
-    [LibraryImport(Library)]
     public static partial void rocksdb_options_add_compact_on_deletion_collector_factory(nint options, nuint window, nuint deletions);
 
     [LibraryImport(Library)]
@@ -276,6 +273,9 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Library)]
     public static partial nint rocksdb_create_iterator(nint db, nint options);
+
+    [LibraryImport(Library)]
+    public static partial ulong rocksdb_get_latest_sequence_number(nint database);
 
     [LibraryImport(Library)]
     public static partial void rocksdb_iter_destroy(nint iterator);

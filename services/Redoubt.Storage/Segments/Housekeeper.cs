@@ -94,6 +94,9 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         context.Metrics.Positions(epoch, scl, applied, vdl, ledger.Log.Bytes);
         context.Metrics.Store(slot.Bytes, ledger.State().State == "repairing");
         context.Metrics.Pins(ledger.Pins);
+
+        // Before anything that fails on a full disk.
+        slot.EndIdleReads();
         ledger.TellPins();
         ledger.PersistHorizon();
         ledger.MarkLog(MarkWhenIdle);

@@ -33,6 +33,16 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
         }
     }
 
+    /// <inheritdoc cref="PageStore.EndIdleReads"/>
+    public void EndIdleReads()
+    {
+        if (Volatile.Read(ref _held) is { } held && held.Store.TryAcquire())
+        {
+            using var lease = new StoreLease(held.Store, held.Generation);
+            lease.Store.EndIdleReads();
+        }
+    }
+
     /// <summary>The store that counts, open until the lease is disposed.</summary>
     /// <exception cref="StoreCorruptException">It cannot be opened.</exception>
     /// <exception cref="SegmentNotReadyException">It is opened again, and somebody still reads the one from before.</exception>
