@@ -3,12 +3,13 @@
 # A fix that no schedule misses is one that the simulation does not express. Takes minutes; nothing here is changed.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
+[ $# -gt 0 ] || set -- "$here"/mutations/*.patch
+mapfile -t patches < <(realpath -- "$@")
 work=$(mktemp -d)
 trap 'git -C "$here" worktree remove --force "$work/tree" 2>/dev/null; rm -rf "$work"' EXIT
 git -C "$here" worktree add --quiet --detach "$work/tree" HEAD
 cd "$work/tree"
-[ $# -gt 0 ] || set -- "$here"/mutations/*.patch
-for patch in "$@"; do
+for patch in "${patches[@]}"; do
   git checkout --quiet -- .
   git apply "$patch"
   dotnet build services/Redoubt.Simulation -c Release --nologo -v quiet -p:RunAnalyzers=false >"$work/build" 2>&1 || { cat "$work/build"; exit 1; }

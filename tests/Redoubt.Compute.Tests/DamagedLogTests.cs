@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -17,15 +16,15 @@ public sealed class DamagedLogTests
         writer.Add(LogEntryKind.WalRecord, new Lsn(0x1000000), new Lsn(0x1000008), 1, [1, 2, 3]);
         byte[] frame = writer.Finish().ToArray();
         int entries = 0;
-        segment.Segment.Read(ByteString.CopyFrom(frame), (in LogEntry _) => entries++);
+        segment.Segment.Read(frame, (in LogEntry _) => entries++);
         Assert.Equal(1, entries);
         for (int i = 0; i < frame.Length; i++)
         {
             byte[] bad = [.. frame];
             bad[i] ^= 0x10;
-            Assert.Throws<SegmentUnavailableException>(() => segment.Segment.Read(ByteString.CopyFrom(bad), (in LogEntry _) => { }));
+            Assert.Throws<SegmentUnavailableException>(() => segment.Segment.Read(bad, (in LogEntry _) => { }));
         }
 
-        Assert.Throws<SegmentUnavailableException>(() => segment.Segment.Read(ByteString.CopyFrom(frame[..^1]), (in LogEntry _) => { }));
+        Assert.Throws<SegmentUnavailableException>(() => segment.Segment.Read(frame.AsSpan(..^1), (in LogEntry _) => { }));
     }
 }

@@ -11,6 +11,20 @@ public sealed class DataDirectoryTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
+    [Theory]
+    [InlineData(0, 3)]
+    [InlineData(long.MaxValue, 0)]
+    public void An_old_log_is_gone_at_once_and_freed_later_unless_room_is_short(long ampleRoom, long held)
+    {
+        string log = Path.Combine(_root, "pg_wal");
+        Directory.CreateDirectory(Path.Combine(log, "archive_status"));
+        File.WriteAllText(Path.Combine(log, "000000010000000000000001"), "log");
+        File.CreateSymbolicLink(Path.Combine(log, "link"), "nowhere");
+        using var deleted = new DeletedFolder(log, ampleRoom);
+        Assert.False(Directory.Exists(log));
+        Assert.Equal(held, deleted.Bytes);
+    }
+
     [Fact]
     public void What_is_discarded_takes_no_space_and_goes_later_and_links_are_not_followed()
     {

@@ -18,6 +18,8 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">Told when it cannot be had.</param>
 internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, Lsn first, Lsn end, DataDirectory directory, ILogger logger) : IAsyncDisposable
 {
+    /// <summary>Log that no slot asks for, up to 16 MiB, is fetched so much later: the first commits need processor and storage more.</summary>
+    private static readonly TimeSpan AfterTheStart = TimeSpan.FromSeconds(1);
     private readonly CancellationTokenSource _ending = new();
     private readonly Lsn _page = WalAddress.PageStart(first);
     private Task _keeping = Task.CompletedTask;
@@ -72,7 +74,7 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
     public void Keep(IReadOnlyList<Lsn> needed, LogPage page)
     {
         page.SetEarlierComes(true);
-        _keeping = Task.Run(() => KeepAsync([.. needed, WalAddress.SegmentStart(first)], page), CancellationToken.None);
+        _keeping = Task.Run(() => KeepAsync(needed, page), CancellationToken.None);
     }
 
     public async ValueTask DisposeAsync()
@@ -82,11 +84,12 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
         _ending.Dispose();
     }
 
-    private async Task KeepAsync(IReadOnlyList<Lsn> positions, LogPage page)
+    private async Task KeepAsync(IReadOnlyList<Lsn> needed, LogPage page)
     {
         try
         {
-            foreach (var position in positions)
+            await Task.Delay(needed.Count == 0 ? AfterTheStart : TimeSpan.Zero, _ending.Token).ConfigureAwait(false);
+            foreach (var position in needed.Append(WalAddress.SegmentStart(first)))
             {
                 await PutFileAsync(position, _ending.Token).ConfigureAwait(false);
             }
