@@ -21,7 +21,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         }
         while (volume.Vdl < VdlRecovery.FirstRecord);
 
-        Lsn at = moment.Lsn ?? LastCommit(moment.Time, cancellationToken);
+        Lsn at = moment.Lsn ?? await LocateAsync(moment.Time, cancellationToken).ConfigureAwait(false);
         if (at.Value > volume.Vdl)
         {
             throw new NoSuchMomentException($"there is no {at} yet: the log ends at {new Lsn(volume.Vdl)}");
@@ -49,30 +49,53 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             : throw new NoSuchMomentException($"no checkpoint was written before {at} that a replica can begin with; choose a later moment");
     }
 
-    /// <summary>End of the last commit up to a time.</summary>
-    private Lsn LastCommit(DateTimeOffset time, CancellationToken cancellationToken)
+    /// <summary>An LSN at which just those transactions have committed that had at a time.</summary>
+    private async Task<Lsn> LocateAsync(DateTimeOffset time, CancellationToken cancellationToken)
     {
-        ulong until = volume.Vdl;
-        Lsn found = default;
-        using var tail = new LogTail(volume, new Lsn(volume.Horizon), logger);
-        while (tail.Position.Value < until)
+        var (horizon, logStart, end) = (new Lsn(volume.Horizon), new Lsn(volume.LogStart), new Lsn(volume.Vdl));
+        var (last, next) = await CommitsAroundAsync(time, logStart > horizon ? logStart : horizon, end, cancellationToken).ConfigureAwait(false);
+        if (!last.IsValid && logStart < horizon)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            tail.Receive(timeoutMs: 100);
-            while (tail.TryTake(out var entry))
-            {
-                if (entry.CommittedAt is { } committed)
-                {
-                    if (committed > time)
-                    {
-                        return found.IsValid ? found : throw new NoSuchMomentException($"storage keeps the past from {committed:u} on, which does not reach back to {time:u}");
-                    }
+            // On a quiet cluster only older log tells whether the oldest versions are still those of that time.
+            (last, next) = await CommitsAroundAsync(time, logStart, end, cancellationToken).ConfigureAwait(false);
+        }
 
-                    found = entry.End;
+        return next switch
+        {
+            _ when last > horizon => last,
+            null when last.IsValid || logStart.Value < VdlRecovery.FirstRecord => end,
+            { } commit when last.IsValid && commit.End > horizon => horizon,
+            { } commit => throw new NoSuchMomentException($"storage keeps nothing from before the commit of {commit.CommittedAt:u}, so it does not reach back to {time:u}"),
+            null => throw new NoSuchMomentException($"the log that storage keeps has no commit by which to find {time:u}; name an LSN"),
+        };
+    }
+
+    /// <summary>In the log between two positions: the end of the last commit up to a time, and the first commit after it.</summary>
+    private async Task<(Lsn Last, TailEntry? Next)> CommitsAroundAsync(DateTimeOffset time, Lsn from, Lsn to, CancellationToken cancellationToken)
+    {
+        Lsn last = default;
+        using var tail = new LogTail(volume, from, logger);
+        for (long lookedAt = Environment.TickCount64; tail.Position < to;)
+        {
+            if (Environment.TickCount64 - lookedAt > 500)
+            {
+                // A copy that has not been heard for seconds counts as gone.
+                await volume.LookAsync(cancellationToken).ConfigureAwait(false);
+                lookedAt = Environment.TickCount64;
+            }
+
+            tail.Receive(timeoutMs: 100);
+            while (tail.TryTake(out var entry) && entry.End <= to)
+            {
+                if (entry.CommittedAt > time)
+                {
+                    return (last, entry);
                 }
+
+                last = entry.CommittedAt is null ? last : entry.End;
             }
         }
 
-        return found.IsValid ? found : new Lsn(until);
+        return (last, null);
     }
 }
