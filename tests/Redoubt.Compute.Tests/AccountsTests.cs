@@ -133,7 +133,7 @@ public sealed class AccountsTests
                 catch (NpgsqlException)
                 {
                     Interlocked.Increment(ref refused);
-                    await Task.Delay(1);
+                    await Task.Delay(100); // slots are to be scarce, not processors
                 }
             }
         })).ToArray();

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Npgsql;
 using Redoubt.Processes;
 
@@ -21,6 +22,7 @@ public sealed class Administration(
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan KnockFor = TimeSpan.FromSeconds(30);
     private readonly SemaphoreSlim _oneAtATime = new(1);
     private NpgsqlConnection? _early;
 
@@ -70,7 +72,7 @@ public sealed class Administration(
         await _oneAtATime.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await using var connection = await login.OpenAsync(cancellationToken).ConfigureAwait(false);
+            await using var connection = await KnockAsync(server, cancellationToken).ConfigureAwait(false);
             bool taken = await settings.ChangeAsync(() => HbaComplaintAsync(connection, cancellationToken), cancellationToken).ConfigureAwait(false);
             files.WriteConfiguration(directory, settings, isOpen: true);
             await ReloadAndWaitAsync(server, connection, cancellationToken).ConfigureAwait(false);
@@ -83,7 +85,11 @@ public sealed class Administration(
             status.AdministrationProblem = accounts.AreConfigured ? await accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false) : "";
             status.DeclarationProblem = await declarations.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsFailure(e) && !server.Exited.IsCompleted)
+        catch (Exception e) when (IsFailure(e) && server.Exited.IsCompleted)
+        {
+            return false; // with the next one
+        }
+        catch (Exception e) when (IsFailure(e))
         {
             status.AdministrationProblem = $"The configuration is not in force yet: {e.Message}";
         }
@@ -149,6 +155,22 @@ public sealed class Administration(
         files.WriteConfiguration(directory, settings, isOpen: true);
         await using var ask = new NpgsqlCommand("SELECT error FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL ORDER BY line_number LIMIT 1", connection);
         return await ask.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is string error ? new RejectedParameter("pg_hba.conf", "", error) : null;
+    }
+
+    /// <summary>Logs in. Where clients take every slot as soon as it is free, one try in some seconds would seldom get one.</summary>
+    private async Task<NpgsqlConnection> KnockAsync(PostgresServer server, CancellationToken cancellationToken)
+    {
+        for (long began = Stopwatch.GetTimestamp(); ;)
+        {
+            try
+            {
+                return await login.OpenAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (NpgsqlException e) when (e.IsTransient && !server.Exited.IsCompleted && Stopwatch.GetElapsedTime(began) < KnockFor)
+            {
+                await Task.Delay(FirstPause, cancellationToken).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Tries until it succeeds or the server ends, then with the default.</summary>
