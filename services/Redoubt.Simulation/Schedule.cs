@@ -42,7 +42,7 @@ public sealed class Schedule
         _shape = VolumeShape.ForCopies(new[] { 1, 3, 3, 3, 6 }[_random.Next(5)], _random.Next(2) == 0 ? 1 : 3);
         _network = new SimulatedNetwork(_time, _random) { LossPerMille = _random.Next(3) * 2, DelayMs = _random.Next(1, 40) };
         _truth = new Truth(_shape.Groups);
-        _archived = seed % 3 == 0 ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), v => _violation ??= v) : null;
+        _archived = seed % 3 == 0 ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
         _nodes = new StorageNode[_shape.Copies];
         _processes = new StorageNodes(_nodes);
         for (int i = 0; i < _nodes.Length; i++)
@@ -53,7 +53,7 @@ public sealed class Schedule
         _trace = trace;
         _watch = new Watch(_nodes, _truth);
         _faultEveryMs = _random.Next(100, 1500);
-        _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _truth, v => _violation ??= v, trace);
+        _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _truth, Violated, trace);
     }
 
     public int Seed { get; }
@@ -169,6 +169,9 @@ public sealed class Schedule
         return true;
     }
 
+    /// <remarks>A schedule ends when the model has lost track, but events go on while production's code waits: they are judged by nothing.</remarks>
+    private void Violated(string promise) => _violation ??= _truth.IsUnknown ? null : promise;
+
     private void Attempt(Action action)
     {
         try
@@ -177,13 +180,13 @@ public sealed class Schedule
         }
         catch (SimulationException e)
         {
-            _violation ??= e.Message;
+            Violated(e.Message);
         }
     }
 
     private void NewWriter()
     {
-        var writer = new Writer(100 + _writers.Count, _shape, _time, _network, _random, _processes, _truth, v => _violation ??= v, _trace);
+        var writer = new Writer(100 + _writers.Count, _shape, _time, _network, _random, _processes, _truth, Violated, _trace);
         _writers.Add(writer);
         _ = writer.RunAsync();
     }
