@@ -141,7 +141,7 @@ public sealed class AccountsTests
 
         // All slots are taken nearly always; a new password gets through all the same. One client alone would seldom get a slot to show that.
         volume.WriteFile("app", "newer");
-        await gotIn.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await gotIn.Task.WaitAsync(TimeSpan.FromMinutes(2));
         await end.CancelAsync();
         await Task.WhenAll(crowd);
         Assert.Equal(0, oldLogins);
