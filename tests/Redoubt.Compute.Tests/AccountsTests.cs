@@ -141,9 +141,10 @@ public sealed class AccountsTests
 
         // All slots are taken nearly always; a new password gets through all the same. One client alone would seldom get a slot to show that.
         volume.WriteFile("app", "newer");
-        await gotIn.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        await Task.WhenAny(gotIn.Task, Task.Delay(TimeSpan.FromMinutes(2), end.Token));
         await end.CancelAsync();
         await Task.WhenAll(crowd);
+        Assert.True(gotIn.Task.IsCompleted, agent.Log);
         Assert.Equal(0, oldLogins);
         Assert.True(refused > 0);
     }
