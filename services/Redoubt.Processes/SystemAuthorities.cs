@@ -1,10 +1,12 @@
+using System.Runtime.InteropServices;
+
 namespace Redoubt.Processes;
 
 /// <summary>
 /// The certificate authorities that the machine trusts. .NET reads them all, hundreds of files, before a process's first use of TLS, whomever that process trusts:
-/// a tenth of a second of every start.
+/// a quarter of a second of every start.
 /// </summary>
-public static class SystemAuthorities
+public static partial class SystemAuthorities
 {
     private const string Nothing = "/dev/null";
 
@@ -22,7 +24,8 @@ public static class SystemAuthorities
         {
             foreach (string place in Places.Keys)
             {
-                Environment.SetEnvironmentVariable(place, Nothing);
+                // They are looked up in libc's environment, which Environment.SetEnvironmentVariable does not change.
+                _ = SetEnv(place, Nothing, overwrite: 1);
             }
         }
     }
@@ -42,4 +45,7 @@ public static class SystemAuthorities
             }
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int SetEnv(string name, string value, int overwrite);
 }

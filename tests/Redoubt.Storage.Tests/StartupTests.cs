@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Redoubt.Processes;
@@ -43,33 +45,55 @@ public sealed class StartupTests
         Assert.DoesNotContain('\n', error.Message);
     }
 
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("s3://backups?endpoint=http://127.0.0.1:1&region=none&credentials=/nowhere", true)] // whose certificate is anybody's
+    public async Task The_authorities_of_the_machine_are_read_only_by_who_may_need_them(string? archive, bool areRead)
+    {
+        await using var volume = await TestVolume.StartAsync(copies: 1, tls: true);
+        await volume.StopAsync(0);
+        string authorities = Path.Combine(volume.DataDir(0), "authorities"), last = Path.Combine(volume.DataDir(0), "last");
+        File.WriteAllText(authorities, "none");
+        File.WriteAllText(last, "read after the start");
+        var read = new ConcurrentBag<string>();
+        using var watcher = new FileSystemWatcher(volume.DataDir(0)) { NotifyFilter = NotifyFilters.LastAccess, EnableRaisingEvents = true };
+        watcher.Changed += (_, e) => read.Add(e.FullPath);
+        int[] ports = Redoubt.Cli.Local.FreePorts.Take(2);
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Redoubt.Storage.dll")]) { RedirectStandardError = true };
+        Configure(start, volume.DataDir(1), ports);
+        start.Environment["REDOUBT_VOLUME"] = volume.Volume;
+        start.Environment["REDOUBT_TLS"] = "on";
+        start.Environment["REDOUBT_TLS_DIR"] = volume.Options(0).Tls!.Folder;
+        start.Environment["REDOUBT_SEGMENTS"] = $"storage-0=https://127.0.0.1:{ports[0]}";
+        start.Environment["REDOUBT_ARCHIVE"] = archive;
+        start.Environment["SSL_CERT_FILE"] = authorities;
+        using var process = Process.Start(start)!;
+        try
+        {
+            using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+            await TestVolume.Until(() => AnswersAsync(http, new Uri($"http://127.0.0.1:{ports[1]}/metrics")), "it starts");
+            File.ReadAllText(last);
+            await TestVolume.Until(() => Task.FromResult(read.Contains(last)), "all reads are told");
+            Assert.Equal(areRead, read.Contains(authorities));
+        }
+        finally
+        {
+            process.Kill();
+            await process.WaitForExitAsync();
+        }
+    }
+
     /// <summary>As the process of a user that may open few files: connections do not take the last ones, and are accepted again afterwards.</summary>
     [Fact]
     public async Task A_process_without_descriptors_left_accepts_again_when_some_are_free()
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-descriptors-").FullName;
         int[] ports = Redoubt.Cli.Local.FreePorts.Take(2);
-        var start = new System.Diagnostics.ProcessStartInfo(
+        var start = new ProcessStartInfo(
             "prlimit", ["--nofile=280", "dotnet", Path.Combine(AppContext.BaseDirectory, "Redoubt.Storage.dll")])
         { RedirectStandardError = true };
-        foreach (var (key, value) in new Dictionary<string, string>
-        {
-            ["REDOUBT_NAME"] = "storage-0",
-            ["REDOUBT_VOLUME"] = Guid.NewGuid().ToString(),
-            ["REDOUBT_DATA_DIR"] = folder,
-            ["REDOUBT_INDEX"] = "0",
-            ["REDOUBT_COPIES"] = "1",
-            ["REDOUBT_TLS"] = "off",
-            ["REDOUBT_PG_VERSION"] = "17",
-            ["REDOUBT_LISTEN"] = $"127.0.0.1:{ports[0]}",
-            ["REDOUBT_HTTP_LISTEN"] = $"127.0.0.1:{ports[1]}",
-            ["REDOUBT_SEGMENTS"] = $"storage-0=http://127.0.0.1:{ports[0]}",
-        })
-        {
-            start.Environment[key] = value;
-        }
-
-        using var process = System.Diagnostics.Process.Start(start)!;
+        Configure(start, folder, ports);
+        using var process = Process.Start(start)!;
         var said = process.StandardError.ReadToEndAsync();
         try
         {
@@ -109,18 +133,6 @@ public sealed class StartupTests
             using var channel = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{port}");
             var state = await new Redoubt.Protocol.V1.SegmentService.SegmentServiceClient(channel).GetProcessStateAsync(new());
             return state.Segments.Count == 1 && state.Segments[0].Joined;
-        }
-
-        static async Task<bool> AnswersAsync(HttpClient http, Uri uri)
-        {
-            try
-            {
-                return (await http.GetAsync(uri)).IsSuccessStatusCode;
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                return false;
-            }
         }
     }
 
@@ -193,5 +205,37 @@ public sealed class StartupTests
         (await http.PostAsync(new Uri(volume.Server(2).HttpEndpoint, "drill/heal"), null)).EnsureSuccessStatusCode();
         await TestVolume.Until(async () => (await volume.StateAsync(2)).Scl == writer.End, "caught up");
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(new Uri(volume.Server(2).HttpEndpoint, "readyz"))).StatusCode);
+    }
+
+    private static void Configure(ProcessStartInfo start, string folder, int[] ports)
+    {
+        foreach (var (key, value) in new Dictionary<string, string>
+        {
+            ["REDOUBT_NAME"] = "storage-0",
+            ["REDOUBT_VOLUME"] = Guid.NewGuid().ToString(),
+            ["REDOUBT_DATA_DIR"] = folder,
+            ["REDOUBT_INDEX"] = "0",
+            ["REDOUBT_COPIES"] = "1",
+            ["REDOUBT_TLS"] = "off",
+            ["REDOUBT_PG_VERSION"] = "17",
+            ["REDOUBT_LISTEN"] = $"127.0.0.1:{ports[0]}",
+            ["REDOUBT_HTTP_LISTEN"] = $"127.0.0.1:{ports[1]}",
+            ["REDOUBT_SEGMENTS"] = $"storage-0=http://127.0.0.1:{ports[0]}",
+        })
+        {
+            start.Environment[key] = value;
+        }
+    }
+
+    private static async Task<bool> AnswersAsync(HttpClient http, Uri uri)
+    {
+        try
+        {
+            return (await http.GetAsync(uri)).IsSuccessStatusCode;
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        {
+            return false;
+        }
     }
 }
