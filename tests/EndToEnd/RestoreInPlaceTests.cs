@@ -47,6 +47,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
         // A time, from the archive that the cluster of now writes.
         if (store is not null)
         {
+            await Wait.UntilAsync(async () => (await shop.ReadAsync())["status"]?["archive"]?["lsn"] is not null, TimeSpan.FromMinutes(2), shop.StoryAsync);
             var time = (DateTime)(await shop.SqlAsync("select clock_timestamp()"))!;
             await shop.SqlAsync("drop table later");
             await shop.PluginAsync("restore", "shop", "--to-time", time.ToString("yyyy-MM-ddTHH:mm:ss.ffffffZ", System.Globalization.CultureInfo.InvariantCulture));

@@ -213,6 +213,27 @@ public sealed class KubeletTests : PodTests
         await PodIs("s2", Ready);
     }
 
+    [Fact]
+    public async Task A_node_comes_back_on_which_a_pod_waits_for_its_volume()
+    {
+        Create("""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: waits}
+            spec:
+              restartPolicy: Never
+              containers:
+              - {name: c, image: "host:1", command: [/bin/sleep, "1000"], volumeMounts: [{name: s, mountPath: /s}]}
+              volumes: [{name: s, secret: {secretName: late}}]
+            """);
+        await PodIs("waits", p => p["status"]?["podIP"] is not null);
+        var node = (string)Pod("waits")!["spec"]!["nodeName"]!;
+        Cluster.KillNode(node);
+        await Cluster.StartNodeAsync(node).WaitAsync(TimeSpan.FromSeconds(30));
+        Create("{apiVersion: v1, kind: Secret, metadata: {name: late}}");
+        await PodIs("waits", Ready);
+    }
+
     private static string SpreadPod(int i) => $$"""
         apiVersion: v1
         kind: Pod

@@ -200,7 +200,7 @@ internal sealed class Kubelets : IAsyncDisposable
         foreach (var (uid, (worker, run)) in _workers.Where(e => e.Value.Worker.Pod.Text("spec", "nodeName") == node).ToList())
         {
             await run;
-            if (worker.Pod.Text("spec", "restartPolicy") is null or "Always")
+            if (worker.Pod.Text("spec", "restartPolicy") is null or "Always" || !worker.HasBegun)
             {
                 _workers.TryRemove(uid, out _);
             }

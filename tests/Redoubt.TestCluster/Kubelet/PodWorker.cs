@@ -45,6 +45,9 @@ internal sealed class PodWorker
 
     public string Ip { get; }
 
+    /// <summary>False while it waits for its volumes.</summary>
+    public bool HasBegun { get; private set; }
+
     /// <summary>Told of faults of the kubelet itself.</summary>
     public Action<Exception> Failed { get; }
 
@@ -102,6 +105,7 @@ internal sealed class PodWorker
                 try
                 {
                     _volumes.Prepare(Pod);
+                    HasBegun = true;
                     break;
                 }
                 catch (SetupException e)
@@ -205,6 +209,10 @@ internal sealed class PodWorker
                 container.BeginStop();
             }
             container.Kill();
+        }
+        if (withNode)
+        {
+            _stop.Cancel(); // it may still wait for a volume
         }
     }
 
