@@ -88,6 +88,9 @@ public sealed record StorageOptions
     /// <summary>From the end of one such round over what has changed to the next: a page that changes all the time is looked at once a round.</summary>
     public TimeSpan FreeSpaceEvery { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long pages are made for one leaf of a free-space map that is asked for: those of a table that changes all the time would take many seconds.</summary>
+    public TimeSpan FreeSpacePatience { get; init; } = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Rate of a bulk rebuild (bytes per second); 0: as fast as it goes.</summary>
     public long RebuildBytesPerSecond { get; init; } = 512L << 20;
 

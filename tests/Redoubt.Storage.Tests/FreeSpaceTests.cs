@@ -111,6 +111,27 @@ public sealed class FreeSpaceTests
     }
 
     [Fact]
+    public async Task A_leaf_for_whose_pages_there_is_no_time_misses_no_room_that_was_freed()
+    {
+        await using var volume = await TestVolume.StartAsync(1, change: o => OnlyWhenAsked(o) with { FreeSpacePatience = TimeSpan.Zero });
+        await using var writer = await OpenAsync(volume, [0]);
+        var heap = new Heap(writer, [0], seed: 39);
+        foreach (uint block in Blocks)
+        {
+            for (ushort item = 1; item <= 3; item++)
+            {
+                await heap.SendAsync(TestRecords.HeapInsert(Key(block), item, 2000));
+            }
+        }
+
+        await heap.SendAsync(TestRecords.HeapPrune(Key(200), 2));
+        await heap.SendAsync(TestRecords.HeapPrune(Key(EndOfFirstLeaf), 2));
+        await heap.FinishAsync();
+        var leaf = await SlotsAsync(volume, 0, writer, level: 0, 0);
+        Assert.Equal([(200, byte.MaxValue)], leaf.Categories.Index().Where(slot => leaf.Known[slot.Index] == 1));
+    }
+
+    [Fact]
     public async Task What_is_stale_is_looked_at_in_the_background()
     {
         await using var volume = await TestVolume.StartAsync(1, change: o => o with { FreeSpacePagesPerSecond = 1 << 20, FreeSpaceEvery = TimeSpan.FromMilliseconds(100) });
@@ -230,7 +251,7 @@ public sealed class FreeSpaceTests
         Assert.Equal(StatusCode.InvalidArgument, wrong.StatusCode);
     }
 
-    private static StorageOptions OnlyWhenAsked(StorageOptions options) => options with { FreeSpacePagesPerSecond = 0 };
+    private static StorageOptions OnlyWhenAsked(StorageOptions options) => options with { FreeSpacePagesPerSecond = 0, FreeSpacePatience = TimeSpan.FromMinutes(1) };
 
     private static PageKey Key(uint block) => new(Table, Fork.Main, block);
 

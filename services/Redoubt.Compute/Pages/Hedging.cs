@@ -7,6 +7,9 @@ public static class Hedging
     /// one more is asked, the one that was asked first is given up.</summary>
     public const int MostAtOnce = 2;
 
+    /// <summary>Log that a segment applies in a millisecond, about (bytes).</summary>
+    private const double AppliedPerMs = 64 << 10;
+
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
 
@@ -15,15 +18,16 @@ public static class Hedging
 
     /// <summary>How long to wait for those that were asked before another one is.</summary>
     /// <param name="last">The one that was asked last.</param>
+    /// <param name="next">The one that would be: it is no help before it has applied what it is behind.</param>
     /// <param name="asked">How many are waited for.</param>
-    public static TimeSpan Patience(SegmentLatency last, int asked)
+    public static TimeSpan Patience(in ReadTarget last, in ReadTarget next, int asked)
     {
         if (asked >= MostAtOnce)
         {
             return Silence;
         }
 
-        var patience = TimeSpan.FromMilliseconds(last.Milliseconds * 4);
+        var patience = TimeSpan.FromMilliseconds((last.Latency.Milliseconds * 4) + (next.Behind / AppliedPerMs));
         return patience < Shortest ? Shortest : patience > Longest ? Longest : patience;
     }
 }

@@ -73,9 +73,9 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
 
             long now = Environment.TickCount64;
             bool mayHedge = next < candidates.Count;
-            long hedgeAt = asked[^1].AskedAt + (long)Hedging.Patience(asked[^1].Target.Latency, asked.Count).TotalMilliseconds;
+            long hedgeAt = mayHedge ? asked[^1].AskedAt + (long)Hedging.Patience(asked[^1].Target, candidates[next], asked.Count).TotalMilliseconds : long.MaxValue;
             long until = Math.Min(giveUp, asked.Min(q => q.ConnectBy));
-            until = mayHedge ? Math.Min(until, hedgeAt) : until;
+            until = Math.Min(until, hedgeAt);
             if (Wait(asked, (int)Math.Max(0, until - now)) is { } ready)
             {
                 if (ready.Connection.IsConnecting ? !TryConnect(asked, ready, ref error) : !TryReceive(asked, ready, pages, ref error))

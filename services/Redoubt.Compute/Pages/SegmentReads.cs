@@ -61,7 +61,7 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
         using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         attempt.CancelAfter(AttemptTimeout);
         var calls = new List<Task<T>>(Hedging.MostAtOnce);
-        var givenUp = new List<Task<T>>();
+        var all = new List<(Task<T> Call, CancellationTokenSource End)>();
         string error = string.Empty;
         int next = 0;
         try
@@ -75,13 +75,13 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
                         return (null, error);
                     }
 
-                    calls.Add(AskOneAsync(candidates[next++], ask, attempt.Token));
+                    AskNext();
                 }
 
                 if (next < candidates.Count)
                 {
                     using var enough = CancellationTokenSource.CreateLinkedTokenSource(attempt.Token);
-                    var pause = Task.Delay(Hedging.Patience(candidates[next - 1].Latency, calls.Count), enough.Token);
+                    var pause = Task.Delay(Hedging.Patience(candidates[next - 1], candidates[next], calls.Count), enough.Token);
                     bool slow = await Task.WhenAny([.. calls, pause]).ConfigureAwait(false) == pause && !attempt.IsCancellationRequested;
                     await enough.CancelAsync().ConfigureAwait(false);
                     if (slow)
@@ -89,11 +89,11 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
                         metrics.Hedges.Inc();
                         if (calls.Count == Hedging.MostAtOnce)
                         {
-                            givenUp.Add(calls[0]);
+                            await all.Find(a => a.Call == calls[0]).End.CancelAsync().ConfigureAwait(false);
                             calls.RemoveAt(0);
                         }
 
-                        calls.Add(AskOneAsync(candidates[next++], ask, attempt.Token));
+                        AskNext();
                         continue;
                     }
                 }
@@ -114,10 +114,18 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
         finally
         {
             await attempt.CancelAsync().ConfigureAwait(false);
-            foreach (var call in calls.Concat(givenUp))
+            foreach (var (call, end) in all)
             {
+                end.Dispose();
                 _ = call.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             }
+        }
+
+        void AskNext()
+        {
+            var end = CancellationTokenSource.CreateLinkedTokenSource(attempt.Token);
+            calls.Add(AskOneAsync(candidates[next++], ask, end.Token));
+            all.Add((calls[^1], end));
         }
     }
 

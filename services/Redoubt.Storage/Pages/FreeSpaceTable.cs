@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
@@ -90,23 +91,32 @@ internal sealed class FreeSpaceTable(PageStore store)
         return true;
     }
 
-    /// <summary>Categories of blocks of a heap, after bringing them up to date.</summary>
+    /// <summary>Categories of blocks of a heap, after bringing them up to date for as long as there is time. Of the rest, those that were freed count as empty.</summary>
     /// <param name="version">Of the pages.</param>
     /// <param name="rel">The heap.</param>
     /// <param name="first">First block.</param>
     /// <param name="categories">One byte a block; 0 where not known.</param>
     /// <param name="known">Per block 1: it exists here and is known.</param>
     /// <param name="damaged">Gets pages that could not be made.</param>
+    /// <param name="patience">No stripe is begun after it.</param>
     /// <param name="cancellation">Ends it between stripes.</param>
     /// <returns>False when nothing is known of any.</returns>
     public bool ReadBlocks(
-        PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known, List<PageKey> damaged, CancellationToken cancellation)
+        PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known, List<PageKey> damaged, TimeSpan patience, CancellationToken cancellation)
     {
         uint last = (uint)Math.Min(uint.MaxValue, first + (long)categories.Length - 1);
-        foreach (var stripe in StaleStripes(rel, first / HeapStripe.Blocks, last / HeapStripe.Blocks))
+        var stale = new Queue<HeapStripe>(StaleStripes(rel, first / HeapStripe.Blocks, last / HeapStripe.Blocks));
+        for (long began = Stopwatch.GetTimestamp(); stale.Count > 0 && patience - Stopwatch.GetElapsedTime(began) is { Ticks: > 0 } left && _refreshing.TryEnter(left);)
         {
-            cancellation.ThrowIfCancellationRequested();
-            Refresh(version, stripe, damaged);
+            try
+            {
+                cancellation.ThrowIfCancellationRequested();
+                Refresh(version, stale.Dequeue(), damaged);
+            }
+            finally
+            {
+                _refreshing.Exit();
+            }
         }
 
         uint size = SizeOf(rel);
@@ -126,6 +136,13 @@ internal sealed class FreeSpaceTable(PageStore store)
                     any = true;
                 }
             }
+        }
+
+        foreach (uint block in stale.SelectMany(FreedBlocks).Where(block => block >= first && block <= last && block < size))
+        {
+            categories[(int)(block - first)] = byte.MaxValue;
+            known[(int)(block - first)] = 1;
+            any = true;
         }
 
         return any;
@@ -163,18 +180,9 @@ internal sealed class FreeSpaceTable(PageStore store)
         foreach (var stripe in StaleStripes(rel, start.Number, (uint)((Math.Min(end, uint.MaxValue) - 1) / HeapStripe.Blocks)))
         {
             any = true;
-            UInt128 freed;
-            lock (_gate)
+            foreach (uint block in FreedBlocks(stripe).Where(block => block < size))
             {
-                freed = _stale.TryGetValue(stripe, out var stale) ? stale.Freed : UInt128.MaxValue;
-            }
-
-            for (uint i = 0; i < HeapStripe.Blocks && stripe.First + i < size; i++)
-            {
-                if ((freed & HeapStripe.Bit(i)) != 0)
-                {
-                    Raise(categories, stripe.First + i, byte.MaxValue);
-                }
+                Raise(categories, block, byte.MaxValue);
             }
         }
 
@@ -187,6 +195,21 @@ internal sealed class FreeSpaceTable(PageStore store)
                 ref byte slot = ref to[(int)((block - begin) / blocksPerSlot)];
                 slot = Math.Max(slot, category);
             }
+        }
+    }
+
+    /// <summary>Blocks of a stale stripe that may have more room than its row says.</summary>
+    private IEnumerable<uint> FreedBlocks(HeapStripe stripe)
+    {
+        UInt128 freed;
+        lock (_gate)
+        {
+            freed = _stale.TryGetValue(stripe, out var stale) ? stale.Freed : UInt128.MaxValue;
+        }
+
+        for (; freed != 0; freed &= freed - 1)
+        {
+            yield return stripe.First + (uint)UInt128.TrailingZeroCount(freed);
         }
     }
 

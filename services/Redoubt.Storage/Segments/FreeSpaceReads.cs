@@ -104,7 +104,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
         try
         {
             bool any = request.Level == 0
-                ? store.FreeSpace.ReadBlocks(context.Options.PgVersion, rel, request.First, categories, known, damaged, cancellation)
+                ? store.FreeSpace.ReadBlocks(context.Options.PgVersion, rel, request.First, categories, known, damaged, context.Options.FreeSpacePatience, cancellation)
                 : store.FreeSpace.ReadSlots(rel, FreeSpaceMap.HeapBlocksPerSlot((int)request.Level), request.First, categories);
             return any
                 ? new GetFreeSpaceReply { Categories = UnsafeByteOperations.UnsafeWrap(categories), Known = UnsafeByteOperations.UnsafeWrap(known) }
