@@ -119,8 +119,8 @@ internal static partial class LogMessages
     [LoggerMessage(30, LogLevel.Warning, "Nobody may log in ({Refusal}): giving the bootstrap superuser its login back in single-user mode")]
     public static partial void LockedOut(this ILogger logger, string refusal);
 
-    [LoggerMessage(82, LogLevel.Warning, "No checkpoint for a replica: {Problem}")]
-    public static partial void NoCheckpoint(this ILogger logger, string problem);
+    [LoggerMessage(82, LogLevel.Warning, "{Statement} failed: {Problem}")]
+    public static partial void StatementFailed(this ILogger logger, string statement, string problem);
 
     [LoggerMessage(71, LogLevel.Information, "Replica from {Begin}, replaying from {Redo}: {Forks} relation files")]
     public static partial void ReplicaBegins(this ILogger logger, Lsn begin, Lsn redo, int forks);

@@ -9,8 +9,8 @@ namespace Redoubt.Protocol;
 /// <remarks>
 /// Little-endian. Batch: u32 length of what follows, u64 vdl, u64 group vdl, u64 gc horizon, u64 the writer's clock, frame (may be empty). Ack: u64 scl,
 /// u64 applied, u64 epoch, u64 the clock of the newest batch that had come when the epoch was looked at: so a writer knows until when at least it was
-/// the newest one, however late it reads that; u32 the room on its disk (<see cref="TightBit"/>, <see cref="LowBit"/>); u32 how many checkpoints replicas have
-/// asked for here, and in its highest bit whether one follows the log here (an older writer takes a change of it for one more checkpoint asked for); u64 how often the copy had learned of its group's membership when it had this SCL (<c>SegmentState.membership</c>): a writer counts it only
+/// the newest one, however late it reads that; u32 the room on its disk (<see cref="TightBit"/>, <see cref="LowBit"/>); u32 what replicas have
+/// asked for here (<see cref="ReplicaRequests"/>), and in its highest bit whether one follows the log here (an older writer takes any change for one more checkpoint asked for); u64 how often the copy had learned of its group's membership when it had this SCL (<c>SegmentState.membership</c>): a writer counts it only
 /// when it has learned the same. A batch without a frame whose clock is 0 is not acknowledged. Errors close the connection; why is what SegmentService.GetState says.
 /// </remarks>
 public static class LogStream
@@ -30,7 +30,7 @@ public static class LogStream
     /// <summary>Room on the copy's disk is running out: old versions shall go soon.</summary>
     public const uint LowBit = 2;
 
-    /// <summary>In the number of checkpoints asked for: a replica follows the log here.</summary>
+    /// <summary>Beside <see cref="ReplicaRequests"/>: a replica follows the log here.</summary>
     public const uint FollowedBit = 1U << 31;
 
     /// <summary>Writes what comes before a batch's frame.</summary>
@@ -45,14 +45,14 @@ public static class LogStream
 
     /// <summary>Writes an acknowledgement.</summary>
     /// <param name="room"><see cref="LowBit"/> and <see cref="TightBit"/>, as they are true.</param>
-    public static void WriteAck(Span<byte> destination, ulong scl, ulong applied, ulong epoch, ulong clock, uint room, uint checkpointsAsked, bool followed, ulong membership)
+    public static void WriteAck(Span<byte> destination, ulong scl, ulong applied, ulong epoch, ulong clock, uint room, ReplicaRequests requests, bool followed, ulong membership)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(destination, scl);
         BinaryPrimitives.WriteUInt64LittleEndian(destination[8..], applied);
         BinaryPrimitives.WriteUInt64LittleEndian(destination[16..], epoch);
         BinaryPrimitives.WriteUInt64LittleEndian(destination[24..], clock);
         BinaryPrimitives.WriteUInt32LittleEndian(destination[32..], room);
-        BinaryPrimitives.WriteUInt32LittleEndian(destination[36..], (checkpointsAsked & ~FollowedBit) | (followed ? FollowedBit : 0));
+        BinaryPrimitives.WriteUInt32LittleEndian(destination[36..], requests.Bits | (followed ? FollowedBit : 0));
         BinaryPrimitives.WriteUInt64LittleEndian(destination[40..], membership);
     }
 }

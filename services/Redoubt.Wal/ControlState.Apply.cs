@@ -14,7 +14,6 @@ public sealed partial class ControlState
     private const byte SlruTruncate = 0x10;
     private const byte MultiXactCreate = 0x20;
     private const byte MultiXactTruncate = 0x30;
-    private const byte RunningXacts = 0x10;
 
     /// <summary>True for a record by which one of the five parameters that a standby's may not be smaller than grows beyond what it is here.</summary>
     public bool IsOutgrownBy(in WalRecord record)
@@ -254,7 +253,7 @@ public sealed partial class ControlState
 
     private bool ApplyStandby(in WalRecord record)
     {
-        if ((record.Info & 0xF0) != RunningXacts)
+        if ((record.Info & 0xF0) != StandbySnapshot.RunningXacts)
         {
             return false;
         }

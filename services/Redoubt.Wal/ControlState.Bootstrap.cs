@@ -14,15 +14,35 @@ public sealed partial class ControlState
     {
         RequireVersion(version);
         Lsn start = WalAddress.NextRecordStart(Lsn);
-        byte[] checkPoint = (byte[])_now.Clone();
-        CheckPointFields.Put(checkPoint, CheckPointFields.Redo, start.Value);
-        CheckPointFields.Put(checkPoint, CheckPointFields.PrevTimeLine, Timeline);
-        CheckPointFields.Put(checkPoint, CheckPointFields.WalLevel, (uint)WalLevel);
-        CheckPointFields.Put(checkPoint, CheckPointFields.Time, (ulong)now.ToUnixTimeSeconds());
-        CheckPointFields.Put(checkPoint, CheckPointFields.OldestActiveXid, 0u);
-
+        byte[] checkPoint = MakeCheckPoint(start, now, oldestActiveXid: 0);
         var made = MakeRecord(RmgrId.Xlog, CheckpointShutdown, xid: 0, checkPoint);
         return new ShutdownCheckpoint(made.Start, made.End, made.Bytes, checkPoint);
+    }
+
+    /// <summary>Makes an online checkpoint that stands right before a snapshot, for one standby alone, and takes it for the last one (docs/decisions/0113).</summary>
+    /// <returns>The records with which that standby's log begins: the checkpoint, and the snapshot's first record, linked to it. The true log follows.</returns>
+    /// <exception cref="ArgumentException">The snapshot is not whole at <see cref="Lsn"/>.</exception>
+    public MadeRecord[] BeginStandbyWith(StandbySnapshot snapshot, DateTimeOffset now)
+    {
+        if (snapshot is not { First: { } first, Xids: { } xids, End.IsValid: true } || snapshot.End > Lsn)
+        {
+            throw new ArgumentException($"The snapshot is not whole at {Lsn}.", nameof(snapshot));
+        }
+
+        int length = (int)WalAddress.Align8(CheckpointRecordLength), header = WalAddress.PageHeaderLength(first.Start);
+        var start = new Lsn(first.Start.Value - (ulong)(WalAddress.PageOffset(first.Start) - header >= length ? length : length + header));
+        byte[] checkPoint = MakeCheckPoint(start, now, xids.OldestRunning);
+
+        // Not the counter of now: a standby takes transactions below it that the snapshot does not name for ended.
+        CheckPointFields.Put(checkPoint, CheckPointFields.NextXid, (ulong)((long)NextFullXid + (int)(xids.Next - (uint)NextFullXid)));
+        checkPoint.CopyTo(_lastOnline, 0);
+        LastOnlineCheckpointStart = start;
+        byte[] record = MakeRecord(RmgrId.Xlog, CheckpointOnline, xid: 0, checkPoint).Bytes;
+        return
+        [
+            new MadeRecord(start, WalAddress.RecordEnd(start, CheckpointRecordLength), Link(record, Lsn.Invalid)),
+            first with { Bytes = Link([.. first.Bytes], start) },
+        ];
     }
 
     /// <summary>A record without blocks that continues the log at <see cref="Lsn"/>.</summary>
@@ -36,7 +56,6 @@ public sealed partial class ControlState
         byte[] record = new byte[header + data.Length];
         BinaryPrimitives.WriteInt32LittleEndian(record, record.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(4), xid);
-        BinaryPrimitives.WriteUInt64LittleEndian(record.AsSpan(8), LastRecordStart.Value);
         record[16] = info;
         record[17] = rmgr;
         if (data.Length <= byte.MaxValue)
@@ -51,9 +70,8 @@ public sealed partial class ControlState
         }
 
         data.CopyTo(record.AsSpan(header));
-        BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(RecordHeader.CrcOffset), RecordHeader.Crc(record));
         Lsn start = WalAddress.NextRecordStart(Lsn);
-        return new MadeRecord(start, WalAddress.RecordEnd(start, (uint)record.Length), record);
+        return new MadeRecord(start, WalAddress.RecordEnd(start, (uint)record.Length), Link(record, LastRecordStart));
     }
 
     /// <summary>An 8,192-byte pg_control of state "shut down" at the given checkpoint.</summary>
@@ -175,6 +193,25 @@ public sealed partial class ControlState
         ushort info = remaining > 0 ? PageHeader.FirstIsContRecord : (ushort)0;
         PageHeader.Write(_version, header, page, Timeline, info, remaining, SystemIdentifier);
         return header;
+    }
+
+    /// <summary>Sets a record's <c>xl_prev</c> and its CRC.</summary>
+    private static byte[] Link(byte[] record, Lsn previous)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(record.AsSpan(8), previous.Value);
+        BinaryPrimitives.WriteUInt32LittleEndian(record.AsSpan(RecordHeader.CrcOffset), RecordHeader.Crc(record));
+        return record;
+    }
+
+    private byte[] MakeCheckPoint(Lsn redo, DateTimeOffset now, uint oldestActiveXid)
+    {
+        byte[] checkPoint = (byte[])_now.Clone();
+        CheckPointFields.Put(checkPoint, CheckPointFields.Redo, redo.Value);
+        CheckPointFields.Put(checkPoint, CheckPointFields.PrevTimeLine, Timeline);
+        CheckPointFields.Put(checkPoint, CheckPointFields.WalLevel, (uint)WalLevel);
+        CheckPointFields.Put(checkPoint, CheckPointFields.Time, (ulong)now.ToUnixTimeSeconds());
+        CheckPointFields.Put(checkPoint, CheckPointFields.OldestActiveXid, oldestActiveXid);
+        return checkPoint;
     }
 
     private byte[] NewControlFile(uint state, Lsn checkpointStart, ReadOnlySpan<byte> checkPoint)

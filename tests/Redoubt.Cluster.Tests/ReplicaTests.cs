@@ -16,8 +16,6 @@ public sealed class ReplicaTests
     private const int Pages = 16_000;
     private const string PagesText = "16000";
     private const int UserSignal = 10; // SIGUSR1
-    private const int ContinueSignal = 18; // SIGCONT
-    private const int StopSignal = 19; // SIGSTOP
     private static readonly TimeSpan Load = TimeSpan.FromSeconds(15);
 
     /// <summary>Every writer holds the gate shared, so that who holds it alone finds the same contents everywhere.</summary>
@@ -143,7 +141,7 @@ public sealed class ReplicaTests
 
         // As a disk that hangs: for longer than a copy may be silent, and for more log than sockets hold.
         int receiver = await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_wal_receiver", process: "replica-0");
-        Assert.True(ProcessTree.Signal(receiver, StopSignal));
+        ProcessTree.Pause(receiver);
         await using (var connection = await cluster.ConnectAsync())
         await using (var insert = new NpgsqlCommand("INSERT INTO t SELECT repeat('x', 1000) FROM generate_series(1, 20)", connection))
         {
@@ -153,7 +151,7 @@ public sealed class ReplicaTests
             }
         }
 
-        Assert.True(ProcessTree.Signal(receiver, ContinueSignal));
+        ProcessTree.Resume(receiver);
         await CatchUpAsync("what came meanwhile");
 
         for (int copy = 0; copy < 3; copy++)

@@ -12,9 +12,9 @@ public sealed class DataDirectoryTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
-    [InlineData(0, 3)]
+    [InlineData(0, 1)]
     [InlineData(long.MaxValue, 0)]
-    public void An_old_log_is_gone_at_once_and_freed_later_unless_room_is_short(long ampleRoom, long held)
+    public void An_old_log_is_gone_at_once_and_freed_later_unless_room_is_short(long ampleRoom, int held)
     {
         string log = Path.Combine(_root, "pg_wal");
         Directory.CreateDirectory(Path.Combine(log, "archive_status"));
@@ -22,7 +22,11 @@ public sealed class DataDirectoryTests : IDisposable
         File.CreateSymbolicLink(Path.Combine(log, "link"), "nowhere");
         using var deleted = new DeletedFolder(log, ampleRoom);
         Assert.False(Directory.Exists(log));
-        Assert.Equal(held, deleted.Bytes);
+        Assert.Equal(held, Held());
+        deleted.Dispose();
+        Assert.Equal(0, Held());
+
+        int Held() => Directory.GetFileSystemEntries("/proc/self/fd").Count(fd => new FileInfo(fd).LinkTarget?.StartsWith(log, StringComparison.Ordinal) == true);
     }
 
     [Fact]

@@ -42,6 +42,8 @@ internal sealed class TestLedger : IDisposable
     /// <summary>Damaged things repaired since the last start.</summary>
     public int DamageRepaired => (int)_context.Metrics.CorruptionRepaired;
 
+    public SegmentContext Context => _context;
+
     public string Folder => _folder;
 
     public string LogFolder => Path.Combine(_folder, SegmentFile.LogFolder);

@@ -14,6 +14,13 @@ public sealed class WriteLoadTests
         Assert.Equal(WriteLoad.BusySlowdown, SlowdownAfter(Start + 1_000_000, 7_000));
         Assert.Equal(WriteLoad.BusySlowdown, SlowdownAfter(Start + 1_000_000, 7_100));
         Assert.Equal(1, SlowdownAfter(Start + 900_000, 8_000)); // a truncation
+        Assert.True(load.WasBusy);
+        for (int second = 9; second < 20; second++)
+        {
+            load.Look(Start, second * 1_000);
+        }
+
+        Assert.False(load.WasBusy);
 
         int SlowdownAfter(ulong scl, long ms)
         {

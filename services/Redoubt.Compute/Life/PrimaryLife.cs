@@ -60,7 +60,7 @@ internal sealed class PrimaryLife(
     private IReadOnlyList<Lsn> _slotsLog = [];
     private Lsn _logBegins;
     private Administration? _administration;
-    private Checkpointer? _checkpoints;
+    private AgentStatement? _checkpoints;
     private readonly CancellationTokenSource _serving = new();
     private Task _replicasNeeds = Task.CompletedTask;
     private Task _remaking = Task.CompletedTask;
@@ -183,7 +183,7 @@ internal sealed class PrimaryLife(
         logger.RoomChanged(mayGrow ? "storage has room again: tables may grow" : "storage is nearly full: tables do not grow until it is larger or data is deleted");
     }
 
-    private Task WriteCheckpointAsync(CancellationToken stop) => _checkpoints?.WriteAsync(stop) ?? Task.CompletedTask;
+    private Task WriteCheckpointAsync(CancellationToken stop) => _checkpoints?.RunAsync(stop) ?? Task.CompletedTask;
 
     private void OnFenced(FencedException e)
     {
@@ -420,7 +420,9 @@ internal sealed class PrimaryLife(
             settings.Proven();
             _server.Output.IsServing = true;
             ReadyAt = Environment.TickCount64;
-            _checkpoints = new Checkpointer(login, logger);
+            _checkpoints = new AgentStatement("CHECKPOINT", login, logger);
+            var snapshots = new AgentStatement(StandbySnapshot.Sql, login, logger);
+            _writer.StandbySnapshotAsked = () => _ = snapshots.RunAsync(stop);
             status.StartedMs = new Dictionary<string, long>(clock.Stages) { ["total"] = clock.TotalMs };
             status.Login = new AgentLogin(_files, options.Port, _names!);
             _remaking = new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token);

@@ -30,14 +30,14 @@ public sealed class ReplicaAgent(
     /// <summary>Where the primary shall listen that this replica becomes; null: it was not asked to.</summary>
     public int? PromotedTo { get; private set; }
 
-    /// <summary>Begins to connect to storage, and asks for the checkpoint to start from, while the rest of the process starts.</summary>
+    /// <summary>Begins to connect to storage while the rest of the process starts.</summary>
     public static IReadOnlyList<StorageProcess> FindStorage(ComputeOptions options)
     {
         var storage = options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls)).ToArray();
         _ = Task.Run(async () =>
         {
             await using var volume = new VolumeWatch(options, storage);
-            await volume.LookAsync(CancellationToken.None, wantsCheckpoint: options.AsOf is null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // who needs an answer asks again
+            await volume.LookAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // who needs an answer asks again
         });
         return storage;
     }

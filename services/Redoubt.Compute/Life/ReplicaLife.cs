@@ -42,10 +42,11 @@ internal sealed class ReplicaLife(
     private LocalCache? _cache;
     private SpilledFiles? _spilled;
     private LogFacts? _facts;
-    private Checkpointer? _checkpoints;
+    private AgentStatement? _checkpoints;
     private WalSender? _sender;
     private PostgresServer? _server;
     private ControlState? _control;
+    private Lsn _logBegins;
     private ReplicaProgress? _progress;
     private CatalogNames? _names;
 
@@ -56,9 +57,19 @@ internal sealed class ReplicaLife(
     public async Task<string> RunAsync(CancellationToken stop)
     {
         status.Set("recovering", "asking storage where the log ends");
-        _control = options.AsOf is { } moment
-            ? await new PastPoint(_volume, logger).FindAsync(moment, stop).ConfigureAwait(false)
-            : await new StartingPoint(_volume, status, isAgain).FindAsync(stop).ConfigureAwait(false);
+        ReplicaStart start;
+        try
+        {
+            start = options.AsOf is { } moment
+                ? new ReplicaStart(await new PastPoint(_volume, logger).FindAsync(moment, stop).ConfigureAwait(false), [])
+                : await new StartingPoint(_volume, status, isAgain, logger).FindAsync(stop).ConfigureAwait(false);
+        }
+        catch (OutdatedReplicaException e)
+        {
+            return e.Message;
+        }
+
+        (_control, _logBegins) = (start.Control, start.TrueLog);
         _clock.End("open");
         status.Epoch = _volume.Epoch;
         if (await _volume.LocateAsync(_control.Lsn.Value, stop).ConfigureAwait(false) is not { } points)
@@ -71,7 +82,7 @@ internal sealed class ReplicaLife(
         status.Replica = progress;
         await MakeDirectoryAsync(stop).ConfigureAwait(false);
         _sender = new WalSender(
-            _files.SocketFolder, account, receiver => new WalSenderSession(receiver, _control, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay()), logger);
+            _files.SocketFolder, account, receiver => new WalSenderSession(receiver, start, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay()), logger);
         _files.WriteConfiguration(_directory, settings, isOpen: true, Parameters());
         status.Set("recovering", "starting postgres");
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
@@ -93,7 +104,7 @@ internal sealed class ReplicaLife(
             status.StartedMs = new Dictionary<string, long>(_clock.Stages) { ["total"] = _clock.TotalMs };
             var login = new AgentLogin(_files, options.Port, _names!);
             status.Login = login;
-            _checkpoints = new Checkpointer(login, logger);
+            _checkpoints = new AgentStatement("CHECKPOINT", login, logger);
             status.Set("ready");
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
         }
@@ -211,7 +222,7 @@ internal sealed class ReplicaLife(
 
         _directory.WriteFile("global/pg_control", controlFile);
         File.Delete(Path.Combine(options.PgData, "standby.signal"));
-        new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(_cache!.Leave(_control!.LastOnlineCheckpointRedo));
+        new CleanStop(options.PgData, options.Volume, options.PgVersion).Leave(_cache!.Leave(_logBegins));
     }
 
     private async Task MakeDirectoryAsync(CancellationToken stop)
@@ -253,7 +264,7 @@ internal sealed class ReplicaLife(
         if (_checkpoints is { } checkpoints)
         {
             await _volume.LookAsync(stop, wantsCheckpoint: options.AsOf is null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await checkpoints.WriteAsync(stop).ConfigureAwait(false);
+            await checkpoints.RunAsync(stop).ConfigureAwait(false);
         }
     }
 

@@ -1,66 +1,91 @@
 using System.Diagnostics;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
 
 /// <summary>
-/// Finds where a replica begins: at the VDL, replaying from the last online checkpoint. When that is far back the primary is asked for a new one, by way of
-/// storage; without a primary the replica replays more.
+/// Finds where a replica begins: at the VDL, replaying from a <see cref="StandbySnapshot"/> that the primary is asked for, by way of storage. The last checkpoint
+/// serves as well when it is near, or when no primary answers.
 /// </summary>
 /// <param name="volume">Knows storage.</param>
 /// <param name="status">Told what it waits for.</param>
-/// <param name="isAgain">A start from the last checkpoint has failed: a new one is asked for, however near that is.</param>
-internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool isAgain)
+/// <param name="isAgain">A start has failed: a snapshot is asked for, however near the checkpoint is.</param>
+/// <param name="logger">For who reads log.</param>
+internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool isAgain, ILogger logger)
 {
-    /// <summary>So much log is replayed sooner than a checkpoint is made: most records bring a page that is not here yet.</summary>
+    /// <summary>So much log is replayed sooner than a snapshot comes: most records bring a page that is not here yet.</summary>
     private const ulong Near = 64 << 10;
+    private const int AskAgainMs = 250;
+    private const int PauseMs = 10;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+    private readonly StandbySnapshot _snapshot = new();
 
     /// <summary>Waits until there is one.</summary>
-    /// <returns>The counters there: its LSN, and the checkpoint.</returns>
-    public async Task<ControlState> FindAsync(CancellationToken cancellationToken)
+    /// <exception cref="OutdatedReplicaException">Log was removed sooner than it was read.</exception>
+    public async Task<ReplicaStart> FindAsync(CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
-        long? asked = null;
-        Lsn? before = null;
+        var control = await ControlAsync(cancellationToken).ConfigureAwait(false);
+        using var tail = new LogTail(volume, control.Lsn, logger);
+        for (; !_snapshot.End.IsValid; control = await ControlAsync(cancellationToken).ConfigureAwait(false))
+        {
+            bool hasCheckpoint = control.LastOnlineCheckpointStart.IsValid, isLate = Stopwatch.GetElapsedTime(began) > Patience;
+            if (hasCheckpoint && control.LastOnlineCheckpointRedo.Value >= volume.LogStart && (isLate || (!isAgain && control.Lsn - control.LastOnlineCheckpointRedo < Near)))
+            {
+                return new ReplicaStart(control, []);
+            }
+
+            if (isLate)
+            {
+                status.Set("recovering", "the log has no checkpoint that a replica can begin with: waiting for a primary");
+            }
+
+            // A young volume gets its first checkpoint too, so that its replicas can start again without a primary.
+            var asking = volume.LookAsync(cancellationToken, wantsCheckpoint: !hasCheckpoint, wantsSnapshot: true);
+            Follow(tail);
+            await asking.ConfigureAwait(false);
+        }
+
+        return new ReplicaStart(control, control.BeginStandbyWith(_snapshot, DateTimeOffset.UtcNow));
+    }
+
+    private void Follow(LogTail tail)
+    {
+        for (long until = Environment.TickCount64 + AskAgainMs; !_snapshot.End.IsValid && Environment.TickCount64 < until;)
+        {
+            tail.Receive(PauseMs);
+            while (tail.TryTake(out var entry))
+            {
+                if (entry.Kind == LogEntryKind.WalRecord)
+                {
+                    _snapshot.Follow(new WalRecord(entry.Start, entry.End, entry.Body));
+                }
+            }
+        }
+    }
+
+    /// <summary>The counters at the VDL, which is not before a snapshot that was seen.</summary>
+    private async Task<ControlState> ControlAsync(CancellationToken cancellationToken)
+    {
         while (true)
         {
-            bool ask = asked is { } at && Stopwatch.GetElapsedTime(at) > AskAgain;
-            asked = ask ? Stopwatch.GetTimestamp() : asked;
-            await volume.LookAsync(cancellationToken, ask).ConfigureAwait(false);
+            await volume.LookAsync(cancellationToken).ConfigureAwait(false);
             ulong vdl = volume.Vdl;
-            var control = vdl < VdlRecovery.FirstRecord ? null : await volume.ControlAsync(vdl, cancellationToken).ConfigureAwait(false);
-            if (control is null)
+            if (vdl >= Math.Max(VdlRecovery.FirstRecord, _snapshot.End.Value) && await volume.ControlAsync(vdl, cancellationToken).ConfigureAwait(false) is { } control)
             {
-                status.Set("recovering", "waiting for storage to say where the log ends");
-            }
-            else
-            {
-                bool hasCheckpoint = control.LastOnlineCheckpointStart.IsValid && control.LastOnlineCheckpointRedo.Value >= volume.LogStart;
-                bool isNear = (!isAgain && vdl - control.LastOnlineCheckpointRedo.Value < Near) || control.LastOnlineCheckpointStart != (before ??= control.LastOnlineCheckpointStart);
-                if (hasCheckpoint && (isNear || Stopwatch.GetElapsedTime(began) > Patience))
+                if (control.Lsn.Value < vdl)
                 {
-                    if (control.Lsn.Value < vdl)
-                    {
-                        control.MoveTo(new Lsn(vdl), control.Lsn); // the last records are other groups'
-                    }
-
-                    return control;
+                    control.MoveTo(new Lsn(vdl), control.Lsn); // the last records are other groups'
                 }
 
-                if (!hasCheckpoint)
-                {
-                    status.Set("recovering", "the log has no checkpoint yet that a replica can begin with: waiting for the next one");
-                }
-
-                asked ??= 0;
+                return control;
             }
 
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+            status.Set("recovering", "waiting for storage to say where the log ends");
+            await Task.Delay(PauseMs, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -86,7 +86,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
             string log = Path.Combine(newest.Path, "pg_wal");
             if (Directory.Exists(log))
             {
-                _ = Task.Run(new DeletedFolder(log).Dispose);
+                _ = new DeletedFolder(log).DisposeLaterAsync();
             }
 
             newest.Save();

@@ -34,8 +34,12 @@ internal sealed class DeletedFolder : IDisposable
         Directory.Delete(path, recursive: true);
     }
 
-    /// <summary>Bytes of the files that are not freed yet.</summary>
-    public long Bytes => _files.Sum(RandomAccess.GetLength);
+    /// <summary>Frees it when a start is over, whose reads would wait for the disk meanwhile.</summary>
+    public async Task DisposeLaterAsync()
+    {
+        await Task.Delay(TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+        Dispose();
+    }
 
     public void Dispose()
     {

@@ -149,7 +149,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>Asks all copies once; slow ones are not waited for.</summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="wantsCheckpoint">Has the primary make a checkpoint, if there is one.</param>
-    public async Task LookAsync(CancellationToken cancellationToken, bool wantsCheckpoint = false)
+    /// <param name="wantsSnapshot">Has it log a <see cref="StandbySnapshot"/>.</param>
+    public async Task LookAsync(CancellationToken cancellationToken, bool wantsCheckpoint = false, bool wantsSnapshot = false)
     {
         ulong readPoint;
         lock (_gate)
@@ -157,7 +158,17 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             readPoint = _points.Min(p => p.At);
         }
 
-        var calls = _copies.SelectMany(g => g).Select(c => AskAsync(c, readPoint, wantsCheckpoint && c.Segment.Group == 0, cancellationToken)).ToList();
+        AttendRequest RequestTo(GrpcSegment segment) => new()
+        {
+            Segment = segment.Id,
+            Replica = _options.Name,
+            ReadPoint = readPoint,
+            Xmin = Xmin,
+            WantsCheckpoint = wantsCheckpoint && segment.Group == 0,
+            WantsStandbySnapshot = wantsSnapshot && segment.Group == 0,
+        };
+
+        var calls = _copies.SelectMany(g => g).Select(c => AskAsync(c, RequestTo(c.Segment), cancellationToken)).ToList();
         var all = Task.WhenAll(calls);
         while (calls.Count > 0 && _copies.Any(g => g.Count(c => c.IsHeard) < _options.Shape.ReadQuorum))
         {
@@ -234,11 +245,10 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         }
     }
 
-    private async Task AskAsync(Copy copy, ulong readPoint, bool wantsCheckpoint, CancellationToken cancellationToken)
+    private async Task AskAsync(Copy copy, AttendRequest request, CancellationToken cancellationToken)
     {
         try
         {
-            var request = new AttendRequest { Segment = copy.Segment.Id, Replica = _options.Name, ReadPoint = readPoint, WantsCheckpoint = wantsCheckpoint, Xmin = Xmin };
             var reply = await copy.Segment.Process.Client.AttendAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
             copy.Heard(reply);
             foreach (var member in reply.State.Members)

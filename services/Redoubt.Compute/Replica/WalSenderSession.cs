@@ -14,20 +14,21 @@ namespace Redoubt.Compute.Replica;
 /// uses it: IDENTIFY_SYSTEM, START_REPLICATION, log and keepalives one way, status updates the other.
 /// </summary>
 /// <param name="receiver">The other side.</param>
-/// <param name="control">System identifier and timeline, and from where on PostgreSQL replays.</param>
+/// <param name="origin">System identifier and timeline, and from where on PostgreSQL replays.</param>
 /// <param name="version">PostgreSQL's.</param>
 /// <param name="follow">Storage's durable log from a position on.</param>
 /// <param name="progress">Told what is sent and replayed.</param>
 /// <param name="facts">Told of each record before PostgreSQL has it.</param>
 /// <param name="pages">Has the pages that it changes there by then; the session's own.</param>
 internal sealed partial class WalSenderSession(
-    WalReceiver receiver, ControlState control, PgVersion version, Func<Lsn, LogTail> follow, ReplicaProgress progress, LogFacts facts, ReplayPages pages) : IDisposable
+    WalReceiver receiver, ReplicaStart origin, PgVersion version, Func<Lsn, LogTail> follow, ReplicaProgress progress, LogFacts facts, ReplayPages pages) : IDisposable
 {
     private const int AskWhileBehindMs = 100;
     private const int AskWhileIdleMs = 1_000;
 
     /// <summary>PostgreSQL answers each piece of log three times: written, flushed, replayed. For so long after one, its answers wake nobody and are read with the next.</summary>
     private const int AnswersGatherMs = 10;
+    private readonly ControlState _control = origin.Control;
     private readonly List<(Lsn, DateTimeOffset)> _commits = [];
     private long _askedAt = Environment.TickCount64;
 
@@ -59,7 +60,7 @@ internal sealed partial class WalSenderSession(
         answer.AddRow(
             ["systemid", "timeline", "xlogpos", "dbname"],
             [
-                control.SystemIdentifier.ToString(CultureInfo.InvariantCulture), control.Timeline.ToString(CultureInfo.InvariantCulture),
+                _control.SystemIdentifier.ToString(CultureInfo.InvariantCulture), _control.Timeline.ToString(CultureInfo.InvariantCulture),
                 new Lsn(progress.Vdl).ToString(), null,
             ]);
         answer.AddText('C', "IDENTIFY_SYSTEM");
@@ -80,15 +81,21 @@ internal sealed partial class WalSenderSession(
         var begin = new ReplicationMessages();
         begin.AddCopyBoth();
         receiver.Send(begin);
-        var image = new LogImage(version, control.Timeline, control.SystemIdentifier, from);
+        var image = new LogImage(version, _control.Timeline, _control.SystemIdentifier, from);
 
         // PostgreSQL asks from a file's start, and of what is before the log that it replays it looks at the file's first header only.
-        Lsn needed = control.LastOnlineCheckpointRedo;
+        Lsn needed = _control.LastOnlineCheckpointRedo;
         if (WalAddress.PageStart(needed) > from + WalAddress.PageSize)
         {
             image.FillTo(from + WalAddress.PageSize);
             Send(image);
-            image = new LogImage(version, control.Timeline, control.SystemIdentifier, WalAddress.PageStart(needed));
+            image = new LogImage(version, _control.Timeline, _control.SystemIdentifier, WalAddress.PageStart(needed));
+        }
+
+        foreach (var record in origin.LeadIn.Where(r => r.End > from))
+        {
+            image.Add(record.Start, record.End, record.Bytes);
+            needed = record.End;
         }
 
         using (var tail = follow(needed > from ? needed : from))
@@ -133,7 +140,7 @@ internal sealed partial class WalSenderSession(
         if (entry.Kind == LogEntryKind.WalRecord)
         {
             var record = new WalRecord(entry.Start, entry.End, entry.Body);
-            if (control.IsOutgrownBy(record))
+            if (_control.IsOutgrownBy(record))
             {
                 // PostgreSQL would stop replaying and wait for somebody.
                 throw new OutdatedReplicaException("the primary's parameters have grown, and a replica's may not be smaller");

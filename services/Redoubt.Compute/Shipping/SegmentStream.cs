@@ -39,7 +39,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     private ulong _probedEnd;       // when this is acknowledged, _latency learns of it; 0: nothing is under way
     private long _probedAt;
     private long _latency;
-    private uint? _checkpointsAsked; // as it said last
+    private ReplicaRequests? _requests; // as it said last
     private TimeSpan _delay = ShortestDelay;
 
     public GrpcSegment Segment => segment;
@@ -240,7 +240,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         ulong clock = BinaryPrimitives.ReadUInt64LittleEndian(ack[24..]);
         uint room = BinaryPrimitives.ReadUInt32LittleEndian(ack[32..]);
         (IsTight, IsLow) = ((room & LogStream.TightBit) != 0, room != 0);
-        uint checkpointsAsked = BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]) & ~LogStream.FollowedBit;
+        var requests = ReplicaRequests.Of(BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]));
         IsFollowed = (BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]) & LogStream.FollowedBit) != 0;
         ulong membership = BinaryPrimitives.ReadUInt64LittleEndian(ack[40..]);
         _acks.AsSpan(whole, _ackBytes - whole).CopyTo(_acks);
@@ -259,12 +259,18 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             return;
         }
 
-        if (_checkpointsAsked is { } before && before != checkpointsAsked)
+        var before = _requests ?? requests;
+        if (before.StandbySnapshots != requests.StandbySnapshots)
+        {
+            writer.StandbySnapshotAsked?.Invoke();
+        }
+
+        if (before.Checkpoints != requests.Checkpoints)
         {
             writer.CheckpointAsked?.Invoke();
         }
 
-        _checkpointsAsked = checkpointsAsked;
+        _requests = requests;
         Applied = applied;
         ConfirmedMs = Math.Max(ConfirmedMs, clock);
         _acknowledged = scl;

@@ -81,8 +81,11 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     /// <summary>Called without locks, on the thread that moved it, whenever the VDL moved; calls may overlap and come out of order.</summary>
     public Action<ulong>? VdlMoved { get; set; }
 
-    /// <summary>Called when a replica wants a checkpoint to start from; perhaps more than once for each.</summary>
+    /// <summary>Called when a replica wants a checkpoint; perhaps more than once for each.</summary>
     public Action? CheckpointAsked { get; set; }
+
+    /// <summary>The same for a <see cref="StandbySnapshot"/>.</summary>
+    public Action? StandbySnapshotAsked { get; set; }
 
     /// <summary>Called once when a newer writer shows up.</summary>
     public Action<FencedException>? Fenced { get; set; }
@@ -344,7 +347,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         VdlMoved = null;
-        CheckpointAsked = null;
+        CheckpointAsked = StandbySnapshotAsked = null;
         Fenced = null;
         Broken = null;
         LeaseMoved = null;

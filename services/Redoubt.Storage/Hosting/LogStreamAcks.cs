@@ -67,7 +67,7 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
                 DiskState.Low => LogStream.LowBit,
                 _ => 0,
             };
-            LogStream.WriteAck(_ack, scl, applied, epoch, clock, room, segment.CheckpointsAsked, segment.IsFollowed, membership);
+            LogStream.WriteAck(_ack, scl, applied, epoch, clock, room, segment.Requests, segment.IsFollowed, membership);
             try
             {
                 if (channel.TrySend(_ack) > 0)

@@ -32,6 +32,8 @@ internal sealed class SegmentHost : IDisposable
     private readonly AutoResetEvent _work = new(false);
     private readonly AutoResetEvent _awaited = new(false);
     private readonly AutoResetEvent _hurried = new(false);
+    private readonly AutoResetEvent _takeoverBegan = new(false);
+    private readonly Takeover _takeover;
     private readonly List<Task> _tasks = [];
     private readonly IObjectStore? _archive;
     private readonly Thread _applier;
@@ -44,6 +46,7 @@ internal sealed class SegmentHost : IDisposable
         _options = options;
         _logger = logger;
         _metrics = metrics;
+        _takeover = new Takeover(options.Time, () => _takeoverBegan.Set());
         Drills = drills;
         Directory.CreateDirectory(options.DataDir);
         _lockFile = Lock(options.DataDir);
@@ -63,7 +66,7 @@ internal sealed class SegmentHost : IDisposable
         {
             for (int group = 0; group < options.Shape.Groups; group++)
             {
-                Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, Kick, Hurry, logger, archive, Snapshots));
+                Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Kick, Hurry, logger, archive, Snapshots));
             }
         }
         catch
@@ -117,6 +120,7 @@ internal sealed class SegmentHost : IDisposable
         }
 
         _tasks.Add(Task.Run(RehearseSnapshotAsync));
+        _tasks.Add(OnThread(() => KeepRunning("takeover", RestMerges)));
         _upkeep.Start();
     }
 
@@ -268,7 +272,7 @@ internal sealed class SegmentHost : IDisposable
                     more |= segment.ApplySome(inBackground: true);
                 }
 
-                foreach (var segment in Segments.Where(s => !s.IsApplyAwaited))
+                foreach (var segment in Segments.Where(s => !s.IsApplyAwaited && !_takeover.IsUnderWay))
                 {
                     if (!more || segment.HotPages > ManyHotPages)
                     {
@@ -303,6 +307,30 @@ internal sealed class SegmentHost : IDisposable
         }
     }
 
+    /// <remarks>All stores at once: they share one thread for merges, and giving up one that is queued waits for the one that runs.</remarks>
+    private void RestMerges()
+    {
+        while (WaitHandle.WaitAny([_stopping.Token.WaitHandle, _takeoverBegan]) != 0)
+        {
+            Task[] resting = [.. Segments.Select(segment => OnThread(() =>
+            {
+                using var lease = segment.Store.AcquireOpen();
+                lease?.Store.TryRestMerges(AwaitTakeover);
+            }))];
+            AwaitTakeover();
+            Kick();
+            Task.WaitAll(resting);
+        }
+    }
+
+    private void AwaitTakeover()
+    {
+        while (_takeover.IsUnderWay && !_stopping.IsCancellationRequested)
+        {
+            Thread.Sleep(20);
+        }
+    }
+
     /// <summary>Behind everything else, as <see cref="Apply"/> is: a writer never waits for it.</summary>
     private void Upkeep()
     {
@@ -311,6 +339,7 @@ internal sealed class SegmentHost : IDisposable
         long scrubbedAt = 0;
         while (!_stopping.Token.WaitHandle.WaitOne(Disk.Room.State >= DiskState.Tight ? UpkeepWhenTight : UpkeepEvery))
         {
+            AwaitTakeover();
             var room = Disk.Room;
             _metrics.Disk(room);
             if (room.State != saidState)
@@ -325,7 +354,7 @@ internal sealed class SegmentHost : IDisposable
             {
                 segment.Log.PretendFull = Drills.Full;
                 segment.UpkeepSafely();
-                if (scrubs)
+                if (scrubs && !_takeover.IsUnderWay)
                 {
                     segment.ScrubSafely();
                 }

@@ -11,6 +11,9 @@ internal sealed unsafe class RocksDb : IDisposable
     /// <summary>Of tables.</summary>
     public const int FormatVersion = 5;
 
+    /// <summary>With 36 RocksDB takes no more writes (<c>level0_stop_writes_trigger</c>).</summary>
+    public const int TooManyNewTables = 30;
+
     private const ulong MinBlobBytes = 4 << 10;
     private const ulong BlobFileBytes = 64 << 20;
     // rocksdb/statistics.h: BLOCK_CACHE_MISS, BLOCK_CACHE_HIT, kExceptHistogramOrTimers.
@@ -187,6 +190,27 @@ internal sealed unsafe class RocksDb : IDisposable
         {
             _newTables = tables;
             SetOption("level0_file_num_compaction_trigger", tables.ToString(CultureInfo.InvariantCulture));
+        }
+    }
+
+    /// <summary>Gives up the merge that runs, and begins none until <paramref name="wait"/> has returned.</summary>
+    /// <returns>False, at once: <see cref="TooManyNewTables"/> wait for one.</returns>
+    public bool TryRestMerges(Action wait)
+    {
+        if (GetNumber("rocksdb.num-files-at-level0") >= TooManyNewTables)
+        {
+            return false;
+        }
+
+        RocksNative.rocksdb_abort_all_compactions(Handle);
+        try
+        {
+            wait();
+            return true;
+        }
+        finally
+        {
+            RocksNative.rocksdb_resume_all_compactions(Handle);
         }
     }
 
@@ -384,9 +408,9 @@ internal sealed unsafe class RocksDb : IDisposable
         RocksNative.rocksdb_options_set_min_blob_size(options, MinBlobBytes);
         RocksNative.rocksdb_options_set_blob_file_size(options, BlobFileBytes);
         RocksNative.rocksdb_options_set_blob_compression_type(options, RocksNative.Lz4);
-        fixed (byte* quicker = "blob_compression_opts={level=-6}\0"u8)
+        fixed (byte* quicker = "blob_compression_opts={level=-6};memtable_insert_with_hint_prefix_extractor=fixed:1\0"u8)
         {
-            // LZ4's acceleration: all that a load logs is packed once by every copy.
+            // LZ4's acceleration: all that a load logs is packed once by every copy. Rows of a kind come sorted: the place of one is sought from that of the last.
             byte* error = null;
             RocksNative.rocksdb_get_options_from_string(options, quicker, options, &error);
             RocksNative.Check(error);

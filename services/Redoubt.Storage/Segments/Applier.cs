@@ -56,18 +56,32 @@ internal sealed class Applier : IDisposable
         }
     }
 
+    /// <summary>A new writer needs one copy with all log applied, and asks the one that has least left: the first one goes on.</summary>
+    private bool GivesWay => IsAwaited || (_context.Options.Index > 0 && _context.Takeover.IsUnderWay);
+
     /// <summary>Rows written to the store so far.</summary>
     public long Rows => Volatile.Read(ref _apply).Rows;
 
     /// <summary>Blocks while more than <paramref name="lag"/> bytes wait to be applied, for <paramref name="atMostMs"/> at most. An apply that fails is not
-    /// waited for: log is durable without it.</summary>
+    /// waited for: log is durable without it. During a <see cref="Takeover"/> twice as much may wait; more ends it.</summary>
     public void AwaitLag(AppendSession session, ulong lag, int atMostMs)
     {
+        ulong waiting = _ledger.ApplyLag;
+        if (waiting <= lag || (waiting <= 2 * lag && _context.Takeover.IsUnderWay))
+        {
+            return;
+        }
+
+        _context.Takeover.End();
+        _context.Load.IsHeldBack = true;
         long until = Environment.TickCount64 + atMostMs;
-        while (_ledger.ApplyLag > lag && _ledger.ApplyFailure is null && session.Failure is null && Environment.TickCount64 < until)
+        while (_ledger.ApplyLag > lag && _ledger.ApplyFailure is null && session.Failure is null && Environment.TickCount64 < until
+            && !_context.Takeover.IsUnderWay)
         {
             Thread.Sleep(1);
         }
+
+        _context.Load.IsHeldBack = false;
     }
 
     /// <summary>Applies about four MiB of log. False: there was nothing to do, or it cannot be done now.</summary>
@@ -76,7 +90,7 @@ internal sealed class Applier : IDisposable
     {
         lock (_applyGate)
         {
-            if (_disposed || (inBackground && IsAwaited))
+            if (_disposed || (inBackground && GivesWay))
             {
                 return false;
             }
@@ -106,7 +120,7 @@ internal sealed class Applier : IDisposable
                     }
 
                     bytes += run.At.Length;
-                    if (!ApplyFrame(_buffer, run, limit, ref last) || (inBackground && IsAwaited))
+                    if (!ApplyFrame(_buffer, run, limit, ref last) || (inBackground && GivesWay))
                     {
                         break;
                     }

@@ -143,7 +143,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             _removed += removed;
             _collectRows -= CollectSliceRows;
         }
-        while (_collectRows > 0 && !_collector.IsAtEnd);
+        while (_collectRows > 0 && !_collector.IsAtEnd && !context.Takeover.IsUnderWay);
         reads.Repair(damaged);
 
         if (_collector.IsAtEnd && _removed > (context.Time.GetElapsedTime(_lastFlush) > FlushEvery ? 0 : low ? ManyRemovedWhenLow : ManyRemoved))

@@ -123,7 +123,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         ulong scl = ledger.Scl;
         await Pause.ForAsync(TimeSpan.FromMilliseconds(300), context.Time, cancellation).ConfigureAwait(false);
-        return ledger.IsBehindAt(scl);
+        return ledger.IsBehindAt(scl) && !context.Load.IsHeldBack;
     }
 
     /// <summary>A look at one peer when nothing is known to be missing: this copy may be cut off from the writer and not know it. While the log is long all are
@@ -153,8 +153,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
 
         // What the peer has may be on its way here too.
+        ulong scl = ledger.Scl;
         await Pause.ForAsync(TimeSpan.FromMilliseconds(250), context.Time, cancellation).ConfigureAwait(false);
-        if (state.Scl > ledger.Scl)
+        if (ledger.Scl == scl && !context.Load.IsHeldBack)
         {
             await CatchUpOnceAsync(cancellation).ConfigureAwait(false);
         }
@@ -198,29 +199,32 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             foreach (var (peer, state) in reach)
             {
                 ledger.HearFromPeer(state);
-                ulong before = ledger.Scl;
-                if (before >= state.Scl)
+                if (ledger.Scl < state.Scl)
                 {
-                    continue;
-                }
-
-                try
-                {
-                    int frames = await FetchFromAsync(peer, cancellation).ConfigureAwait(false);
-                    if (ledger.Scl > before)
-                    {
-                        context.Logger.CaughtUp(context.Group, frames, peer.Name, new Lsn(before), new Lsn(ledger.Scl));
-                    }
-                }
-                catch (Exception e) when (e is RpcException or LogFrameException)
-                {
-                    context.Logger.PeerFailed(context.Group, peer.Name, e.Message);
+                    await CatchUpFromAsync(peer, cancellation).ConfigureAwait(false);
                 }
             }
         }
         finally
         {
             Volatile.Write(ref _fetching, 0);
+        }
+    }
+
+    private async Task CatchUpFromAsync(Peer peer, CancellationToken cancellation)
+    {
+        ulong before = ledger.Scl;
+        try
+        {
+            int frames = await FetchFromAsync(peer, cancellation).ConfigureAwait(false);
+            if (ledger.Scl > before)
+            {
+                context.Logger.CaughtUp(context.Group, frames, peer.Name, new Lsn(before), new Lsn(ledger.Scl));
+            }
+        }
+        catch (Exception e) when (e is RpcException or LogFrameException)
+        {
+            context.Logger.PeerFailed(context.Group, peer.Name, e.Message);
         }
     }
 
@@ -245,6 +249,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             _failedSources[source.Index]++;
             throw;
         }
+
+        // The log that came while pages were copied.
+        await CatchUpFromAsync(source, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>While its pages were copied, the peer may have learned of a newer writer and applied its log: a truncation below that would be refused here

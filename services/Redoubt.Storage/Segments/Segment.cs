@@ -61,6 +61,7 @@ internal sealed partial class Segment : IDisposable
     /// <param name="disk">Room for them.</param>
     /// <param name="drills">Faults.</param>
     /// <param name="trust">In the disk.</param>
+    /// <param name="takeover">The process's.</param>
     /// <param name="kick">Wakes the applying thread, which lets some log gather first.</param>
     /// <param name="hurry">The same when a read waits.</param>
     /// <param name="logger">Log.</param>
@@ -68,15 +69,15 @@ internal sealed partial class Segment : IDisposable
     /// <param name="snapshots">Makes the pins of bases.</param>
     /// <exception cref="LogFormatException">The folder is another volume's, damaged, or of a newer format.</exception>
     /// <exception cref="ConfigurationException">The configured shape is not the volume's.</exception>
-    public Segment(StorageOptions options, int group, RocksCache cache, StorageMetrics metrics, PeerSet peers, RestoreSource? source, DiskSpace disk, DrillState drills, DiskTrust trust, Action kick, Action hurry,
-        ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null)
+    public Segment(StorageOptions options, int group, RocksCache cache, StorageMetrics metrics, PeerSet peers, RestoreSource? source, DiskSpace disk, DrillState drills, DiskTrust trust,
+        Takeover takeover, Action kick, Action hurry, ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null)
     {
         long began = Stopwatch.GetTimestamp();
         string folder = Path.Combine(options.DataDir, $"group-{group}");
         Directory.CreateDirectory(folder);
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             metrics.Of(group), disk, drills, logger)
-        { Trust = trust, Time = options.Time };
+        { Trust = trust, Takeover = takeover, Time = options.Time };
         _ledger = new SegmentLedger(_context, kick);
         _slot = new StoreSlot(folder, cache, Math.Max(4 << 20, StorageOptions.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration);
         OpenStore();
@@ -144,11 +145,11 @@ internal sealed partial class Segment : IDisposable
         return session;
     }
 
-    /// <summary>A writer's stream has ended: the next one will want all log applied.</summary>
+    /// <summary>A writer's stream has ended: the next one may be starting.</summary>
     public void CloseAppend(AppendSession session)
     {
         _ledger.Leave(session);
-        _hurry();
+        ExpectWriter();
     }
 
     /// <summary>Breaks all writers' streams: a drill, or the process stops.</summary>
@@ -205,9 +206,7 @@ internal sealed partial class Segment : IDisposable
 
         await _joining.RequireAsync(cancellation).ConfigureAwait(false);
         var state = _ledger.Grant(request.Epoch, request.Writer);
-
-        // Whoever opens the volume reads it next.
-        _hurry();
+        ExpectWriter();
         return WithStore(state);
     }
 
@@ -261,13 +260,13 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="SegmentLedger.Attend"/>
     public AttendReply Attend(AttendRequest request)
     {
-        var reply = _ledger.Attend(request.Replica, request.ReadPoint, request.WantsCheckpoint, request.Xmin);
+        var reply = _ledger.Attend(request);
         reply.State = WithStore(reply.State);
         return reply;
     }
 
-    /// <inheritdoc cref="SegmentLedger.CheckpointsAsked"/>
-    public uint CheckpointsAsked => _ledger.CheckpointsAsked;
+    /// <inheritdoc cref="SegmentLedger.Requests"/>
+    public ReplicaRequests Requests => _ledger.Requests;
 
     /// <inheritdoc cref="SegmentLedger.IsQuarantined"/>
     public bool IsQuarantined => _ledger.IsQuarantined;
@@ -307,6 +306,17 @@ internal sealed partial class Segment : IDisposable
         _ledger.Dispose();
         _applier.Dispose();
         _slot.Dispose();
+    }
+
+    /// <summary>Whoever opens the volume reads it next. Little log leaves little work that would be in its way; what makes room never rests.</summary>
+    private void ExpectWriter()
+    {
+        if (_context.Load.WasBusy && Room == DiskState.Ample)
+        {
+            _context.Takeover.Begin();
+        }
+
+        _hurry();
     }
 
     private void OpenStore()

@@ -39,6 +39,9 @@ internal sealed record SegmentContext(
     /// <summary>Whether work that can wait should.</summary>
     public WriteLoad Load { get; } = new();
 
+    /// <summary>Whether it should stand still.</summary>
+    public Takeover Takeover { get; init; } = new(TimeProvider.System, () => { });
+
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;
 

@@ -1,18 +1,20 @@
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <content>What replicas ask: durable log as it comes, versions that are kept for them, a checkpoint to start from.</content>
+/// <content>What replicas ask: durable log as it comes, versions that are kept for them, something to start from.</content>
 internal sealed partial class SegmentLedger
 {
-    private uint _checkpointsAsked;
+    private volatile ushort _checkpointsAsked;
+    private volatile byte _snapshotsAsked;
     private ManualResetEventSlim[] _followers = [];
     private ulong _followersKnow;
 
-    /// <summary>How many checkpoints replicas have asked for since the process started; told to the writer, who has them made.</summary>
-    public uint CheckpointsAsked => Volatile.Read(ref _checkpointsAsked);
+    /// <summary>Told to the writer, who has them made.</summary>
+    public ReplicaRequests Requests => new(_checkpointsAsked, _snapshotsAsked);
 
     /// <summary>True while a replica follows the log here; told to the writer, whose log then comes here at once.</summary>
     public bool IsFollowed => Volatile.Read(ref _followers).Length > 0;
@@ -38,20 +40,22 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>A replica tells from where on it reads, and hears how the segment is.</summary>
-    /// <param name="replica">Its name.</param>
-    /// <param name="readPoint">Versions from there on are kept for it; 0: none are.</param>
-    /// <param name="wantsCheckpoint">The writer is told at once.</param>
-    /// <param name="xmin">The primary keeps rows for its queries from this transaction on; 0: none.</param>
-    public AttendReply Attend(string replica, ulong readPoint, bool wantsCheckpoint, ulong xmin = 0)
+    public AttendReply Attend(AttendRequest request)
     {
         lock (_gate)
         {
-            if (readPoint != 0)
+            if (request.ReadPoint != 0)
             {
-                _pins.Hold(replica, readPoint, xmin);
+                _pins.Hold(request.Replica, request.ReadPoint, request.Xmin);
             }
 
-            if (wantsCheckpoint)
+            if (request.WantsStandbySnapshot)
+            {
+                _snapshotsAsked++;
+                WakeWriters();
+            }
+
+            if (request.WantsCheckpoint)
             {
                 AskForCheckpointLocked();
             }

@@ -23,25 +23,20 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
     {
         get
         {
-            if (Volatile.Read(ref _held) is not { } held || !held.Store.TryAcquire())
-            {
-                return 0;
-            }
-
-            using var lease = new StoreLease(held.Store, held.Generation);
-            return lease.Store.Bytes;
+            using var lease = AcquireOpen();
+            return lease?.Store.Bytes ?? 0;
         }
     }
 
     /// <inheritdoc cref="PageStore.EndIdleReads"/>
     public void EndIdleReads()
     {
-        if (Volatile.Read(ref _held) is { } held && held.Store.TryAcquire())
-        {
-            using var lease = new StoreLease(held.Store, held.Generation);
-            lease.Store.EndIdleReads();
-        }
+        using var lease = AcquireOpen();
+        lease?.Store.EndIdleReads();
     }
+
+    /// <summary>The store that is open, whether it counts or not; null when none is.</summary>
+    public StoreLease? AcquireOpen() => Volatile.Read(ref _held) is { } held && held.Store.TryAcquire() ? new StoreLease(held.Store, held.Generation) : null;
 
     /// <summary>The store that counts, open until the lease is disposed.</summary>
     /// <exception cref="StoreCorruptException">It cannot be opened.</exception>

@@ -3,17 +3,18 @@ using Npgsql;
 
 namespace Redoubt.Compute.Postgres;
 
-/// <summary>Has PostgreSQL write a checkpoint, one at a time: who asks meanwhile asks again. On a standby that is a restartpoint.</summary>
+/// <summary>A statement that the agent runs on request, one at a time: who asks meanwhile asks again.</summary>
+/// <param name="sql">It.</param>
 /// <param name="login">The way in.</param>
 /// <param name="logger">Told when it fails.</param>
-internal sealed class Checkpointer(AgentLogin login, ILogger logger)
+internal sealed class AgentStatement(string sql, AgentLogin login, ILogger logger)
 {
-    private int _writes;
+    private int _runs;
 
-    /// <summary>Returns when it is written, or could not be. It never throws.</summary>
-    public async Task WriteAsync(CancellationToken cancellationToken)
+    /// <summary>Returns when it is done, or could not be. It never throws.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (Interlocked.Exchange(ref _writes, 1) != 0)
+        if (Interlocked.Exchange(ref _runs, 1) != 0)
         {
             return;
         }
@@ -21,17 +22,17 @@ internal sealed class Checkpointer(AgentLogin login, ILogger logger)
         try
         {
             await using var connection = await Task.Run(() => login.OpenAsync(cancellationToken), CancellationToken.None).ConfigureAwait(false);
-            await using var command = new NpgsqlCommand("CHECKPOINT", connection);
+            await using var command = new NpgsqlCommand(sql, connection);
             await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException or SocketException or LockedOutException or OperationCanceledException or PostgresException
             or Pages.PageUnavailableException)
         {
-            logger.NoCheckpoint(e.Message);
+            logger.StatementFailed(sql, e.Message);
         }
         finally
         {
-            Volatile.Write(ref _writes, 0);
+            Volatile.Write(ref _runs, 0);
         }
     }
 }

@@ -1,0 +1,61 @@
+using Npgsql;
+using Redoubt.Processes;
+
+namespace Redoubt.Cluster.Tests;
+
+/// <summary>A replica begins with a checkpoint of its own making (docs/decisions/0113).</summary>
+public sealed class ReplicaStartTests
+{
+    private const string Replica = "replica-0";
+    private const string Rows = "SELECT string_agg(what, ' ' ORDER BY what) FROM t";
+
+    [Theory]
+    [InlineData(17)]
+    [InlineData(18)]
+    public async Task A_replica_begins_at_the_end_of_the_log_without_a_checkpoint_and_knows_what_is_under_way(int postgres)
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2, postgres, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
+        await cluster.ExecuteAsync("CHECKPOINT");
+        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 'before' AS what; CREATE TABLE locked AS SELECT generate_series(1, 5000)");
+        await cluster.ExecuteAsync("BEGIN; SELECT FROM t FOR KEY SHARE; INSERT INTO t VALUES ('prepared'); PREPARE TRANSACTION 'later'");
+        await using var open = await cluster.ConnectAsync();
+        await AskAsync(open, "BEGIN; LOCK locked; INSERT INTO t VALUES ('open'); SAVEPOINT s; UPDATE t SET what = 'changed' WHERE what = 'before'");
+        await cluster.ExecuteAsync("INSERT INTO t VALUES ('younger')");
+
+        // The restore point is a file's first record, and the checkpoint in the file before.
+        string end = await cluster.QueryAsync<string>("SELECT pg_switch_wal()::text");
+        int checkpointer = await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+        ProcessTree.Pause(checkpointer);
+        await cluster.Supervisor.AddReplicaAsync();
+
+        // On a machine so busy that the primary does not answer in time, it takes the old checkpoint.
+        await TestCluster.UntilAsync(async () =>
+        {
+            bool isNew = await cluster.QueryAsync<bool>($"SELECT redo_lsn >= '{end}' FROM pg_control_checkpoint()", process: Replica);
+            _ = isNew ? null : await cluster.DrillAsync("wipe", Replica);
+            return isNew;
+        }, "a start that replays nothing old");
+        ProcessTree.Resume(checkpointer);
+
+        await using (var reader = await cluster.ConnectAsync(process: Replica))
+        {
+            Assert.Equal("55P03", (await Assert.ThrowsAsync<PostgresException>(() => AskAsync(reader, "SET lock_timeout = 50; SELECT FROM locked"))).SqlState);
+            Assert.Equal("before younger", await AskAsync(reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; " + Rows));
+
+            // The next one asks for the file from its beginning.
+            Assert.True(ProcessTree.Signal(await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_wal_receiver", process: Replica), ProcessTree.Terminate));
+            await AskAsync(open, "COMMIT");
+            await cluster.ExecuteAsync("COMMIT PREPARED 'later'");
+            await TestCluster.UntilAsync(async () => await cluster.QueryAsync<string>(Rows, process: Replica) == "changed open prepared younger", "the commits");
+            Assert.Equal("before younger", await AskAsync(reader, Rows));
+        }
+
+        await cluster.VerifyAsync();
+    }
+
+    private static async Task<object?> AskAsync(NpgsqlConnection connection, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, connection);
+        return await command.ExecuteScalarAsync();
+    }
+}

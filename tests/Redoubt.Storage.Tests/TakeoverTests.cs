@@ -1,0 +1,95 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Tests;
+
+public sealed class TakeoverTests
+{
+    private const ulong Begin = SegmentCore.FirstRecordLsn;
+
+    [Fact]
+    public void A_stream_that_breaks_again_and_again_leaves_most_of_the_time_to_the_work()
+    {
+        var time = new SkippedTime();
+        var takeover = new Takeover(time, () => { });
+        Assert.False(takeover.IsUnderWay);
+        int rested = 0;
+        for (int i = 0; i < 600; i++)
+        {
+            takeover.Begin();
+            rested += takeover.IsUnderWay ? 1 : 0;
+            time.Skip(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.InRange(rested, 100, 200);
+    }
+
+    [Fact]
+    public void Log_waits_during_a_takeover_until_there_is_so_much_that_the_writer_would()
+    {
+        using var test = new TestLedger();
+        var context = test.Context with { Options = test.Context.Options with { Index = 1 }, Takeover = new Takeover(new StoppedTime(), () => { }) };
+        using var applier = new Applier(context, test.Ledger, test.Slot, () => { });
+        var writer = test.OpenWriter(1);
+        test.Append(writer, test.Frame(1, 0, Begin + 100));
+        test.Ledger.Hear(writer, Begin + 100, Begin + 100, 0);
+        context.Takeover.Begin();
+        applier.AwaitLag(new AppendSession(1), test.Ledger.ApplyLag - 1, atMostMs: 1);
+        applier.ApplySome(inBackground: true);
+        Assert.Null(test.Ledger.ApplyFailure);
+
+        // This is no record of PostgreSQL's, but now it is tried.
+        applier.AwaitLag(new AppendSession(1), test.Ledger.ApplyLag / 3, atMostMs: 1);
+        applier.ApplySome(inBackground: true);
+        Assert.NotNull(test.Ledger.ApplyFailure);
+    }
+
+    [Fact]
+    public async Task Merges_that_are_given_up_at_any_moment_lose_nothing_and_go_on_afterwards()
+    {
+        const string NewTables = "rocksdb.num-files-at-level0";
+        const int Tables = RocksDb.TooManyNewTables, Rows = 100;
+        using var test = new TestLedger();
+        using var cache = new RocksCache(1 << 20);
+        using var database = new RocksDb(Path.Combine(test.Folder, "rows"), cache, 16 << 20);
+        for (int round = 0; round < 3; round++)
+        {
+            // One less leaves room for the tries below.
+            int tables = round == 0 ? Tables : Tables - 1;
+            Assert.True(database.TryRestMerges(() =>
+            {
+                for (int table = 0; table < tables; table++)
+                {
+                    for (int row = 0; row < Rows; row++)
+                    {
+                        database.Put(BitConverter.GetBytes(row), Value(row, round + table));
+                    }
+
+                    database.Flush();
+                }
+
+                Assert.Equal(tables, database.GetNumber(NewTables));
+                Assert.Equal(tables < Tables, database.TryRestMerges(() => { }));
+            }));
+            for (int ms = 0; ms < 10; ms++)
+            {
+                Thread.Sleep(ms);
+                database.TryRestMerges(() => { });
+            }
+
+            await TestVolume.Until(() => Task.FromResult(database.GetNumber(NewTables) == 0), "the tables are merged");
+            Assert.All(Enumerable.Range(0, Rows), row => Assert.Equal(Value(row, round + tables - 1), database.Get(BitConverter.GetBytes(row))));
+            database.CollectBlobs(long.MaxValue);
+        }
+
+        database.CheckFiles(1 << 20);
+
+        static byte[] Value(int row, int version) => [.. Enumerable.Repeat((byte)(row + version), row % 2 == 0 ? 100 : 5_000)];
+    }
+
+    private sealed class StoppedTime : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+    }
+}
