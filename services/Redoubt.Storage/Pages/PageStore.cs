@@ -12,6 +12,7 @@ namespace Redoubt.Storage.Pages;
 internal sealed class PageStore : IDisposable
 {
     private const long CheckCacheBytes = 4 << 20;
+    private const int VersionsWorthASeek = 32;
 
     /// <summary>Stands in the folder while the pages of a restored volume come as files.</summary>
     private const string FillingFile = "filling";
@@ -242,13 +243,25 @@ internal sealed class PageStore : IDisposable
         using var iterator = NewIterator(scan: true);
         byte[] start = [kind, .. prefix];
         byte[]? name = null, value = null;
+        int versions = 0;
         for (iterator.Seek(start); iterator.Valid() && iterator.GetKeySpan().StartsWith(start); iterator.Next())
         {
             var key = iterator.GetKeySpan();
             if (name is null || !key[1..^8].SequenceEqual(name))
             {
                 Emit();
-                name = key[1..^8].ToArray();
+                (name, versions) = (key[1..^8].ToArray(), 0);
+            }
+            else if (++versions % VersionsWorthASeek == 0)
+            {
+                // A table that was just loaded has had as many sizes as it has blocks.
+                iterator.SeekForPrev(StoreKeys.Versioned(kind, name, StoreKeys.LsnOf(key) <= readPoint ? readPoint : ulong.MaxValue));
+                if (!iterator.Valid())
+                {
+                    break;
+                }
+
+                key = iterator.GetKeySpan();
             }
 
             if (StoreKeys.LsnOf(key) <= readPoint)
