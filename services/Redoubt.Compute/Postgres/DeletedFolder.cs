@@ -21,7 +21,7 @@ internal sealed class DeletedFolder : IDisposable
             int most = NativeFile.Room(path).Free < ampleRoom ? 0 : Descriptors.Limit / 4;
 
             // A pipe, whose opening would wait, has no length.
-            foreach (var file in new DirectoryInfo(path).EnumerateFiles().Where(f => f is { Length: > 0, LinkTarget: null }).Take(most))
+            foreach (var file in new DirectoryInfo(path).GetFiles().Where(f => f is { Length: > 0, LinkTarget: null }).Take(most))
             {
                 _files.Add(File.OpenHandle(file.FullName));
             }

@@ -12,7 +12,7 @@ internal sealed unsafe class RocksDb : IDisposable
     public const int FormatVersion = 5;
 
     /// <summary>With 36 RocksDB takes no more writes (<c>level0_stop_writes_trigger</c>).</summary>
-    public const int TooManyNewTables = 30;
+    private const int TooManyNewTables = 30;
 
     private const ulong MinBlobBytes = 4 << 10;
     private const ulong BlobFileBytes = 64 << 20;
@@ -193,7 +193,7 @@ internal sealed unsafe class RocksDb : IDisposable
         }
     }
 
-    /// <summary>Gives up the merge that runs, and begins none until <paramref name="wait"/> has returned.</summary>
+    /// <summary>Gives up the merge that runs, and begins none until <paramref name="wait"/> has returned, which must not wait for a <see cref="Flush"/>: that may wait for a merge.</summary>
     /// <returns>False, at once: <see cref="TooManyNewTables"/> wait for one.</returns>
     public bool TryRestMerges(Action wait)
     {
