@@ -1,5 +1,4 @@
 using Redoubt.Storage.Chain;
-using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Tests;
@@ -12,7 +11,7 @@ public sealed class TakeoverTests
     public void A_stream_that_breaks_again_and_again_leaves_most_of_the_time_to_the_work()
     {
         var time = new SkippedTime();
-        var takeover = new Takeover(time, () => { });
+        var takeover = new Takeover(time);
         Assert.False(takeover.IsUnderWay);
         int rested = 0;
         for (int i = 0; i < 600; i++)
@@ -29,7 +28,7 @@ public sealed class TakeoverTests
     public void Log_waits_during_a_takeover_until_there_is_so_much_that_the_writer_would()
     {
         using var test = new TestLedger();
-        var context = test.Context with { Options = test.Context.Options with { Index = 1 }, Takeover = new Takeover(new StoppedTime(), () => { }) };
+        var context = test.Context with { Options = test.Context.Options with { Index = 1 }, Takeover = new Takeover(new StoppedTime()) };
         using var applier = new Applier(context, test.Ledger, test.Slot, () => { });
         var writer = test.OpenWriter(1);
         test.Append(writer, test.Frame(1, 0, Begin + 100));
@@ -43,47 +42,6 @@ public sealed class TakeoverTests
         applier.AwaitLag(new AppendSession(1), test.Ledger.ApplyLag / 3, atMostMs: 1);
         applier.ApplySome(inBackground: true);
         Assert.NotNull(test.Ledger.ApplyFailure);
-    }
-
-    [Fact]
-    public async Task Merges_that_are_given_up_at_any_moment_lose_nothing_and_go_on_afterwards()
-    {
-        const string NewTables = "rocksdb.num-files-at-level0";
-        const int Rows = 1_000;
-        const int Tables = 16; // with 19 a flush waits for a merge
-        using var test = new TestLedger();
-        using var cache = new RocksCache(1 << 20);
-        using var database = new RocksDb(Path.Combine(test.Folder, "rows"), cache, 16 << 20);
-        for (int round = 0; round < 3; round++)
-        {
-            Assert.True(database.TryRestMerges(() =>
-            {
-                for (int table = 0; table < Tables; table++)
-                {
-                    for (int row = 0; row < Rows; row++)
-                    {
-                        database.Put(BitConverter.GetBytes(row), Value(row, round + table));
-                    }
-
-                    database.Flush();
-                }
-
-                Assert.Equal(Tables, database.GetNumber(NewTables));
-            }));
-            for (int ms = 0; ms < 10; ms++)
-            {
-                Thread.Sleep(ms);
-                database.TryRestMerges(() => { });
-            }
-
-            await TestVolume.Until(() => Task.FromResult(database.GetNumber(NewTables) == 0), "the tables are merged");
-            Assert.All(Enumerable.Range(0, Rows), row => Assert.Equal(Value(row, round + Tables - 1), database.Get(BitConverter.GetBytes(row))));
-            database.CollectBlobs(long.MaxValue);
-        }
-
-        database.CheckFiles(1 << 20);
-
-        static byte[] Value(int row, int version) => [.. Enumerable.Repeat((byte)(row + version), row % 2 == 0 ? 100 : 5_000)];
     }
 
     private sealed class StoppedTime : TimeProvider

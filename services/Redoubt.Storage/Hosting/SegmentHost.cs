@@ -32,7 +32,6 @@ internal sealed class SegmentHost : IDisposable
     private readonly AutoResetEvent _work = new(false);
     private readonly AutoResetEvent _awaited = new(false);
     private readonly AutoResetEvent _hurried = new(false);
-    private readonly AutoResetEvent _takeoverBegan = new(false);
     private readonly Takeover _takeover;
     private readonly List<Task> _tasks = [];
     private readonly IObjectStore? _archive;
@@ -46,7 +45,7 @@ internal sealed class SegmentHost : IDisposable
         _options = options;
         _logger = logger;
         _metrics = metrics;
-        _takeover = new Takeover(options.Time, () => _takeoverBegan.Set());
+        _takeover = new Takeover(options.Time);
         Drills = drills;
         Directory.CreateDirectory(options.DataDir);
         _lockFile = Lock(options.DataDir);
@@ -120,7 +119,6 @@ internal sealed class SegmentHost : IDisposable
         }
 
         _tasks.Add(Task.Run(RehearseSnapshotAsync));
-        _tasks.Add(OnThread(() => KeepRunning("takeover", RestMerges)));
         _upkeep.Start();
     }
 
@@ -307,30 +305,6 @@ internal sealed class SegmentHost : IDisposable
         }
     }
 
-    /// <remarks>All stores at once: they share one thread for merges, and giving up one that is queued waits for the one that runs.</remarks>
-    private void RestMerges()
-    {
-        while (WaitHandle.WaitAny([_stopping.Token.WaitHandle, _takeoverBegan]) != 0)
-        {
-            Task[] resting = [.. Segments.Select(segment => OnThread(() =>
-            {
-                using var lease = segment.Store.AcquireOpen();
-                lease?.Store.TryRestMerges(AwaitTakeover);
-            }))];
-            AwaitTakeover();
-            Kick();
-            Task.WaitAll(resting);
-        }
-    }
-
-    private void AwaitTakeover()
-    {
-        while (_takeover.IsUnderWay && !_stopping.IsCancellationRequested)
-        {
-            Thread.Sleep(20);
-        }
-    }
-
     /// <summary>Behind everything else, as <see cref="Apply"/> is: a writer never waits for it.</summary>
     private void Upkeep()
     {
@@ -339,7 +313,11 @@ internal sealed class SegmentHost : IDisposable
         long scrubbedAt = 0;
         while (!_stopping.Token.WaitHandle.WaitOne(Disk.Room.State >= DiskState.Tight ? UpkeepWhenTight : UpkeepEvery))
         {
-            AwaitTakeover();
+            if (_takeover.IsUnderWay)
+            {
+                continue;
+            }
+
             var room = Disk.Room;
             _metrics.Disk(room);
             if (room.State != saidState)

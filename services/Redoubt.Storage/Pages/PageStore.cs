@@ -188,9 +188,6 @@ internal sealed class PageStore : IDisposable
     /// <inheritdoc cref="RocksDb.EndIdleReads"/>
     public void EndIdleReads() => _db.EndIdleReads();
 
-    /// <inheritdoc cref="RocksDb.TryRestMerges"/>
-    public bool TryRestMerges(Action wait) => _db.TryRestMerges(wait);
-
     /// <inheritdoc cref="RocksDb.FitMerges"/>
     public void FitMerges(long freeBytes) => _db.FitMerges(freeBytes);
 

@@ -11,9 +11,6 @@ internal sealed unsafe class RocksDb : IDisposable
     /// <summary>Of tables.</summary>
     public const int FormatVersion = 5;
 
-    /// <summary>With 36 RocksDB takes no more writes (<c>level0_stop_writes_trigger</c>).</summary>
-    private const int TooManyNewTables = 30;
-
     private const ulong MinBlobBytes = 4 << 10;
     private const ulong BlobFileBytes = 64 << 20;
     // rocksdb/statistics.h: BLOCK_CACHE_MISS, BLOCK_CACHE_HIT, kExceptHistogramOrTimers.
@@ -190,27 +187,6 @@ internal sealed unsafe class RocksDb : IDisposable
         {
             _newTables = tables;
             SetOption("level0_file_num_compaction_trigger", tables.ToString(CultureInfo.InvariantCulture));
-        }
-    }
-
-    /// <summary>Gives up the merge that runs, and begins none until <paramref name="wait"/> has returned, which must not wait for a <see cref="Flush"/>: that may wait for a merge.</summary>
-    /// <returns>False, at once: <see cref="TooManyNewTables"/> wait for one.</returns>
-    public bool TryRestMerges(Action wait)
-    {
-        if (GetNumber("rocksdb.num-files-at-level0") >= TooManyNewTables)
-        {
-            return false;
-        }
-
-        RocksNative.rocksdb_abort_all_compactions(Handle);
-        try
-        {
-            wait();
-            return true;
-        }
-        finally
-        {
-            RocksNative.rocksdb_resume_all_compactions(Handle);
         }
     }
 

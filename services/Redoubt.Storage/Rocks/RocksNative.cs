@@ -44,12 +44,6 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_checkpoint_object_destroy(nint checkpoint);
 
     [LibraryImport(Library)]
-    public static partial void rocksdb_abort_all_compactions(nint database);
-
-    [LibraryImport(Library)]
-    public static partial void rocksdb_resume_all_compactions(nint database);
-
-    [LibraryImport(Library)]
     public static partial void rocksdb_verify_checksum(nint database, byte** error);
 
     [LibraryImport(Library)]

@@ -31,7 +31,7 @@ internal sealed class Applier : IDisposable
     /// <param name="context">Of the segment.</param>
     /// <param name="ledger">What may be applied.</param>
     /// <param name="slot">Where pages go.</param>
-    /// <param name="hurry">A read waits for the apply.</param>
+    /// <param name="hurry">A read or the writer waits for the apply.</param>
     public Applier(SegmentContext context, SegmentLedger ledger, StoreSlot slot, Action hurry)
     {
         _context = context;
@@ -73,6 +73,7 @@ internal sealed class Applier : IDisposable
         }
 
         _context.Takeover.End();
+        _hurry();
         _context.Load.IsHeldBack = true;
         long until = Environment.TickCount64 + atMostMs;
         while (_ledger.ApplyLag > lag && _ledger.ApplyFailure is null && session.Failure is null && Environment.TickCount64 < until

@@ -40,7 +40,7 @@ internal sealed record SegmentContext(
     public WriteLoad Load { get; } = new();
 
     /// <summary>Whether it should stand still.</summary>
-    public Takeover Takeover { get; init; } = new(TimeProvider.System, () => { });
+    public Takeover Takeover { get; init; } = new(TimeProvider.System);
 
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;

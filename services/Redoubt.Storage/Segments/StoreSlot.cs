@@ -35,9 +35,6 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
         lease?.Store.EndIdleReads();
     }
 
-    /// <summary>The store that is open, whether it counts or not; null when none is.</summary>
-    public StoreLease? AcquireOpen() => Volatile.Read(ref _held) is { } held && held.Store.TryAcquire() ? new StoreLease(held.Store, held.Generation) : null;
-
     /// <summary>The store that counts, open until the lease is disposed.</summary>
     /// <exception cref="StoreCorruptException">It cannot be opened.</exception>
     /// <exception cref="SegmentNotReadyException">It is opened again, and somebody still reads the one from before.</exception>
@@ -85,6 +82,9 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
             }
         }
     }
+
+    /// <summary>The store that is open, whether it counts or not; null when none is.</summary>
+    private StoreLease? AcquireOpen() => Volatile.Read(ref _held) is { } held && held.Store.TryAcquire() ? new StoreLease(held.Store, held.Generation) : null;
 
     private void Follow()
     {

@@ -3,14 +3,13 @@ namespace Redoubt.Storage.Segments;
 /// <summary>The moment in which one writer has gone and the next one starts. All clients wait for it, so work that no read waits for rests (docs/decisions/0112).
 /// One for a process; thread-safe.</summary>
 /// <param name="time">What it goes by.</param>
-/// <param name="began">Called when one begins.</param>
-internal sealed class Takeover(TimeProvider time, Action began)
+internal sealed class Takeover(TimeProvider time)
 {
     /// <summary>A start of a compute, and its first reads.</summary>
-    public static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(1.5);
 
     /// <summary>From one beginning to the next, at least: a stream that breaks again and again leaves most of the time to the work.</summary>
-    public static readonly TimeSpan Apart = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan Apart = TimeSpan.FromSeconds(6);
 
     private readonly Lock _gate = new();
     private long? _beganAt;
@@ -33,15 +32,11 @@ internal sealed class Takeover(TimeProvider time, Action began)
     {
         lock (_gate)
         {
-            if (BeganWithin(Apart))
+            if (!BeganWithin(Apart))
             {
-                return;
+                (_beganAt, _hasEnded) = (time.GetTimestamp(), false);
             }
-
-            (_beganAt, _hasEnded) = (time.GetTimestamp(), false);
         }
-
-        began();
     }
 
     /// <summary>The work cannot wait any longer.</summary>

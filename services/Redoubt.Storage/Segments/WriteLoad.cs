@@ -20,7 +20,7 @@ internal sealed class WriteLoad
     /// <summary>By what such work divides its pace now: 1 or <see cref="BusySlowdown"/>.</summary>
     public int Slowdown => Volatile.Read(ref _quietLooks) == 0 ? BusySlowdown : 1;
 
-    /// <summary>True when much came in the last ten seconds: its rows may still be merged.</summary>
+    /// <summary>True when much came in the last ten seconds: it may have left work.</summary>
     public bool WasBusy => Volatile.Read(ref _quietLooks) < 10;
 
     /// <summary>The log ends there at this time of a steady clock, ms.</summary>
