@@ -67,11 +67,13 @@ public sealed class Database(Target target, string ns, string name)
     }
 
     /// <summary>Waits for Ready with every segment complete, as of the newest spec.</summary>
+    /// <remarks>The pods are asked too: for seconds after a kill, and while no operator leads, the status is that of before.</remarks>
     public Task IsWholeAsync(TimeSpan? limit = null) => Wait.UntilAsync(async () =>
     {
         var cluster = await ReadAsync();
         bool Is(string type) => cluster["status"]?["conditions"]?.AsArray().Any(c => (string?)c!["type"] == type && (string?)c["status"] == "True" && c["observedGeneration"]?.ToString() == cluster["metadata"]!["generation"]!.ToString()) == true;
-        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum");
+        var serving = (await PodsAsync("storage")).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
+        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum") && cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!));
     }, limit ?? TimeSpan.FromMinutes(3), async () => $"{name} is Ready and whole; now:\n{await StoryAsync()}");
 
     /// <summary>A connection as the application's user, with what the Secret says, encrypted and to a server of the cluster's authority.</summary>

@@ -121,7 +121,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         Assert.SkipWhen(images is null, "set REDOUBT_E2E_UPGRADE_TAG to a second tag of the images: those that the pods run have no other name");
         var (storage, compute) = images!.Value;
         using var watching = new CancellationTokenSource();
-        var mostMissing = 0;
+        var (mostMissing, worst) = (0, "");
         Task? watch = null;
         await UnharmedAsync(async database =>
         {
@@ -129,9 +129,11 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             {
                 while (!watching.IsCancellationRequested)
                 {
-                    var pods = await database.PodsAsync("storage");
-                    var whole = pods.Count(p => p.Metadata.DeletionTimestamp is null && p.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true);
-                    mostMissing = Math.Max(mostMissing, 6 - whole);
+                    var missing = 6 - (await database.PodsAsync("storage")).Count(Pods.Serves);
+                    if (missing > mostMissing)
+                    {
+                        (mostMissing, worst) = (missing, missing > 1 ? await database.StoryAsync() : "");
+                    }
                     await Task.Delay(50);
                 }
             });
@@ -142,7 +144,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         });
         await watching.CancelAsync();
         await watch!;
-        Assert.Equal(1, mostMissing);
+        Assert.True(mostMissing == 1, $"{mostMissing} copies were missing at once:\n{worst}");
         var standard = await installed.StandardAsync();
         var last = await ComputeAsync(standard);
         Assert.All(await standard.PodsAsync("storage"), p => Assert.True(p.CreationTimestamp() <= last.CreationTimestamp(), $"{p.Name()} is younger than the compute pod"));

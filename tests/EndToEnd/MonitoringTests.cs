@@ -90,8 +90,7 @@ public sealed class MonitoringTests(InstalledFixture installed)
     private static async Task ScaleAsync(Database database, int replicas)
     {
         await database.PatchAsync($$"""{"replicas":{{replicas}}}""");
-        await Wait.UntilAsync(
-            async () => (await database.PodsAsync("replica")).Count(p => p.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true) == replicas, TimeSpan.FromMinutes(3), database.StoryAsync);
+        await Wait.UntilAsync(async () => (await database.PodsAsync("replica")).Count(Pods.Serves) == replicas, TimeSpan.FromMinutes(3), database.StoryAsync);
     }
 
     /// <summary>Minutes of a shop's day, in the middle of which the primary dies, as pictures for the documentation.</summary>

@@ -56,8 +56,7 @@ public sealed partial class RealCluster : Target
     {
         var target = await Client.ReadNamespacedServiceAsync(service, ns);
         var selector = string.Join(',', target.Spec.Selector.Select(s => $"{s.Key}={s.Value}"));
-        var pod = (await Client.ListNamespacedPodAsync(ns, labelSelector: selector)).Items
-            .FirstOrDefault(p => p.Metadata.DeletionTimestamp is null && p.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true);
+        var pod = (await Client.ListNamespacedPodAsync(ns, labelSelector: selector)).Items.FirstOrDefault(Pods.Serves);
         if (pod is null)
         {
             return null;

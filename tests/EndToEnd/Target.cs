@@ -85,7 +85,7 @@ public abstract class Target : IAsyncDisposable
             ["template", "redoubt", chart ?? Path.Combine(Repository.Root, "charts", "redoubt"), "--namespace", OperatorNamespace, "--include-crds", "--no-hooks", .. settings, .. more]);
         var output = await KubectlAsync(manifests, "apply", "--server-side", "--force-conflicts", "-n", OperatorNamespace, "-f", "-");
         Assert.False(output.Contains("rror"), output);
-        await Wait.UntilAsync(async () => (await Client.ListNamespacedPodAsync(OperatorNamespace)).Items.Count(p => p.Status?.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true) >= 2,
+        await Wait.UntilAsync(async () => (await Client.ListNamespacedPodAsync(OperatorNamespace)).Items.Count(Pods.Serves) >= 2,
             TimeSpan.FromMinutes(3), async () => "two ready operator pods; now:\n" + await KubectlAsync(null, "-n", OperatorNamespace, "get", "pods,events"));
         Console.WriteLine($"chart installed and operator ready in {clock.Elapsed.TotalSeconds:0.0} s");
     }
