@@ -43,6 +43,17 @@ public sealed class BaseBackupTests
             await cluster.ExecuteAsync(statement);
         }
 
+        if (byPrograms)
+        {
+            // A tablespace comes as an archive of its own, which our client does not take.
+            await using var connection = await cluster.ConnectAsync();
+            foreach (string statement in (string[])["SET allow_in_place_tablespaces = on", "CREATE TABLESPACE place LOCATION ''", "ALTER TABLE frozen SET TABLESPACE place"])
+            {
+                await using var command = new NpgsqlCommand(statement, connection);
+                await command.ExecuteNonQueryAsync();
+            }
+        }
+
         // From here on nearly every page is a hole.
         string frozen = await cluster.QueryAsync<string>(Frozen);
         await cluster.DrillAsync("kill", "compute");
@@ -57,6 +68,13 @@ public sealed class BaseBackupTests
 
         stock.Postgres.OwnData();
         await stock.Postgres.StartAsync(new Dictionary<string, string> { ["fsync"] = "off" }, default);
+
+        // It has a disk that can tear pages, no agent, and a pg_hba.conf that trusts its socket.
+        Assert.Equal("on", await stock.Postgres.ScalarAsync("SHOW full_page_writes", default));
+        Assert.Equal(0, await stock.CountAsync("SELECT count(*) FROM pg_file_settings WHERE name = 'unix_socket_directories'"));
+        Assert.Equal("0700", await stock.Postgres.ScalarAsync("SHOW unix_socket_permissions", default));
+        Assert.Equal("off", await cluster.QueryAsync<string>("SHOW full_page_writes"));
+
         Assert.Equal(frozen, await stock.Postgres.ScalarAsync(Frozen, default));
         Assert.Equal(20_000, await stock.CountAsync("SET enable_seqscan = off; SELECT count(*) FROM frozen WHERE tags @> ARRAY[i % 17]"));
         Assert.Equal(50_000, await stock.CountAsync("SELECT sum(balance) FROM account"));

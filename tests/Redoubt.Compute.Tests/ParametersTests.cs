@@ -10,7 +10,7 @@ public class ParametersTests
     {
         (string, string)[] user = [("fsync", "off"), ("commit_delay", "0"), ("Wal_Sync_Method", "open_sync"), ("work_mem", "'8MB'"), ("wal_level", "minimal")];
         var refused = Parameters.Refused(user);
-        string conf = Parameters.Render(PgVersion.Pg17, user, [("port", "5433")]);
+        string conf = Parameters.Portable(PgVersion.Pg17, user, [("port", "5433")]) + Parameters.Own(user, []);
         Assert.Equal(["Wal_Sync_Method", "fsync", "wal_level"], refused.Select(r => r.Name).Order(StringComparer.Ordinal));
         Assert.All(refused, r => Assert.StartsWith($"{r.Name} is set by Redoubt: ", r.Reason, StringComparison.Ordinal));
         Assert.Contains("\nwork_mem = '8MB'\n", conf, StringComparison.Ordinal);

@@ -42,7 +42,7 @@ public sealed partial class ParameterJudge(PgVersion version, ParameterTrial tri
     }
 
     private Task<IReadOnlyList<string>> AskAsync(IEnumerable<(string Name, string Value)> parameters, CancellationToken cancellationToken) =>
-        trial.ComplaintsAsync(Parameters.Render(version, parameters, []), cancellationToken);
+        trial.ComplaintsAsync(Parameters.Portable(version, parameters, []) + Parameters.Own(parameters, []), cancellationToken);
 
     /// <summary>PostgreSQL loads these when a session begins: a name that is wrong keeps everybody out.</summary>
     private async Task RejectLibrariesAsync(List<(string Name, string Value)> left, List<RejectedParameter> rejected, CancellationToken cancellationToken)

@@ -5,6 +5,8 @@ namespace Redoubt.Compute.Postgres;
 /// <summary>PostgreSQL's parameters: those that Redoubt fixes, each with the reason, and the user's.</summary>
 public static class Parameters
 {
+    private const string InPlace = "allow_in_place_tablespaces";
+
     /// <summary>Parameters that cannot be set: name, value (null: must stay away), reason.</summary>
     private static readonly (string Name, string? Value, string Reason)[] Fixed =
     [
@@ -73,6 +75,9 @@ public static class Parameters
 
     private static readonly (string Name, string Value)[] Defaults18 = [("file_copy_method", "copy"), ("io_method", "worker")];
 
+    /// <summary>A base backup's pg_hba.conf trusts whoever gets to the socket, and its tablespaces are folders (docs/decisions/0109).</summary>
+    private static readonly (string Name, string Value)[] ForBackups = [("unix_socket_permissions", "0700"), (InPlace, "on")];
+
     /// <summary>Reads <c>name = 'value'</c> lines; values keep their quotes. Later lines win.</summary>
     /// <returns>The parameters, and the lines that are none.</returns>
     public static (IReadOnlyList<(string Name, string Value)> Parameters, IReadOnlyList<RejectedParameter> Malformed) Parse(string text)
@@ -122,31 +127,22 @@ public static class Parameters
     public static string Unquoted(string value) =>
         value.Length >= 2 && value[0] == '\'' && value[^1] == '\'' ? value[1..^1].Replace("''", "'", StringComparison.Ordinal) : value;
 
-    /// <summary>The whole postgresql.conf: defaults, the user's parameters but those that are refused, then what is fixed.</summary>
-    public static string Render(PgVersion version, IEnumerable<(string Name, string Value)> user, IEnumerable<(string Name, string Value)> agent)
-    {
-        var text = new System.Text.StringBuilder("# Written by the agent at every start and reload.\n");
-        var defaults = version >= PgVersion.Pg18 ? Defaults.Concat(Defaults18) : Defaults;
-        foreach (var (name, value) in defaults.Concat(user.Where(p => ReasonAgainst(p.Name, p.Value) is null)))
-        {
-            text.Append(name).Append(" = ").Append(value).Append('\n');
-        }
+    /// <summary>The first part of the configuration, which is right for a stock server on a base backup too: defaults, then the user's parameters but those that are refused.</summary>
+    /// <param name="version">PostgreSQL's.</param>
+    /// <param name="user">Values as in a file.</param>
+    /// <param name="more">What the agent adds; plain values.</param>
+    public static string Portable(PgVersion version, IEnumerable<(string Name, string Value)> user, IEnumerable<(string Name, string Value)> more) =>
+        Lines([.. Defaults, .. version >= PgVersion.Pg18 ? Defaults18 : [], .. ForBackups, .. user.Where(p => ReasonAgainst(p.Name, p.Value) is null)], more);
 
-        foreach (var (name, value, _) in Fixed)
-        {
-            if (value is not null)
-            {
-                text.Append(name).Append(" = ").Append(value).Append('\n');
-            }
-        }
-
-        foreach (var (name, value) in agent)
-        {
-            text.Append(name).Append(" = '").Append(value.Replace("'", "''", StringComparison.Ordinal)).Append("'\n");
-        }
-
-        return text.ToString();
-    }
+    /// <summary>The second part, which is right only over Redoubt's storage: what is fixed.</summary>
+    /// <param name="user">Values as in a file.</param>
+    /// <param name="more">What the agent adds; plain values.</param>
+    public static string Own(IEnumerable<(string Name, string Value)> user, IEnumerable<(string Name, string Value)> more) => Lines(
+        [
+            .. user.Any(p => p.Name.Equals(InPlace, StringComparison.OrdinalIgnoreCase)) ? [] : new[] { (InPlace, "off") },
+            .. Fixed.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
+        ],
+        more);
 
     /// <summary>Why a parameter may not be set so; null when it may.</summary>
     public static string? ReasonAgainst(string name, string value)
@@ -169,4 +165,7 @@ public static class Parameters
             _ => null,
         };
     }
+
+    private static string Lines(IEnumerable<(string Name, string Value)> asInFile, IEnumerable<(string Name, string Value)> plain) => string.Concat(
+        asInFile.Select(p => $"{p.Name} = {p.Value}\n").Concat(plain.Select(p => $"{p.Name} = '{p.Value.Replace("'", "''", StringComparison.Ordinal)}'\n")));
 }

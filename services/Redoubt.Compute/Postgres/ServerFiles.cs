@@ -23,6 +23,9 @@ public sealed class ServerFiles
     /// <summary>A parameter that PostgreSQL does not know: only a server with pgshim, which reads nothing there, starts on this directory. In a folder that base backups leave out.</summary>
     private const string Guard = "pg_stat_tmp/redoubt.conf";
 
+    /// <summary>Left out as well: a stock server would run with <c>full_page_writes = off</c>, and look for the agent's folders.</summary>
+    private const string OwnParameters = "pg_stat_tmp/agent.conf";
+
     private readonly ComputeOptions _options;
     private readonly OsAccount _account;
     private FileStream? _inUse;
@@ -197,17 +200,19 @@ public sealed class ServerFiles
     public void WriteConfiguration(DataDirectory directory, ServerSettings settings, bool isOpen, IEnumerable<(string Name, string Value)>? more = null)
     {
         Budget?.Reread();
+        (string, string)[] forClients =
+            [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];
         (string, string)[] agent =
         [
-            ("port", _options.Port.ToString(CultureInfo.InvariantCulture)),
-            ("listen_addresses", _options.ListenAddresses),
             ("unix_socket_directories", SocketFolder),
-            .. settings.Tls.Write(directory),
             .. LogPipes?.Parameters ?? [],
             .. more ?? [],
             .. LogOnDisk.Parameters(settings.InForce, Budget?.Size ?? long.MaxValue),
         ];
-        directory.WriteFile("postgresql.conf", Encoding.UTF8.GetBytes($"{Parameters.Render(_options.PgVersion, settings.InForce, agent)}include_if_exists = '{Guard}'\n"));
+        directory.WriteFile(OwnParameters, Encoding.UTF8.GetBytes(Parameters.Own(settings.InForce, agent)));
+        directory.WriteFile("postgresql.conf", Encoding.UTF8.GetBytes(
+            $"# Written by the agent at every start and reload.\n{Parameters.Portable(_options.PgVersion, settings.InForce, forClients)}"
+            + $"include_if_exists = '{OwnParameters}'\ninclude_if_exists = '{Guard}'\n"));
         directory.WriteFile(Guard, Encoding.UTF8.GetBytes("redoubt_alone_starts_this_server = on # pg_ctl would start it without its storage\n"));
         const string own = "local all all trust\nlocal replication all trust\n";
         directory.WriteFile("pg_hba.conf", Encoding.UTF8.GetBytes(isOpen ? own + settings.Hba : own));
