@@ -21,6 +21,9 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>A copy that is rebuilt answers, and should have log as soon as it counts.</summary>
+    private static readonly TimeSpan RebuildDelay = TimeSpan.FromMilliseconds(100);
     private readonly Lock _sendLock = new();
     private readonly byte[] _acks = new byte[AckBufferLength];
     private int _ackBytes;
@@ -391,6 +394,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         timeout.CancelAfter(CallTimeout);
         ulong asked = BootClock.NowMs;
         var state = await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
+        _delay = state.State == "repairing" ? RebuildDelay : _delay;
         ulong epoch = writer.Volume.Epoch;
         if (state.Epoch < epoch)
         {

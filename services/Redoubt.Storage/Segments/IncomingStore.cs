@@ -109,12 +109,14 @@ internal sealed class IncomingStore : IDisposable
     {
         using (handle)
         {
+            RandomAccess.FlushToDisk(handle);
             if (name.EndsWith(BlobFile.Extension, StringComparison.Ordinal))
             {
                 BlobFile.Verify(handle, name);
-            }
 
-            RandomAccess.FlushToDisk(handle);
+                // Nobody reads it soon. The next files get its memory, not that of the node's other copies.
+                NativeIo.DropCache(handle);
+            }
         }
     }
 }
