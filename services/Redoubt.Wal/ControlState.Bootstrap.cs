@@ -29,20 +29,21 @@ public sealed partial class ControlState
             throw new ArgumentException($"The snapshot is not whole at {Lsn}.", nameof(snapshot));
         }
 
-        int length = (int)WalAddress.Align8(CheckpointRecordLength), header = WalAddress.PageHeaderLength(first.Start);
-        var start = new Lsn(first.Start.Value - (ulong)(WalAddress.PageOffset(first.Start) - header >= length ? length : length + header));
+        Lsn start = CheckpointStartBefore(first.Start);
         byte[] checkPoint = MakeCheckPoint(start, now, xids.OldestRunning);
 
         // Not the counter of now: a standby takes transactions below it that the snapshot does not name for ended.
         CheckPointFields.Put(checkPoint, CheckPointFields.NextXid, (ulong)((long)NextFullXid + (int)(xids.Next - (uint)NextFullXid)));
-        checkPoint.CopyTo(_lastOnline, 0);
-        LastOnlineCheckpointStart = start;
-        byte[] record = MakeRecord(RmgrId.Xlog, CheckpointOnline, xid: 0, checkPoint).Bytes;
-        return
-        [
-            new MadeRecord(start, WalAddress.RecordEnd(start, CheckpointRecordLength), Link(record, Lsn.Invalid)),
-            first with { Bytes = Link([.. first.Bytes], start) },
-        ];
+        return [BeginStandbyAt(start, CheckpointOnline, checkPoint), first with { Bytes = Link([.. first.Bytes], start) }];
+    }
+
+    /// <summary>Makes a shutdown checkpoint that ends at <see cref="Lsn"/>, for one standby that shall stay there, and takes it for the last one (docs/decisions/0114).
+    /// To that standby no transaction is running and no lock is held.</summary>
+    /// <returns>All of its log.</returns>
+    public MadeRecord BeginStandbyThatStays(DateTimeOffset now)
+    {
+        Lsn start = CheckpointStartBefore(Lsn);
+        return BeginStandbyAt(start, CheckpointShutdown, MakeCheckPoint(start, now, oldestActiveXid: 0));
     }
 
     /// <summary>A record without blocks that continues the log at <see cref="Lsn"/>.</summary>
@@ -193,6 +194,20 @@ public sealed partial class ControlState
         ushort info = remaining > 0 ? PageHeader.FirstIsContRecord : (ushort)0;
         PageHeader.Write(_version, header, page, Timeline, info, remaining, SystemIdentifier);
         return header;
+    }
+
+    /// <summary>Where a checkpoint record begins that has nothing but a page's header between its end and a position.</summary>
+    private static Lsn CheckpointStartBefore(Lsn next)
+    {
+        int length = (int)WalAddress.Align8(CheckpointRecordLength), offset = WalAddress.PageOffset(next), header = WalAddress.PageHeaderLength(next);
+        return new Lsn(next.Value - (ulong)(offset == 0 || offset - header >= length ? length : length + header));
+    }
+
+    private MadeRecord BeginStandbyAt(Lsn start, byte kind, byte[] checkPoint)
+    {
+        checkPoint.CopyTo(_lastOnline, 0);
+        LastOnlineCheckpointStart = start;
+        return new MadeRecord(start, WalAddress.RecordEnd(start, CheckpointRecordLength), Link(MakeRecord(RmgrId.Xlog, kind, xid: 0, checkPoint).Bytes, Lsn.Invalid));
     }
 
     /// <summary>Sets a record's <c>xl_prev</c> and its CRC.</summary>

@@ -26,6 +26,19 @@ public sealed class StandbySnapshot
     /// <summary>Of the first <c>xl_running_xacts</c> after that, with which a standby begins.</summary>
     internal (uint Next, uint OldestRunning)? Xids { get; private set; }
 
+    /// <summary>True for an <c>xl_running_xacts</c> that does not name all subtransactions, because a transaction has more than 64 (<c>subxid_overflow</c>). A standby
+    /// that begins with it answers nobody until a later one shows that such transactions have ended.</summary>
+    public static bool IsOverflowed(in WalRecord record)
+    {
+        if ((record.Rmgr, record.Info & 0xF0) is not (RmgrId.Standby, RunningXacts))
+        {
+            return false;
+        }
+
+        RecordParts.Parse(record, out RecordParts parts);
+        return parts.MainData[8] != 0;
+    }
+
     /// <summary>Looks at the log's next whole record.</summary>
     public void Follow(in WalRecord record)
     {

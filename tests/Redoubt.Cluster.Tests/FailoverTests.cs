@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json.Nodes;
 using Npgsql;
 using Redoubt.Cluster.Tests.Histories;
 
@@ -167,62 +166,4 @@ public sealed class FailoverTests
         1 => [replicas[random.Next(replicas.Length)]],
         _ => [],
     };
-
-    [Fact]
-    public async Task The_past_can_be_read_while_the_cluster_goes_on()
-    {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2);
-        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 5000) i");
-        await cluster.ExecuteAsync("CHECKPOINT");
-
-        // In the middle of a transaction, which that moment shows as not committed.
-        await using var connection = await cluster.ConnectAsync();
-        await using var command = new NpgsqlCommand("BEGIN; DELETE FROM t WHERE i > 10", connection);
-        await command.ExecuteNonQueryAsync();
-        await cluster.ExecuteAsync("CREATE TABLE other ()");
-        string lsn = await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");
-        string time = await cluster.QueryAsync<string>("SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')");
-        command.CommandText = "COMMIT";
-        await command.ExecuteNonQueryAsync();
-        await cluster.ExecuteAsync("DROP TABLE t; CREATE TABLE t (j text)");
-        await cluster.ExecuteAsync("VACUUM");
-
-        foreach (string moment in (string[])[lsn, time])
-        {
-            string said = await cluster.Supervisor.AddReplicaAsync(moment);
-            string replica = said.Split(' ')[0];
-            Assert.Equal(5000 * 5001L / 2, await cluster.QueryAsync<long>("SELECT sum(i) FROM t", process: replica));
-        }
-
-        var refused = await Assert.ThrowsAsync<Redoubt.Cli.CliException>(() => cluster.Supervisor.AddReplicaAsync("FF/0"));
-        Assert.Contains("the log ends at", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(2, (await cluster.StatusAsync()).Processes.Count(p => p.Role == "replica"));
-    }
-
-    [Fact]
-    public async Task On_a_quiet_cluster_a_time_is_shown_as_it_was_or_refused()
-    {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: new Dictionary<string, string> { ["autovacuum"] = "off" });
-        ((Dictionary<string, string>)cluster.Supervisor.Definitions.Single(d => d.Name == "compute").Environment)["REDOUBT_HORIZON_AGE_MS"] = "1000";
-        await cluster.DrillAsync("kill", "compute");
-        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
-        string forgotten = DateTimeOffset.UtcNow.ToString("O");
-        await cluster.ExecuteAsync("UPDATE t SET i = 2");
-        await cluster.ExecuteAsync("CHECKPOINT");
-        long updated = await cluster.QueryAsync<long>("SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint");
-
-        // So much log, without a commit, moves the horizon at once; its next step is half a minute away.
-        await cluster.ExecuteAsync("SELECT pg_logical_emit_message(false, 'x', repeat('x', 17 << 20), true)");
-        string segment = Path.Combine(cluster.Supervisor.Definitions[0].DataDir, "group-0", "segment");
-        await TestCluster.UntilAsync(
-            async () => (long)JsonNode.Parse(string.Concat((await File.ReadAllLinesAsync(segment))[1..]), new() { PropertyNameCaseInsensitive = true })!["horizon"]! > updated,
-            "the horizon to pass the update");
-        var refused = await Assert.ThrowsAsync<Redoubt.Cli.CliException>(() => cluster.Supervisor.AddReplicaAsync(forgotten));
-        Assert.Contains("does not reach back", refused.Message, StringComparison.Ordinal);
-
-        string beforeMistake = DateTimeOffset.UtcNow.ToString("O");
-        await cluster.ExecuteAsync("DROP TABLE t");
-        string replica = (await cluster.Supervisor.AddReplicaAsync(beforeMistake)).Split(' ')[0];
-        Assert.Equal(2, await cluster.QueryAsync<int>("SELECT i FROM t", process: replica));
-    }
 }

@@ -53,6 +53,30 @@ public sealed class ReplicaStartTests
         await cluster.VerifyAsync();
     }
 
+    [Fact]
+    public async Task It_says_that_it_waits_for_many_subtransactions_and_begins_when_they_have_ended()
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 1);
+
+        // It would log the running transactions by itself.
+        int backgroundWriter = await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_activity WHERE backend_type = 'background writer'");
+        ProcessTree.Pause(backgroundWriter);
+        await cluster.ExecuteAsync("CREATE TABLE t (i int)");
+        await using var open = await cluster.ConnectAsync();
+        await AskAsync(open, $"BEGIN; {ManySubtransactions("t")}; CHECKPOINT");
+
+        var adding = cluster.Supervisor.AddReplicaAsync();
+        await cluster.WaitForAsync("the reason", s => s.Processes.Any(p => p.Message?.Contains("more than 64 subtransactions", StringComparison.Ordinal) == true));
+        await AskAsync(open, "COMMIT");
+        await adding;
+        Assert.Equal(100, await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: Replica));
+        ProcessTree.Resume(backgroundWriter);
+    }
+
+    /// <summary>Inserts a hundred numbers, each in a subtransaction: more than a snapshot names.</summary>
+    internal static string ManySubtransactions(string table) =>
+        $"DO $$ BEGIN FOR i IN 1..100 LOOP BEGIN INSERT INTO {table} VALUES (i); EXCEPTION WHEN unique_violation THEN NULL; END; END LOOP; END $$";
+
     private static async Task<object?> AskAsync(NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection);

@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Cli.Bench;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Verify;
 
 namespace Redoubt.Cluster.Tests;
@@ -65,6 +66,8 @@ internal sealed class TestCluster : IAsyncDisposable
     public Task<string> DrillAsync(string kind, string target, long amount = 0) => _supervisor.DrillAsync(kind, target, amount);
 
     public Task<ClusterStatus> StatusAsync() => _supervisor.StatusAsync();
+
+    public SnapshotClient Snapshots() => new(_spec, _supervisor.Definitions.Where(d => d.Role == "storage").Select(d => (d.Name, d.Endpoint!)), _paths.Identity(_spec));
 
     /// <summary>As <c>down</c> and <c>up</c>; returns how long <c>up</c> took to be ready.</summary>
     public async Task<TimeSpan> DownAndUpAsync()

@@ -48,6 +48,18 @@ public sealed class StandbySnapshotTests
         }
     }
 
+    [Theory]
+    [InlineData(File)]
+    [InlineData(File + WalAddress.PageSize)]
+    public void The_checkpoint_of_a_standby_that_stays_ends_at_its_moment_wherever_that_is(ulong border)
+    {
+        for (var at = new Lsn(border - 256); at.Value < border + 256; at = WalAddress.NextRecordStart(at) + 8)
+        {
+            _control.MoveTo(at, new Lsn(8));
+            Assert.Equal(at, _control.BeginStandbyThatStays(DateTimeOffset.UtcNow).End);
+        }
+    }
+
     private static void Follow(StandbySnapshot snapshot, params MadeRecord[] records) => Array.ForEach(records, r => snapshot.Follow(r.AsRead));
 
     private MadeRecord Mark(string name) => Next(RmgrId.Xlog, StandbySnapshot.RestorePoint, [.. new byte[8], .. Encoding.ASCII.GetBytes(name.PadRight(64, '\0'))]);

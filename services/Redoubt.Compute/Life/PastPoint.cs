@@ -5,15 +5,14 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;
 
-/// <summary>Finds where a replica begins, and stays, that shows the past.</summary>
+/// <summary>Finds where a replica begins, and stays, that shows the past (docs/decisions/0114).</summary>
 /// <param name="volume">Knows how far back storage reaches.</param>
 /// <param name="logger">For who reads log.</param>
 internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 {
     /// <summary>Where that is.</summary>
-    /// <returns>The counters there.</returns>
     /// <exception cref="NoSuchMomentException">Storage does not reach back so far, or that moment has not come.</exception>
-    public async Task<ControlState> FindAsync(Moment moment, CancellationToken cancellationToken)
+    public async Task<ReplicaStart> FindAsync(Moment moment, CancellationToken cancellationToken)
     {
         do
         {
@@ -29,7 +28,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
 
         if (at.Value < volume.Horizon)
         {
-            throw new NoSuchMomentException($"storage keeps the past from {new Lsn(volume.Horizon)} on, which does not reach back to {at}");
+            throw new NoSuchMomentException($"storage keeps the past from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot");
         }
 
         var points = await volume.LocateAsync(at.Value, cancellationToken).ConfigureAwait(false);
@@ -45,8 +44,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             control.MoveTo(new Lsn(end), control.Lsn);
         }
 
-        return control.LastOnlineCheckpointStart.IsValid ? control
-            : throw new NoSuchMomentException($"no checkpoint was written before {at} that a replica can begin with; choose a later moment");
+        return new ReplicaStart(control, [control.BeginStandbyThatStays(DateTimeOffset.UtcNow)]);
     }
 
     /// <summary>An LSN at which just those transactions have committed that had at a time.</summary>

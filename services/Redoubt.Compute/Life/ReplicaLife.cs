@@ -23,6 +23,7 @@ internal sealed class ReplicaLife(
     ILogger logger,
     ILogger serverLog) : IAsyncDisposable
 {
+    private const int AskAgainMs = 500;
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan ReplayPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
@@ -61,7 +62,7 @@ internal sealed class ReplicaLife(
         try
         {
             start = options.AsOf is { } moment
-                ? new ReplicaStart(await new PastPoint(_volume, logger).FindAsync(moment, stop).ConfigureAwait(false), [])
+                ? await new PastPoint(_volume, logger).FindAsync(moment, stop).ConfigureAwait(false)
                 : await new StartingPoint(_volume, status, isAgain, logger).FindAsync(stop).ConfigureAwait(false);
         }
         catch (OutdatedReplicaException e)
@@ -87,12 +88,7 @@ internal sealed class ReplicaLife(
         status.Set("recovering", "starting postgres");
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
-        while (!_files.SaysReady && !_server.Exited.IsCompleted && !_sender.Outdated.IsCompleted)
-        {
-            await Task.WhenAny(_server.Exited, Task.Delay(ReadyPause, stop)).ConfigureAwait(false);
-            stop.ThrowIfCancellationRequested();
-        }
-
+        await AwaitPostgresAsync(progress, stop).ConfigureAwait(false);
         if (_files.SaysReady)
         {
             _clock.End("postgres");
@@ -110,6 +106,25 @@ internal sealed class ReplicaLife(
         }
 
         return await WatchAsync(stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Until it answers, or will not.</summary>
+    private async Task AwaitPostgresAsync(ReplicaProgress progress, CancellationToken stop)
+    {
+        for (long began = Environment.TickCount64, askAt = began; !_files.SaysReady && !_server!.Exited.IsCompleted && !_sender!.Outdated.IsCompleted;)
+        {
+            long now = Environment.TickCount64;
+            if (progress.LacksSubtransactions && now >= askAt)
+            {
+                // By itself the primary would tell of their end up to 15 s later.
+                status.Set("recovering", "waiting for the primary's transactions with more than 64 subtransactions to end");
+                await _volume.LookAsync(stop, wantsSnapshot: true).ConfigureAwait(false);
+                askAt = now + Math.Max(AskAgainMs, (now - began) / 10);
+            }
+
+            await Task.WhenAny(_server.Exited, Task.Delay(ReadyPause, stop)).ConfigureAwait(false);
+            stop.ThrowIfCancellationRequested();
+        }
     }
 
     /// <summary>Who asked for a replica expects on it what was committed before; when the log comes faster than it is replayed, that is not waited for.</summary>

@@ -15,8 +15,11 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
     private Lsn _sent = begin;
     private double _lagMs;
 
-    /// <summary>Where the log ends for it; null: it goes on.</summary>
-    public Lsn? Until => staysThere ? _begin : null;
+    /// <summary>False when it shows the past.</summary>
+    public bool Follows => !staysThere;
+
+    /// <summary>PostgreSQL was sent a snapshot that it cannot begin with (<see cref="StandbySnapshot.IsOverflowed"/>).</summary>
+    public bool LacksSubtransactions { get; set; }
 
     /// <summary>All records that end at or below it are replayed.</summary>
     public Lsn ReplayLsn

@@ -58,7 +58,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>The oldest transaction that matters to the replica's queries, which the primary shall keep rows for; 0: none.</summary>
     public ulong Xmin { get; set; }
 
-    /// <summary>Some copy of every group keeps versions from there on.</summary>
+    /// <summary>Some copy of every group keeps versions from there on; or, of the snapshot that this replica shows, there.</summary>
     public ulong Horizon => _copies.Max(g => g.Where(c => c.IsHeard).Select(c => c.Horizon).DefaultIfEmpty().Min());
 
     /// <summary>Some copy of every group keeps the log from there on.</summary>
@@ -164,6 +164,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             Replica = _options.Name,
             ReadPoint = readPoint,
             Xmin = Xmin,
+            Moment = _options.AsOf?.Lsn?.Value ?? 0,
             WantsCheckpoint = wantsCheckpoint && segment.Group == 0,
             WantsStandbySnapshot = wantsSnapshot && segment.Group == 0,
         };

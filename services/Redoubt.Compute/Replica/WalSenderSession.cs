@@ -98,12 +98,14 @@ internal sealed partial class WalSenderSession(
             needed = record.End;
         }
 
-        using (var tail = follow(needed > from ? needed : from))
+        if (progress.Follows)
         {
-            Relay(tail, image, progress.Until ?? new Lsn(ulong.MaxValue));
+            using var tail = follow(needed > from ? needed : from);
+            Relay(tail, image);
         }
 
         // The past does not go on.
+        Send(image);
         while (true)
         {
             NativePoll.Wait([new PollFd { Fd = receiver.Descriptor, Events = NativePoll.Readable }], AskWhileBehindMs);
@@ -111,12 +113,12 @@ internal sealed partial class WalSenderSession(
         }
     }
 
-    private void Relay(LogTail tail, LogImage image, Lsn until)
+    private void Relay(LogTail tail, LogImage image)
     {
-        for (bool any = false; tail.Position < until;)
+        for (bool any = false; ;)
         {
             tail.Receive(any ? AnswersGatherMs : AskWhileBehindMs, alsoFor: any ? -1 : receiver.Descriptor);
-            for (any = false; tail.TryTake(out var entry) && entry.End <= until; any = true)
+            for (any = false; tail.TryTake(out var entry); any = true)
             {
                 Add(entry, image);
             }
@@ -146,6 +148,7 @@ internal sealed partial class WalSenderSession(
                 throw new OutdatedReplicaException("the primary's parameters have grown, and a replica's may not be smaller");
             }
 
+            progress.LacksSubtransactions |= StandbySnapshot.IsOverflowed(record);
             facts.Follow(version, record);
             pages.Expect(record);
         }

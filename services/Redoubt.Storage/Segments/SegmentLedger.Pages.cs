@@ -38,7 +38,7 @@ internal sealed partial class SegmentLedger
         {
             RequireInService();
             _core.RequireReadable(epoch, completeAt);
-            if (readPoint < OldestReadPoint && !_file.Pins.Exists(p => p.At == readPoint && p.Holds()))
+            if (readPoint < OldestReadPoint && HeldAt(readPoint) is null)
             {
                 throw new HorizonException(
                     $"{_context.Name} keeps versions from {new Lsn(OldestReadPoint)} on, the read asks for {new Lsn(readPoint)}");

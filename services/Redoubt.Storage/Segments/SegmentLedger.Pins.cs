@@ -240,11 +240,14 @@ internal sealed partial class SegmentLedger
         {
             _core.RequireWriter(epoch);
             return lsn >= _core.Chain.Scl ? _core.Chain.Scl
-                : lsn < _core.Chain.Base ? null
+                : lsn < _core.Chain.Base ? HeldAt(lsn)?.GroupEnd
                 : LastMark(lsn) is { } mark ? mark.End
                 : _core.Chain.Base;
         }
     }
+
+    /// <summary>A snapshot of exactly this LSN that can be read here; null: there is none.</summary>
+    private SnapshotPin? HeldAt(ulong lsn) => _file.Pins.Find(p => p.At == lsn && p.Holds());
 
     private ulong StartOfRecord(ulong end)
     {

@@ -44,7 +44,8 @@ internal sealed partial class SegmentLedger
     {
         lock (_gate)
         {
-            if (request.ReadPoint != 0)
+            bool showsSnapshot = request.Moment != 0 && HeldAt(request.Moment) is not null;
+            if (request.ReadPoint != 0 && !showsSnapshot)
             {
                 _pins.Hold(request.Replica, request.ReadPoint, request.Xmin);
             }
@@ -60,7 +61,7 @@ internal sealed partial class SegmentLedger
                 AskForCheckpointLocked();
             }
 
-            return new AttendReply { State = StateLocked(), Horizon = OldestReadPoint };
+            return new AttendReply { State = StateLocked(), Horizon = showsSnapshot ? Math.Min(OldestReadPoint, request.Moment) : OldestReadPoint };
         }
     }
 
