@@ -118,6 +118,22 @@ public sealed class FailoverTests
 
     /// <summary>The new primary waits until storage has applied the log, which otherwise is what storage does when the processors have nothing else to do.</summary>
     [Fact]
+    public async Task The_primary_is_not_given_up_for_a_replica_that_is_stopped()
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1);
+        int postgres = await PostgresOfAsync(cluster, "compute");
+        await cluster.DrillAsync("stop", "replica-0");
+        foreach (var (to, isPlanned) in ((string?, bool)[])[("replica-0", true), ("replica-0", false), (null, true)])
+        {
+            await Assert.ThrowsAsync<Redoubt.Cli.CliException>(() => cluster.Supervisor.FailoverAsync(to, isPlanned));
+            Assert.Equal(postgres, await PostgresOfAsync(cluster, "compute"));
+        }
+
+        Assert.StartsWith("compute is the primary again", await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false), StringComparison.Ordinal);
+        await cluster.ExecuteAsync("CREATE TABLE t ()");
+    }
+
+    [Fact]
     public async Task On_a_busy_machine_a_failover_does_not_wait_until_that_is_idle()
     {
         Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "keeps all processors busy; run with --soak");

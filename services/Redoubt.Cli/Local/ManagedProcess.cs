@@ -30,7 +30,11 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     /// <param name="Environment">Its configuration.</param>
     internal sealed record Definition(
         string Name, string Role, string? Zone, string DataDir, string Http, string? Endpoint, string Program, IReadOnlyList<string> Arguments,
-        IReadOnlyDictionary<string, string> Environment);
+        IReadOnlyDictionary<string, string> Environment)
+    {
+        /// <summary>The moment that it shows; null: it is no replica of the past.</summary>
+        public string? AsOf => Environment.GetValueOrDefault("REDOUBT_AS_OF") is { Length: > 0 } moment ? moment : null;
+    }
 
     public Definition Is { get; private set; } = definition;
 
@@ -49,13 +53,24 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     /// <summary><c>stopped</c> (by request), <c>running</c>, <c>waiting</c> (dead, starts again soon), <c>failed</c>, <c>fenced</c> (both until started by hand).</summary>
     public string State { get; private set; } = "stopped";
 
+    /// <summary>Whether it runs or is about to; a kill that is under way is waited for.</summary>
+    public async Task<bool> IsKeptAliveAsync()
+    {
+        await _gate.WaitAsync();
+        bool isKept = IsKeptAlive;
+        _gate.Release();
+        return isKept;
+    }
+
+    private bool IsKeptAlive => State is "running" or "waiting";
+
     /// <summary>Begins to keep the process alive.</summary>
     public async Task StartAsync()
     {
         await _gate.WaitAsync();
         try
         {
-            if (State is "running" or "waiting")
+            if (IsKeptAlive)
             {
                 return;
             }
@@ -111,7 +126,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
         await _gate.WaitAsync();
         try
         {
-            bool wanted = State is "running" or "waiting";
+            bool wanted = IsKeptAlive;
             await _wanted.CancelAsync();
             if (_process is { } process && !HasExited(process))
             {

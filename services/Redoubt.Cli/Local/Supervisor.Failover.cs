@@ -17,7 +17,7 @@ internal sealed partial class Supervisor
     /// <summary>Makes a replica the primary.</summary>
     /// <param name="to">Which; null: the one that is least behind. Without replicas a failover starts the primary anew.</param>
     /// <param name="isPlanned">The primary stops in order first; else it is killed.</param>
-    /// <exception cref="CliException">There is no such replica, or it did not become ready in time.</exception>
+    /// <exception cref="CliException">There is no such replica that could take over, and the primary stays; or it did not become ready in time.</exception>
     public async Task<string> FailoverAsync(string? to, bool isPlanned)
     {
         await _changing.WaitAsync(_stop.Token);
@@ -34,17 +34,18 @@ internal sealed partial class Supervisor
             {
                 if (isPlanned)
                 {
-                    throw new CliException("There is no replica that could become the primary; add one with ./redoubt replica add.");
+                    throw new CliException("No replica runs that could become the primary; add one with ./redoubt replica add.");
                 }
 
                 await old.KillAsync(stay: false, wipe: false);
                 await WaitUntilPrimaryAsync(old);
-                return string.Create(null, $"{old.Is.Name} is the primary again, after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s; there is no replica");
+                return string.Create(null, $"{old.Is.Name} is the primary again, after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s; no replica runs");
             }
 
             Task dying;
             if (isPlanned)
             {
+                await RequireReadyAsync(next);
                 await WritePagesAsync(old, next);
                 dying = old.StopAsync(ComputePatience);
                 await WaitUntilStoppedAsync(old, dying);
@@ -113,18 +114,31 @@ internal sealed partial class Supervisor
         Environment = new Dictionary<string, string>(process.Environment) { ["REDOUBT_ROLE"] = other.Role, ["REDOUBT_PORT"] = other.Environment["REDOUBT_PORT"] },
     };
 
-    private static bool Follows(ManagedProcess replica) => string.IsNullOrEmpty(replica.Is.Environment.GetValueOrDefault("REDOUBT_AS_OF"));
+    private static bool Follows(ManagedProcess replica) => replica.Is.AsOf is null;
 
     private async Task<ManagedProcess?> ChooseAsync(string? to)
     {
         if (to is not null)
         {
-            return _replicas.FirstOrDefault(r => r.Is.Name == to && Follows(r))
+            var named = _replicas.FirstOrDefault(r => r.Is.Name == to && Follows(r))
                 ?? throw new CliException($"There is no replica '{to}' that follows the primary; ./redoubt replica list shows those that there are.", CliException.WrongUsage);
+            return await named.IsKeptAliveAsync() ? named : throw new CliException($"{to} is {named.State}, so the primary stays; start it with ./redoubt drill start {to}.");
         }
 
-        var lags = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Lag: await LagAsync(r))));
-        return lags.OrderBy(l => l.Lag ?? long.MaxValue).Select(l => l.Replica).FirstOrDefault();
+        var lags = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Runs: await r.IsKeptAliveAsync(), Lag: await LagAsync(r))));
+        return lags.Where(l => l.Runs).OrderBy(l => l.Lag ?? long.MaxValue).Select(l => l.Replica).FirstOrDefault();
+    }
+
+    /// <summary>A primary that is well goes only for a replica that answers.</summary>
+    private async Task RequireReadyAsync(ManagedProcess replica)
+    {
+        for (long began = Environment.TickCount64; await _status.SaysAsync(replica) is not ("replica", "ready"); await Task.Delay(LookPause, _stop.Token))
+        {
+            if (Environment.TickCount64 - began > AnswerPatience.TotalMilliseconds)
+            {
+                throw new CliException($"{replica.Is.Name} does not answer, so the primary stays; see ./redoubt status and {_paths.LogOf(replica.Is.Name)}.");
+            }
+        }
     }
 
     private async Task<long?> LagAsync(ManagedProcess replica)
