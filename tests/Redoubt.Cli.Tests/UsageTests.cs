@@ -67,6 +67,8 @@ public sealed class UsageTests : IDisposable
     [InlineData("bench recovery --mb 64,0", "--mb takes numbers from 1 to 65536 with commas between them, such as 64,256,1024,4096")]
     [InlineData("snapshot restore one", "Option '--as' is required")]
     [InlineData("snapshot restore one --as Not/Good", "small letters")]
+    [InlineData("replica add --as-of yesterday", "'yesterday' is no time")]
+    [InlineData("replica add --as-of 2999-01-01", "has not come")]
     [InlineData("restore", "Name the new cluster with --as, or put one back with --in-place")]
     [InlineData("restore --as made --in-place --from file:///nowhere", "not both")]
     [InlineData("restore --as made", "Name the archive with --from")]

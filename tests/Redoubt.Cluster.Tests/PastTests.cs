@@ -34,7 +34,32 @@ public sealed class PastTests
 
         var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.AddReplicaAsync("FF/0"));
         Assert.Contains("the log ends at", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(2, (await cluster.StatusAsync()).Processes.Count(p => p.Role == "replica"));
+        Assert.Contains("was not there yet", (await Assert.ThrowsAsync<CliException>(() => ShowAsync(cluster, "0/10"))).Message, StringComparison.Ordinal);
+        Assert.Equal([lsn, time], (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica").Select(p => p.AsOf));
+    }
+
+    [Fact]
+    public async Task The_primary_keeps_no_rows_for_the_past()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            copies: 1, parameters: new Dictionary<string, string> { ["hot_standby_feedback"] = "on", ["wal_receiver_status_interval"] = "1s" });
+        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT generate_series(1, 1000) i");
+        string past = await ShowAsync(cluster, await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text"));
+        await cluster.ExecuteAsync("DELETE FROM t");
+        string deleted = await cluster.QueryAsync<string>("SELECT pg_current_xact_id()::text");
+
+        // When what a younger replica needs has reached the primary, the older one's would have, too.
+        await cluster.Supervisor.AddReplicaAsync();
+        await TestCluster.UntilAsync(
+            () => cluster.QueryAsync<bool>($"SELECT EXISTS (SELECT FROM pg_stat_replication WHERE backend_xmin::text::bigint >= {deleted})"), "feedback of the replica that follows");
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                await cluster.ExecuteAsync("VACUUM t");
+                return await cluster.QueryAsync<long>("SELECT pg_relation_size('t')") == 0;
+            },
+            "the rows to go");
+        Assert.Equal(1000, await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: past));
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json;
 using Redoubt.Cli.Local;
+using Redoubt.Wal;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands;
@@ -19,15 +21,21 @@ internal static class ReplicaCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var asOf = new Option<string?>("--as-of") { Description = "Show this moment of the past and stay there: an LSN, or a time such as 2026-01-31T12:00:00Z." };
+        var asOf = new Option<string?>("--as-of") { Description = "Show this moment of the past and stay there: an LSN, that of any snapshot too, or a time such as 2026-01-31T12:00:00Z." };
         var command = new Command("add", "Starts one more replica and returns when it answers. Nothing is copied.\n\nExample: ./redoubt replica add") { asOf, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
-            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), new ControlRequest("replica add", parsed.GetValue(asOf)), cancellation)).Done);
+            var request = new ControlRequest("replica add", parsed.GetValue(asOf) is { } moment ? ReadMoment(moment) : null);
+            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), request, cancellation)).Done);
             return 0;
         });
         return command;
     }
+
+    /// <returns>The moment, so that it means the same whenever the replica starts.</returns>
+    private static string ReadMoment(string text) =>
+        Lsn.TryParse(text, out var lsn) ? lsn.ToString()
+        : PastTime.Parse("--as-of", text, DateTimeOffset.UtcNow).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
 
     private static Command Remove()
     {
@@ -66,7 +74,7 @@ internal static class ReplicaCommand
             {
                 table.AddRow(
                     replica.Name, Markup.Escape(replica.Message is { } message ? $"{replica.State}: {message}" : replica.State), replica.ReplayLsn ?? "-",
-                    replica.LagMs is { } ms ? $"{ms:0.0} ms, {replica.LagBytes} bytes" : "-", Markup.Escape(replica.Uri ?? ""));
+                    replica.AsOf is { } moment ? $"stays at {moment}" : replica.LagMs is { } ms ? $"{ms:0.0} ms, {replica.LagBytes} bytes" : "-", Markup.Escape(replica.Uri ?? ""));
             }
 
             AnsiConsole.Write(table);

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Redoubt.Archive;
 using Redoubt.Cli.Archives;
 using Redoubt.Cli.Local;
@@ -9,7 +8,7 @@ using Redoubt.Wal;
 namespace Redoubt.Cli.Commands;
 
 /// <summary><c>./redoubt restore</c>.</summary>
-internal static partial class RestoreCommand
+internal static class RestoreCommand
 {
     private delegate Task<RestorePoint> Finder(RestorePlanner planner, CancellationToken cancellation);
 
@@ -96,18 +95,7 @@ internal static partial class RestoreCommand
             return (planner, cancellation) => planner.EndAsync(cancellation);
         }
 
-        // PostgreSQL writes a zone of whole hours without minutes.
-        string whole = ShortZone().IsMatch(time) ? time + ":00" : time;
-        if (!DateTimeOffset.TryParse(whole, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment))
-        {
-            throw new CliException($"--to-time '{time}' is no time; write one such as '2026-03-01 12:30:00+01'.", CliException.WrongUsage);
-        }
-
-        return moment <= now ? (planner, cancellation) => planner.AtTimeAsync(moment, cancellation)
-            : throw new CliException(
-                $"--to-time '{time}' is {moment.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, which has not come: it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC; write your zone behind it, such as +01.", CliException.WrongUsage);
+        var moment = PastTime.Parse("--to-time", time, now);
+        return (planner, cancellation) => planner.AtTimeAsync(moment, cancellation);
     }
-
-    [GeneratedRegex(@":\d\d(\.\d+)?[+-]\d\d$")]
-    private static partial Regex ShortZone();
 }

@@ -109,6 +109,9 @@ public sealed record ClusterStatus
         /// <summary>Connection URI of a replica.</summary>
         public string? Uri { get; init; }
 
+        /// <summary>The moment that a replica shows, an LSN or a time; null: it follows the primary.</summary>
+        public string? AsOf { get; init; }
+
         /// <summary>Up to where a replica has replayed the log.</summary>
         public string? ReplayLsn { get; init; }
 

@@ -161,6 +161,7 @@ internal sealed class StatusReader : IDisposable
             Restarts = process.Restarts,
             DataDir = process.Is.DataDir,
             Uri = process.Is.Role == "replica" ? LocalDatabase.Uri(process.Is.Environment["REDOUBT_PORT"]) : null,
+            AsOf = process.Is.AsOf,
             ReplayLsn = Text(document, "replayLsn"),
             LagBytes = document?["lagBytes"] is JsonValue ? (long)Number(document, "lagBytes") : null,
             LagMs = document?["lagMs"] is JsonValue lag && lag.TryGetValue(out double ms) ? ms : null,

@@ -26,6 +26,11 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             throw new NoSuchMomentException($"there is no {at} yet: the log ends at {new Lsn(volume.Vdl)}");
         }
 
+        if (at.Value <= VdlRecovery.FirstRecord)
+        {
+            throw new NoSuchMomentException($"the cluster was not there yet at {at}");
+        }
+
         if (at.Value < volume.Horizon)
         {
             throw new NoSuchMomentException($"storage keeps the past from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot");

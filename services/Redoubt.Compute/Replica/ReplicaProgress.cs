@@ -102,7 +102,9 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
     /// <summary>PostgreSQL says what its queries need (<c>hot_standby_feedback</c>).</summary>
     /// <param name="xmin">The oldest transaction that matters to them; 0: none does.</param>
     /// <param name="catalogXmin">The same for catalogs.</param>
-    public void Needs(ulong xmin, ulong catalogXmin) => volume.Xmin = xmin == 0 || catalogXmin == 0 ? Math.Max(xmin, catalogXmin) : Math.Min(xmin, catalogXmin);
+    /// <remarks>The past replays no VACUUM, so the primary need keep no rows for it.</remarks>
+    public void Needs(ulong xmin, ulong catalogXmin) =>
+        volume.Xmin = staysThere ? 0 : xmin == 0 || catalogXmin == 0 ? Math.Max(xmin, catalogXmin) : Math.Min(xmin, catalogXmin);
 
     /// <summary>PostgreSQL says how far it had replayed at a time.</summary>
     public void Replayed(Lsn lsn, DateTimeOffset at)
