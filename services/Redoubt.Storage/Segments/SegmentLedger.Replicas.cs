@@ -44,7 +44,8 @@ internal sealed partial class SegmentLedger
     {
         lock (_gate)
         {
-            bool showsSnapshot = request.Moment != 0 && HeldAt(request.Moment) is not null;
+            // Pins of bases and restores go when their work is done.
+            bool showsSnapshot = request.Moment != 0 && _file.Pins.Exists(p => p.At == request.Moment && p.Holds() && p.NeededBy.Length == 0);
             if (request.ReadPoint != 0 && !showsSnapshot)
             {
                 _pins.Hold(request.Replica, request.ReadPoint, request.Xmin);
