@@ -33,6 +33,9 @@ public sealed class FollowTests(InstalledFixture installed)
         await Wait.UntilAsync(async () => await ReadAsync("select count(*) from orders") is 20001L, TimeSpan.FromMinutes(1), away.StoryAsync);
         Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => ReadAsync("delete from orders"))).SqlState);
         Assert.Null(await Target.ReachAsync(away.Namespace, "shop-elsewhere-rw"));
+
+        // The pod is ready before the operator has asked it how far it is.
+        await Wait.UntilAsync(async () => (await away.ReadAsync())["status"]!["follow"] is not null, TimeSpan.FromSeconds(30), away.StoryAsync);
         var status = (await away.ReadAsync())["status"]!;
         Assert.Equal(("Following", true), ((string?)status["phase"], (bool?)status["restore"]!["follows"]));
         Assert.InRange((int)status["follow"]!["lagSeconds"]!, 0, 60);
@@ -48,7 +51,7 @@ public sealed class FollowTests(InstalledFixture installed)
         Assert.Contains("shop-elsewhere is a cluster of its own", await told);
         Assert.Equal(20002L, await away.SqlAsync("select count(*) from orders"));
         await away.SqlAsync("insert into orders values (-2, 'written there')");
-        Assert.Equal("Ready", (string?)(await away.ReadAsync())["status"]!["phase"]);
+        await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["status"]!["phase"] == "Ready", TimeSpan.FromSeconds(30), away.StoryAsync);
         Console.WriteLine($"promoted after {clock.Elapsed.TotalSeconds:0.0} s");
         Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", home.Namespace, "--timeout=120s"));
 
