@@ -20,6 +20,7 @@ public sealed class SimulationTests
 
     [Theory]
     [InlineData(1848)] // the model loses track of trimmed log while a base is written
+    [InlineData(2896)] // a copy whose log has rotted says where a group ends in a snapshot
     [InlineData(8563)] // pages come from a peer that are older than the log that is left
     [InlineData(9929)] // a dead writer's late request fences its successor
     public void What_a_long_run_found_stays_mended(int seed) => Assert.Null(new Schedule(seed).Run());

@@ -233,12 +233,19 @@ internal sealed partial class SegmentLedger
 
     /// <summary>End of the last entry of the chain at or below an LSN, as far as this copy has it; null: its log begins later.</summary>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
-    /// <exception cref="SegmentNotReadyException">The epoch's truncation is unknown here.</exception>
+    /// <exception cref="SegmentNotReadyException">The epoch's truncation is unknown here, or its chain ends before the LSN while this copy counts in no quorum.</exception>
     public ulong? Locate(ulong epoch, ulong lsn)
     {
         lock (_gate)
         {
             _core.RequireWriter(epoch);
+
+            // Who asks counts this copy in a read quorum, which one that may have lost what it acknowledged is not part of.
+            if (lsn > _core.Chain.Scl && !CountsLocked)
+            {
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{_context.Name} may lack log up to {new Lsn(lsn)} that it once had");
+            }
+
             return lsn >= _core.Chain.Scl ? _core.Chain.Scl
                 : lsn < _core.Chain.Base ? HeldAt(lsn)?.GroupEnd
                 : LastMark(lsn) is { } mark ? mark.End
