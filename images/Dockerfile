@@ -1,9 +1,20 @@
 # Operator and storage in one image. Build from the top of the repository:
 #   docker build -f images/Dockerfile -t redoubt:0.1.0 .
-# Bases: mcr.microsoft.com/dotnet/sdk (build only), mcr.microsoft.com/dotnet/aspnet (its runtime is copied), debian:bookworm-slim (what runs).
-# For another processor images/build.sh has this stage run on the builder's own.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+# Bases: mcr.microsoft.com/dotnet/sdk (build only), mcr.microsoft.com/dotnet/aspnet (its runtime is copied for the operator), debian:bookworm-slim (what runs).
+FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
+
+# Native programs need the C library that they were linked against, so they are built on the base that runs them.
+# For another processor images/build.sh has the SDK and this stage run on the builder's own.
+FROM debian:bookworm-slim AS build
+ARG BUILDARCH
 ARG TARGETARCH
+RUN case $BUILDARCH-$TARGETARCH in \
+      amd64-arm64) cross="gcc-aarch64-linux-gnu libc6-dev-arm64-cross" ;; \
+      arm64-amd64) cross="gcc-x86-64-linux-gnu libc6-dev-amd64-cross" ;; \
+    esac \
+ && apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev $cross libssl3 ca-certificates
+COPY --from=sdk /usr/share/dotnet /usr/share/dotnet
+ENV PATH=/usr/share/dotnet:$PATH DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 WORKDIR /src
 COPY . .
 RUN WORK=/build images/publish.sh /redoubt operator services/Redoubt.Storage

@@ -1,10 +1,10 @@
 #!/bin/sh
 # The agent in an image that somebody else has built (spec.postgres.image), beside its PostgreSQL.
-#   agent.sh copy FOLDER   in our image, as init container: puts the agent, its .NET runtime and pgshim there
+#   agent.sh copy FOLDER   in our image, as init container: puts the agent, its C library and pgshim there
 #   FOLDER/agent.sh        in the other one: finds PostgreSQL and becomes the agent, or says in a sentence why it cannot
 here=${0%/*}
 if [ "$1" = copy ]; then
-  cp -R "$here/." "$2/" && cp -R /usr/share/dotnet "$2/dotnet"
+  cp -R "$here/." "$2/"
   exit
 fi
 
@@ -24,5 +24,10 @@ done
 [ -n "$REDOUBT_PG_BIN" ] || fail "this image has no PostgreSQL $version${found:+, but $found}; write one that has, or another spec.postgres.version for a new cluster"
 
 # The user that the pod runs as may have no name and no home here.
-export HOME=/tmp DOTNET_ROOT="$here/dotnet" DOTNET_TieredPGO=0 DOTNET_TC_CallCountingDelayMs=7D0 DOTNET_GCgen0MaxBudget=1000000 MALLOC_ARENA_MAX=2
+export HOME=/tmp DOTNET_GCgen0MaxBudget=1000000 MALLOC_ARENA_MAX=2
+
+# Where the image's glibc is older than the agent needs, the agent runs on ours. PostgreSQL stays on the image's: nothing of this is inherited.
+case $(LD_TRACE_LOADED_OBJECTS=1 "$here/Redoubt.Compute" 2>&1) in
+  *"not found"*) exec "$here/glibc/ld.so" --library-path "$here/glibc" "$here/Redoubt.Compute" ;;
+esac
 exec "$here/Redoubt.Compute"

@@ -2,7 +2,7 @@
 # rootfs.sh OUT [MAJOR...]: lays out the images as folders without a container engine: OUT/redoubt and OUT/redoubt-compute-pgMAJOR, each with
 # rootfs/ and config.json (Entrypoint, Env, User); and OUT/postgres-MAJOR, a PostgreSQL with nothing of ours, as users bring it (spec.postgres.image). The same steps as the Dockerfiles, but for the base: instead of Debian's packages, the
 # shared libraries that the binaries need and a shell are taken from this machine. Does nothing while OUT is newer than all sources.
-# What ./redoubt has published from these very sources and the PostgreSQL that it has downloaded (the same package) are taken from REDOUBT_HOME
+# The release build of services/build.sh and the PostgreSQL that ./redoubt has downloaded (the same package) are taken from REDOUBT_HOME
 # (default .redoubt). REDOUBT_PG_BIN_17, _18: bin folder of another PostgreSQL.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -83,31 +83,22 @@ image() { # image NAME ENTRYPOINT: swaps the finished folder in
   echo "$1: $(du -sm "$out/$1/rootfs" | cut -f1) MB"
 }
 
-service() { # service OUT PROJECT: as in the Dockerfiles, or what ./redoubt has published from the same sources
-  local published=$home/bin/$(basename "$2")
-  if [ -d "$published" ] && [ "$(cat "$home/bin/stamp")" = "$top" ] && ! newer "$home/bin/stamp" "$top/services"; then
-    mkdir -p "$1"
-    cp -a "$published/." "$1/"
-  else
-    "$here/publish.sh" "$1" "$2"
-  fi
-}
-
+release=$("$top/services/build.sh" release "$home")
 export WORK=${WORK:-$out/.build}
 root=$work/redoubt/rootfs
 base "$root"
 runtime "$root"
-service "$root/redoubt" services/Redoubt.Storage
-service "$root/redoubt" operator
+cp -a "$release/Redoubt.Storage" "$root/redoubt"
+"$here/publish.sh" "$root/redoubt" operator
 image redoubt '"/redoubt/Redoubt.Storage"'
 
-service "$work/redoubt-agent" services/Redoubt.Compute
+cp -a "$release/Redoubt.Compute" "$work/redoubt-agent"
+"$here/glibc.sh" "$work/redoubt-agent/glibc"
 "$here/pgshim.sh" "$work/redoubt-agent/pgshim.so"
 cp "$here/agent.sh" "$work/redoubt-agent/"
 for major in "${majors[@]}"; do
   root=$work/redoubt-compute-pg$major/rootfs
   base "$root"
-  runtime "$root"
   cp -a "$work/redoubt-agent" "$root/redoubt"
   given=REDOUBT_PG_BIN_$major
   postgres=${!given:-$home/postgres-$major/bin}/..
@@ -122,7 +113,7 @@ for major in "${majors[@]}"; do
   # The same files, by hard links.
   rm -rf "${out:?}/postgres-$major" "$work/postgres"
   cp -al "$out/redoubt-compute-pg$major" "$work/postgres"
-  rm -rf "$work/postgres/rootfs/redoubt" "$work/postgres/rootfs/usr/share/dotnet" "$work"/postgres/{config.json,rootfs/etc/passwd,rootfs/etc/group}
+  rm -rf "$work/postgres/rootfs/redoubt" "$work"/postgres/{config.json,rootfs/etc/passwd,rootfs/etc/group}
   printf 'root:x:0:0:root:/:/bin/sh\npostgres:x:999:999::/var/lib/postgresql:/bin/sh\n' >"$work/postgres/rootfs/etc/passwd"
   printf 'root:x:0:\npostgres:x:999:\n' >"$work/postgres/rootfs/etc/group"
   printf '{"Entrypoint":["postgres"],"Env":{"PATH":"/usr/bin:/bin:/usr/lib/postgresql/%s/bin","PGDATA":"/var/lib/postgresql/data"},"User":"0"}\n' "$major" >"$work/postgres/config.json"

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Toolchain;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Bench;
@@ -23,6 +24,9 @@ internal sealed record BenchReport(string Bench)
 
     /// <summary>Processor, cores, memory.</summary>
     public string Machine { get; } = DescribeMachine();
+
+    /// <summary>The build of Redoubt that was measured.</summary>
+    public string Build { get; init; } = ServiceBuild.Describe();
 
     /// <summary>The comparisons.</summary>
     public List<Row> Rows { get; } = [];
@@ -47,7 +51,7 @@ internal sealed record BenchReport(string Bench)
             return;
         }
 
-        var table = new Table().RoundedBorder().Title(Markup.Escape($"bench {Bench} on {Machine}"));
+        var table = new Table().RoundedBorder().Title(Markup.Escape($"bench {Bench} on {Machine}, {Build}"));
         table.AddColumns(new TableColumn("what"), new TableColumn("unit"), new TableColumn("Redoubt").RightAligned(), new TableColumn("peer").RightAligned());
         table.AddColumns(new TableColumn("ratio").RightAligned(), new TableColumn("peer is"));
         foreach (var row in Rows.Where(r => r.Of is null))

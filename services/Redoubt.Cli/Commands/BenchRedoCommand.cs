@@ -42,7 +42,7 @@ internal static class BenchRedoCommand
         string peer = $"stock {major}, recovery of the same log";
         double bytes = result.Bytes / mega;
         double changes = result.BlockChanges;
-        var report = new BenchReport("redo");
+        var report = new BenchReport("redo") { Build = "redo library inside the command line (.NET runtime)" };
         report.Add("read records, one core", "MB/s", bytes / result.ReadSeconds);
         report.Add("decode into block changes, one core", "MB/s", bytes / result.SplitSeconds, bytes / result.PostgresSeconds, peer);
         report.Add("decode into block changes, one core", "changes/s", changes / result.SplitSeconds, changes / result.PostgresSeconds, peer);
