@@ -23,6 +23,15 @@ public sealed class LocalTests : IDisposable
     }
 
     [Fact]
+    public void A_port_that_was_given_out_is_claimed_for_all_programs_though_nobody_listens_yet()
+    {
+        int[] ports = FreePorts.Take(20);
+        Assert.Equal(ports, ports.Distinct());
+        Assert.All(ports, port => Assert.Null(PortClaim.TryTake(port)));
+        Assert.All(ports, port => Assert.Equal(port, FreePorts.From(port)));
+    }
+
+    [Fact]
     public async Task Kill_takes_the_whole_tree_even_children_in_sessions_of_their_own()
     {
         string pids = Path.Combine(_folder, "pids");

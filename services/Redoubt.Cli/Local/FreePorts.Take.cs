@@ -9,60 +9,63 @@ internal static partial class FreePorts
 {
     private const int Lowest = 15_000;
     private const int UsualOutgoing = 32_768;
+    private const int MostClaims = 2_000;
 
-    /// <summary>Who got one may not listen on it yet.</summary>
-    private static readonly HashSet<int> Given = [];
+    /// <summary>The claims of this process, oldest first: who got a port may not listen on it yet.</summary>
+    private static readonly Queue<IDisposable> Given = [];
 
     /// <summary>
-    /// Ports that nobody listens on, none twice, below those that the kernel gives outgoing connections: a process that is started again finds its
-    /// port free.
+    /// Ports that nobody listens on and that no Redoubt program on this machine has been given, below those that the kernel gives outgoing
+    /// connections: a process that is started again finds its port free.
     /// </summary>
     public static int[] Take(int count)
     {
         lock (Given)
         {
-            return TakeLocked(count);
+            int highest = FirstOutgoing();
+            while (Given.Count > MostClaims)
+            {
+                Given.Dequeue().Dispose();
+            }
+
+            return [.. Enumerable.Range(0, count).Select(_ => TakeOne(highest))];
         }
     }
 
-    private static int[] TakeLocked(int count)
+    private static int TakeOne(int highest)
     {
-        int highest = FirstOutgoing();
-        if (Given.Count > (highest - Lowest) / 2)
+        while (true)
         {
-            Given.Clear(); // those of long ago
-        }
+            // Where the kernel may give away all ports, it chooses.
+            int port = highest > Lowest + (2 * MostClaims) ? Random.Shared.Next(Lowest, highest) : Probe(0)!.Value;
 
-        var listeners = new List<TcpListener>();
+            // The claim comes first: a probe of somebody else's port could keep its owner from binding it.
+            if (PortClaim.TryTake(port) is { } claim)
+            {
+                if (Probe(port) is not null)
+                {
+                    Given.Enqueue(claim);
+                    return port;
+                }
+
+                claim.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Binds a port and lets it go; null when it is in use.</summary>
+    private static int? Probe(int port)
+    {
+        // Bound, not listening: a child that is forked meanwhile holds the socket until its exec, and must not take connections.
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            while (listeners.Count < count)
-            {
-                // Where the kernel may give away all ports, it chooses.
-                var listener = new TcpListener(IPAddress.Loopback, highest > Lowest + 1000 ? Random.Shared.Next(Lowest, highest) : 0);
-                try
-                {
-                    listener.Start();
-                    if (Given.Add(((IPEndPoint)listener.LocalEndpoint).Port))
-                    {
-                        listeners.Add(listener);
-                    }
-                    else
-                    {
-                        listener.Dispose();
-                    }
-                }
-                catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
-                {
-                    listener.Dispose();
-                }
-            }
-
-            return [.. listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return ((IPEndPoint)socket.LocalEndPoint!).Port;
         }
-        finally
+        catch (SocketException e) when (port != 0 && e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
         {
-            listeners.ForEach(listener => listener.Dispose());
+            return null;
         }
     }
 
