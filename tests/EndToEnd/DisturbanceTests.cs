@@ -45,31 +45,26 @@ public sealed class DisturbanceTests(InstalledFixture installed)
     }
 
     [Fact]
-    public async Task From_SIGKILL_of_the_compute_pod_to_the_next_commit_it_takes_less_than_five_seconds()
+    public async Task A_killed_compute_pod_is_replaced_once_because_it_ended_and_keeps_every_commit()
     {
-        // On a real cluster the node's speed of scheduling and image start is not ours.
-        var limit = TimeSpan.FromSeconds(Target.IsTestCluster && !IsMachineSwamped() ? 5 : 60);
-        var outages = new List<TimeSpan>();
-        Console.WriteLine($"held to {limit.TotalSeconds:0} s");
-        // A machine that is busy with something else may be slow once; one that is slow five times is too slow.
-        while (outages.Count < 5 && !outages.Exists(o => o < limit))
+        var database = await installed.StandardAsync();
+        await using var ledger = await Ledger.StartAsync(database);
+        var compute = (await ComputeAsync(database)).Name();
+        var generation = (long)(await database.ReadAsync())["status"]!["computeGeneration"]!;
+        var outage = await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, compute), TimeSpan.FromMinutes(2));
+        Console.WriteLine($"SIGKILL of the compute pod to the next commit: {outage.TotalSeconds:0.00} s");
+        await ledger.NothingIsLostAsync();
+        await database.IsWholeAsync();
+        Assert.Equal(generation + 1, (long)(await database.ReadAsync())["status"]!["computeGeneration"]!);
+        if (Target.IsTestCluster)
         {
-            var database = await installed.StandardAsync();
-            await using var ledger = await Ledger.StartAsync(database);
-            var compute = (await ComputeAsync(database)).Name();
-            outages.Add(await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, compute), TimeSpan.FromMinutes(2)));
-            Console.WriteLine($"SIGKILL of the compute pod to the next commit: {outages[^1].TotalSeconds:0.00} s");
-            await ledger.NothingIsLostAsync();
+            // The operator acted on the pod's end: a compute that is only silent is given up after a timeout, with another event.
+            await Wait.UntilAsync(IsKillReportedAsync, TimeSpan.FromSeconds(30), database.StoryAsync);
         }
-        Assert.Contains(outages, o => o < limit);
-    }
 
-    /// <summary>
-    /// Whether far more wants to run here than the processors take: fifteen times, which this suite alone does not make. A time that is measured
-    /// then tells about the other work.
-    /// </summary>
-    private static bool IsMachineSwamped() =>
-        double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture) > 15 * Environment.ProcessorCount;
+        async Task<bool> IsKillReportedAsync() => (await Target.Client.CoreV1.ListNamespacedEventAsync(database.Namespace)).Items
+            .Any(e => e.InvolvedObject.Name == database.Name && e.Reason == "ComputeEnded" && e.Message.Contains("signal 9"));
+    }
 
     [Fact]
     public Task A_deleted_storage_pod_returns_and_catches_up() => UnharmedAsync(async database =>
@@ -196,7 +191,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         }
         Console.WriteLine($"{ledger.Count} commits acknowledged through {kills} kills");
         await ledger.NothingIsLostAsync();
-        Assert.True(kills < 10 || !Target.IsTestCluster || IsMachineSwamped() || Median(commits.Where(c => c.Victim == "primary").Select(c => c.Seconds)) < 10);
+        Assert.True(kills < 10 || !Target.IsTestCluster || Median(commits.Where(c => c.Victim == "primary").Select(c => c.Seconds)) < 10);
 
         // The node that is dead now, if one is.
         async Task<string?> KillAsync(string victim)

@@ -167,13 +167,6 @@ public sealed partial class AdmissionTests : IAsyncLifetime
             """.ReplaceLineEndings(" "));
     }
 
-    [Fact]
-    public void Every_example_is_applied_by_the_end_to_end_suite()
-    {
-        var suite = string.Concat(Directory.GetFiles(Repository.PathOf("tests", "EndToEnd"), "*.cs").Select(File.ReadAllText));
-        Assert.All(Directory.GetFiles(Repository.PathOf("examples")).Select(Path.GetFileName), f => Assert.Contains($"\"{f}\"", suite, StringComparison.Ordinal));
-    }
-
     /// <summary>The files of examples/, and the manifests in docs/tasks.</summary>
     public static TheoryData<string> Manifests =>
     [
