@@ -9,6 +9,6 @@ internal static class CommandLine
 
     public static Task<ToolResult> RunAsync(string home, IReadOnlyDictionary<string, string> environment, params string[] arguments) => Tool.RunAsync(
         RepositoryLayout.DotnetHost,
-        [Path.Combine(AppContext.BaseDirectory, "Redoubt.Cli.dll"), .. arguments],
+        [RepositoryLayout.Service("Redoubt.Cli") + ".dll", .. arguments],
         environment: new Dictionary<string, string>(environment) { ["REDOUBT_HOME"] = home, ["REDOUBT_ROOT"] = RepositoryLayout.Root });
 }

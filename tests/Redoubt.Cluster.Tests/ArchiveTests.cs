@@ -18,8 +18,11 @@ public sealed class ArchiveTests : IDisposable
 
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
-    [Theory]
-    [InlineData("down")]
+    [Fact]
+    public Task Every_moment_comes_back_from_S3_after_all_disks_are_gone_and_the_store_was_down() =>
+        Every_moment_comes_back_from_S3_after_all_disks_are_gone_whatever_the_store_did_before("down");
+
+    [Theory, Soak]
     [InlineData("slow")]
     [InlineData("busy")]
     [InlineData("lost")]
@@ -27,7 +30,6 @@ public sealed class ArchiveTests : IDisposable
     [InlineData("old")]
     public async Task Every_moment_comes_back_from_S3_after_all_disks_are_gone_whatever_the_store_did_before(string fault)
     {
-        Assert.SkipUnless(fault == "down" || Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "the other faults take minutes; run with --soak");
         string old = Path.Combine(_home, "old"), made = Path.Combine(_home, "made");
         await using var server = await S3Server.StartAsync(RepositoryLayout.Home);
         await File.WriteAllTextAsync(Path.Combine(_home, "AWS_ACCESS_KEY_ID"), S3Server.Key);
@@ -35,7 +37,7 @@ public sealed class ArchiveTests : IDisposable
         string archive = $"s3://{S3Server.Bucket}/demo?endpoint={server.Endpoint}&credentials={_home}";
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", "2", "--port", "16600", "--archive", archive, "--detach");
+            await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
             string uri = await UriAsync(old);
             var bank = new Bank(uri, scale: 1);
             await bank.CreateAsync();
@@ -89,13 +91,13 @@ public sealed class ArchiveTests : IDisposable
         string old = Path.Combine(_home, "old"), made = Path.Combine(_home, "made"), archive = $"file://{_home}/archive";
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "1", "--groups", "2", "--port", "16600", "--archive", archive, "--detach");
+            await SucceedAsync("up", "--dir", old, "--copies", "1", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
             var bank = new Bank(await UriAsync(old), scale: 1);
             await bank.CreateAsync();
             using var stop = new CancellationTokenSource();
             var clients = bank.RunAsync(Clients, stop.Token);
             await HasBaseAsync(old);
-            await SucceedAsync("restore", "--from", archive, "--as", "made", "--as-dir", made, "--port", "16610", "--follow", "--detach");
+            await SucceedAsync("restore", "--from", archive, "--as", "made", "--as-dir", made, "--port", FreePort(), "--follow", "--detach");
             string uri = await UriAsync(made);
 
             // It goes on while the other one writes, also after it died.
@@ -137,14 +139,14 @@ public sealed class ArchiveTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Quick]
     public async Task A_cluster_is_put_back_in_its_place_and_what_it_was_is_kept()
     {
         string dir = Path.Combine(_home, "demo");
         string? kept = null;
         try
         {
-            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", "16600", "--archive", $"file://{_home}/archive", "--detach");
+            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", FreePort(), "--archive", $"file://{_home}/archive", "--detach");
             string uri = await UriAsync(dir);
             await HasBaseAsync(dir);
             await ExecuteAsync(uri, "CREATE TABLE t AS SELECT 1 i");
@@ -181,7 +183,7 @@ public sealed class ArchiveTests : IDisposable
         await File.WriteAllTextAsync(file, "no folder");
         try
         {
-            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", "16600", "--archive", $"file://{file}/archive", "--detach");
+            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", FreePort(), "--archive", $"file://{file}/archive", "--detach");
             await TestCluster.UntilAsync(
                 async () => await RunAsync("archive", "status", "--dir", dir) is { ExitCode: 1 } run
                     && run.Error.Contains("holds no archive", StringComparison.Ordinal) && run.Error.Contains("cannot be written", StringComparison.Ordinal),
@@ -233,7 +235,7 @@ public sealed class ArchiveTests : IDisposable
     private static async Task RestoreAndCompareAsync(string archive, string made, Bank bank, DateTime moment, bool isEnd)
     {
         string[] to = isEnd ? [] : ["--to-time", moment.ToString("yyyy-MM-dd HH:mm:ss.ffffff", CultureInfo.InvariantCulture)];
-        await SucceedAsync(["restore", "--from", archive, .. to, "--as", "made", "--as-dir", made, "--port", "16600", "--detach"]);
+        await SucceedAsync(["restore", "--from", archive, .. to, "--as", "made", "--as-dir", made, "--port", FreePort(), "--detach"]);
         string uri = await UriAsync(made);
         await bank.AssertAsync(uri, moment, moment);
 

@@ -1,2 +1,2 @@
-// A cluster is seven processes and PostgreSQL: one at a time.
-[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
+// A cluster is up to seven processes and PostgreSQL, and its test mostly waits: two at a time.
+[assembly: Xunit.v3.Parallelization(MaxThreads = 2)]

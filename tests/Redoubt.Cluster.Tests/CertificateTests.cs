@@ -42,7 +42,7 @@ public sealed class CertificateTests
         Assert.Equal(written.Sum(), await cluster.QueryAsync<long>("SELECT count(*) FROM written"));
     }
 
-    [Fact]
+    [Fact, Quick]
     public void Certificates_are_made_once_and_renewed_when_they_end_soon_or_are_of_another_authority()
     {
         var paths = new ClusterPaths(Directory.CreateTempSubdirectory("redoubt-certificates-").FullName);

@@ -3,7 +3,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>A cold start costs the same whatever the size of the data, and replays nothing.</summary>
 public sealed class ColdStartTests
 {
-    [Fact]
+    [Fact, Quick]
     public async Task A_cold_start_replays_nothing_and_fetches_only_what_is_touched()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);

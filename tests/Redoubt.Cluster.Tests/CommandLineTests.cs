@@ -18,7 +18,7 @@ public sealed class CommandLineTests : IDisposable
 
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
-    [Fact]
+    [Fact, Quick]
     public async Task Up_status_drill_down_and_up_again()
     {
         using var taken = new TcpListener(IPAddress.Loopback, FreePorts.Take(1)[0]);

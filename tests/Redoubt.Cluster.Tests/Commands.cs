@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Npgsql;
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 
 namespace Redoubt.Cluster.Tests;
@@ -9,8 +10,11 @@ namespace Redoubt.Cluster.Tests;
 internal static class Commands
 {
     public static Task<ToolResult> RunAsync(params string[] arguments) => Tool.RunAsync(
-        RepositoryLayout.DotnetHost, [Path.Combine(AppContext.BaseDirectory, "Redoubt.Cli.dll"), .. arguments],
+        RepositoryLayout.DotnetHost, [RepositoryLayout.Service("Redoubt.Cli") + ".dll", .. arguments],
         environment: new Dictionary<string, string> { ["REDOUBT_HOME"] = RepositoryLayout.Home, ["REDOUBT_ROOT"] = RepositoryLayout.Root });
+
+    /// <summary>A value for <c>--port</c> that no other test has.</summary>
+    public static string FreePort() => $"{FreePorts.Take(1)[0]}";
 
     public static async Task<string> SucceedAsync(params string[] arguments)
     {

@@ -3,7 +3,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>Damaged bytes are found, said, repaired from peers, and never served.</summary>
 public sealed class CorruptionTests
 {
-    [Fact]
+    [Fact, Quick]
     public async Task A_corrupt_segment_log_is_found_and_repaired()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);

@@ -5,7 +5,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>What was acknowledged stays, whatever dies.</summary>
 public sealed class DurabilityTests
 {
-    [Fact]
+    [Fact, Quick]
     public async Task Acked_commits_survive_random_kills_of_compute_and_storage()
     {
         int seed = Environment.TickCount;
@@ -37,7 +37,7 @@ public sealed class DurabilityTests
         await bank.AssertNothingLostAsync();
     }
 
-    [Fact]
+    [Fact, Quick]
     public async Task Any_two_of_six_may_be_down_a_third_makes_commits_wait_and_none_is_lost()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 6);

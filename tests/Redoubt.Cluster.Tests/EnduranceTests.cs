@@ -13,10 +13,9 @@ public sealed class EnduranceTests
     private const int ChurnRows = 100_000;
     private const int ChurnSlice = 1_000;
 
-    [Fact]
+    [Fact, Soak]
     public async Task An_hour_of_faults_every_few_seconds_loses_nothing_and_leaves_memory_and_disk_flat()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes an hour; run with --soak");
         var quarter = TimeSpan.FromMinutes(Setting("REDOUBT_SOAK_MINUTES") ?? 60) / 4;
         int seed = Setting("REDOUBT_SEED") ?? Environment.TickCount, faults = 0;
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");

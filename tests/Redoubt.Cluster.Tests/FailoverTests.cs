@@ -133,10 +133,9 @@ public sealed class FailoverTests
         await cluster.ExecuteAsync("CREATE TABLE t ()");
     }
 
-    [Fact]
+    [Fact, Soak]
     public async Task On_a_busy_machine_a_failover_does_not_wait_until_that_is_idle()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "keeps all processors busy; run with --soak");
         await using var cluster = await TestCluster.StartAsync(copies: 3, replicas: 1);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i, repeat(md5(i::text), 3) AS pad FROM generate_series(1, 150000) i");
         await Task.WhenAll(Enumerable.Range(0, 3).Select(i => cluster.DrillAsync("kill", $"storage-{i}")));

@@ -6,7 +6,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>Two writers of one volume: the epoch decides, not time.</summary>
 public sealed class FencingTests
 {
-    [Fact]
+    [Fact, Quick]
     public async Task The_older_of_two_writers_gets_no_acknowledgement_any_more()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);

@@ -10,10 +10,9 @@ public sealed class FullDiskTests
     private const string DiskFull = "53100";
     private const string Fill = "insert into t select g, string_agg(md5((random() * g)::text), '') from generate_series(1, 20000) g, generate_series(1, 24) h group by g";
 
-    [Fact]
+    [Fact, Soak]
     public async Task Pages_stop_growing_before_the_volumes_are_full_and_what_deletes_gets_through()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(3, MiB);
         await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
@@ -69,12 +68,11 @@ public sealed class FullDiskTests
         Assert.All(status.Processes.Where(p => p.Role == "storage"), p => Assert.True(p.Disk!.Free > 100 << 20, $"{p.Name}: {p.Disk.Free} bytes are left"));
     }
 
-    [Theory]
+    [Theory, Soak]
     [InlineData(MiB)]
     [InlineData(330)] // room for one merge, if the log leaves it alone
     public async Task Neither_a_table_that_is_written_over_and_over_nor_a_replica_that_does_not_replay_fills_a_volume(int mib)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(1, mib);
         await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1, prepare: disks.Mount);
@@ -90,11 +88,10 @@ public sealed class FullDiskTests
         await cluster.WaitForAsync("room", s => s.Phase == "Ready");
     }
 
-    [Fact]
+    [Fact, Soak]
     public async Task Commits_wait_while_the_volumes_are_full_and_go_on_with_room()
     {
         const string Message = "select pg_logical_emit_message(true, 'x', repeat('y', 1000000)) from generate_series(1, 25)";
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(3, MiB);
         await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);

@@ -8,10 +8,9 @@ public sealed class GroupsTests
     private const int Groups = 3;
     private static readonly TimeSpan HorizonAge = TimeSpan.FromSeconds(2);
 
-    [Fact]
+    [Fact, Soak]
     public async Task Three_groups_pass_an_idle_night_trimmed_log_restarts_kills_and_wipes()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         await using var cluster = await TestCluster.StartAsync(copies: 3, groups: Groups);
         foreach (var process in cluster.Supervisor.Definitions)
         {

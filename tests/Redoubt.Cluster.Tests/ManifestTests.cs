@@ -8,6 +8,7 @@ namespace Redoubt.Cluster.Tests;
 public sealed class ManifestTests : IDisposable
 {
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-home-").FullName;
+    private readonly string _port = FreePort();
 
     public ManifestTests() => File.SetUnixFileMode(_home, (UnixFileMode)0b111_101_101);
 
@@ -63,7 +64,7 @@ public sealed class ManifestTests : IDisposable
                 parameters: {{parameters}}
               storage: {copies: 1}
             """);
-        return await RunAsync("up", "--dir", dir, "--detach", "-f", manifest);
+        return await RunAsync("up", "--dir", dir, "--port", _port, "--detach", "-f", manifest);
     }
 
     private static async Task<JsonElement> StatusAsync(string dir) => JsonDocument.Parse((await RunAsync("status", "--dir", dir, "-o", "json")).Output).RootElement;

@@ -8,12 +8,11 @@ public sealed class ManyFilesTests
     private const double MostSeconds = 10;
     private const long MostMemory = 1L << 30;
 
-    [Theory]
+    [Theory, Soak]
     [InlineData(200_000, 0)]
     [InlineData(0, 1_000)]
     public async Task A_compute_is_there_again_within_seconds(int tables, int databases)
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         await using var cluster = await TestCluster.StartAsync(copies: 1);
         await cluster.ExecuteAsync($"DO $$ BEGIN FOR i IN 1..{tables} LOOP EXECUTE format('CREATE TABLE t%s (i int)', i); IF i % 100 = 0 THEN COMMIT; END IF; END LOOP; END $$");
         for (int i = 0; i < databases; i++)

@@ -10,7 +10,7 @@ public sealed partial class SlotTests
 {
     private const string Sums = "SELECT count(*) * 1000000007 + coalesce(sum(i), 0) FROM t";
 
-    [Fact]
+    [Fact, Quick]
     public async Task A_subscriber_and_a_consumer_go_on_after_kills_and_wipes()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2, postgres: 18, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
@@ -72,10 +72,9 @@ public sealed partial class SlotTests
     [GeneratedRegex(@"^table public\.rows: INSERT: client\[integer\]:(\d+) n\[integer\]:(\d+) ", RegexOptions.Multiline)]
     private static partial Regex InsertedRow();
 
-    [Fact]
+    [Fact, Soak]
     public async Task Through_thirty_kills_consumers_see_what_was_committed_and_nothing_else()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes; run with --soak");
         string? program = Tool.Find("pg_recvlogical");
         Assert.SkipWhen(program is null, "pg_recvlogical is not installed");
         await using var cluster = await TestCluster.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });

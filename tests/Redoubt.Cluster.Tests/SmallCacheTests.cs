@@ -11,10 +11,9 @@ public sealed class SmallCacheTests
     [Fact]
     public Task A_disk_of_128_MB_holds_a_database_of_three_times_as_much() => HoldAsync(mib: 128, scale: 3, fillFactor: 10);
 
-    [Fact]
+    [Fact, Soak]
     public Task A_disk_of_500_MB_holds_a_database_of_5_GB()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes half an hour and 10 GB; run with --soak");
         return HoldAsync(mib: 500, scale: 300, fillFactor: 100);
     }
 

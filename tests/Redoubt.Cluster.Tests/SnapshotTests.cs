@@ -24,7 +24,7 @@ public sealed class SnapshotTests : IDisposable
         string old = Folder("old"), made = Folder("made");
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", "16500", "--detach");
+            await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", FreePort(), "--detach");
             string uri = await UriAsync(old);
             var bank = new Bank(uri, scale: 1);
             await bank.CreateAsync();
@@ -48,7 +48,7 @@ public sealed class SnapshotTests : IDisposable
             await clients;
             foreach (var (name, asked, done) in snapshots)
             {
-                await SucceedAsync("snapshot", "restore", name, "--as", "made", "--as-dir", made, "--dir", old, "--detach");
+                await SucceedAsync("snapshot", "restore", name, "--as", "made", "--as-dir", made, "--dir", old, "--port", FreePort(), "--detach");
                 await bank.AssertAsync(await UriAsync(made), asked, done);
                 Assert.Equal($"{DroppedRows} {name}", await ExecuteAsync(await UriAsync(made), "SELECT count(*) || ' number-' || min(number) FROM dropped"));
                 await SucceedAsync("down", "--dir", made, "--destroy");
@@ -82,7 +82,7 @@ public sealed class SnapshotTests : IDisposable
         string old = Folder("old"), made = Folder("made");
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", $"{groups}", "--port", "16500", "--detach");
+            await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", $"{groups}", "--port", FreePort(), "--detach");
             string source = await UriAsync(old);
             await ExecuteAsync(source, """
                 CREATE TABLE rows (id int PRIMARY KEY, round int, filler text);
@@ -114,7 +114,7 @@ public sealed class SnapshotTests : IDisposable
             Assert.Equal(["before", "after"], listed.Select(s => s.GetProperty("name").GetString()));
             Assert.Equal(snapshot.GetProperty("lsn").GetString(), listed[0].GetProperty("lsn").GetString());
 
-            await SucceedAsync("snapshot", "restore", "before", "--as", "made", "--as-dir", made, "--groups", $"{groupsThen}", "--dir", old, "--detach");
+            await SucceedAsync("snapshot", "restore", "before", "--as", "made", "--as-dir", made, "--groups", $"{groupsThen}", "--dir", old, "--port", FreePort(), "--detach");
             string restored = await UriAsync(made);
             Assert.NotEqual(source, restored);
             Assert.Equal(before, await SumAsync(restored));
@@ -156,21 +156,21 @@ public sealed class SnapshotTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Quick]
     public async Task A_cluster_that_is_copied_from_cannot_be_destroyed_by_mistake()
     {
         string old = Folder("old"), made = Folder("made");
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", "16500", "--detach");
+            await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", FreePort(), "--detach");
             await SucceedAsync("snapshot", "create", "one", "--dir", old);
             var twice = await RunAsync("snapshot", "create", "one", "--dir", old);
             Assert.Equal((1, true), (twice.ExitCode, twice.Error.Contains("already", StringComparison.Ordinal)));
             Assert.Equal(1, (await RunAsync("snapshot", "delete", "two", "--dir", old)).ExitCode);
-            Assert.Equal(1, (await RunAsync("snapshot", "restore", "two", "--as", "made", "--as-dir", made, "--dir", old, "--detach")).ExitCode);
+            Assert.Equal(1, (await RunAsync("snapshot", "restore", "two", "--as", "made", "--as-dir", made, "--dir", old, "--port", FreePort(), "--detach")).ExitCode);
 
             // The new one is made, and stays down: it copies nothing.
-            await SucceedAsync("snapshot", "restore", "one", "--as", "made", "--as-dir", made, "--dir", old, "--detach");
+            await SucceedAsync("snapshot", "restore", "one", "--as", "made", "--as-dir", made, "--dir", old, "--port", FreePort(), "--detach");
             await SucceedAsync("down", "--dir", made);
             if (JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(made, "cluster.json"))).RootElement.TryGetProperty("restoredFrom", out _))
             {

@@ -5,10 +5,9 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>The large ones: <c>./redoubt test --soak</c>.</summary>
 public sealed class SoakTests
 {
-    [Fact]
+    [Fact, Soak]
     public async Task A_table_over_one_gigabyte_spans_segment_files_and_survives_a_cold_start()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes minutes and gigabytes; run with --soak");
         await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 3);
         await cluster.ExecuteAsync("CREATE TABLE large (i int, s text)");
         const int Rows = 1_300_000;
@@ -36,10 +35,9 @@ public sealed class SoakTests
         await cluster.VerifyAsync();
     }
 
-    [Fact]
+    [Fact, Soak]
     public async Task Ten_minutes_of_kills_lose_nothing()
     {
-        Assert.SkipUnless(Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 }, "takes ten minutes; run with --soak");
         int seed = Environment.TickCount;
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         var random = new Random(seed);
@@ -60,11 +58,10 @@ public sealed class SoakTests
         await cluster.VerifyAsync();
     }
 
-    [Fact]
+    [Fact, Soak]
     public async Task Two_of_six_then_a_zone_then_one_more_are_killed_and_wiped_round_after_round_and_nothing_is_lost()
     {
         string? soak = Environment.GetEnvironmentVariable("REDOUBT_SOAK");
-        Assert.SkipUnless(soak is { Length: > 0 }, "takes half an hour; run with --soak");
         int seed = Environment.TickCount, rounds = int.TryParse(soak, out int asked) && asked > 1 ? asked : 30;
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         var random = new Random(seed);

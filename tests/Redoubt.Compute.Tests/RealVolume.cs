@@ -86,7 +86,7 @@ internal sealed class RealVolume : IAsyncDisposable
             environment[key] = value;
         }
 
-        var process = Launch("Redoubt.Compute.dll", name, environment);
+        var process = Launch("Redoubt.Compute", name, environment);
         var agent = new RealAgent(process, Path.Combine(_folder, name), ports[0], ports[1]);
         _agents.Add(agent);
         if (untilReady)
@@ -229,7 +229,7 @@ internal sealed class RealVolume : IAsyncDisposable
         }
     }
 
-    private Process LaunchStorage(int copy) => Launch("Redoubt.Storage.dll", $"storage-{copy}", new(_storageSettings)
+    private Process LaunchStorage(int copy) => Launch("Redoubt.Storage", $"storage-{copy}", new(_storageSettings)
     {
         ["REDOUBT_INDEX"] = Text(copy),
         ["REDOUBT_ZONE"] = "abc"[copy % 3].ToString(),
@@ -240,11 +240,12 @@ internal sealed class RealVolume : IAsyncDisposable
 
     private Process Launch(string program, string name, Dictionary<string, string> environment)
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, program)])
+        var start = new ProcessStartInfo(RepositoryLayout.Service(program))
         {
             RedirectStandardError = true,
             WorkingDirectory = "/",
         };
+        environment["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot;
         environment["REDOUBT_NAME"] = name;
         environment["REDOUBT_VOLUME"] = _id;
         environment["REDOUBT_DATA_DIR"] = Path.Combine(_folder, name);

@@ -126,7 +126,7 @@ public sealed class ColdPostgresTests
         Assert.Equal(50000L, await cold.QueryAsync("SELECT count(*) FROM t"));
     }
 
-    [Theory]
+    [Theory, Exclusive]
     [InlineData(17, "")]
     [InlineData(18, "io_method=worker")]
     [InlineData(18, "io_method=sync")]
@@ -166,7 +166,7 @@ public sealed class ColdPostgresTests
         var clock = Stopwatch.StartNew();
         await EndsAsync(() => RunAsync(sessions[0], "SELECT count(*) FROM t"), "57014");
         Assert.InRange(clock.ElapsedMilliseconds, 450, 5000);
-        var waits = new List<double>(); // from the request on; the machine may have other work for one of them
+        var waits = new List<double>(); // from the request on
         foreach (var (session, call, state) in new[] { (sessions[1], "pg_cancel_backend", "57014"), (sessions[2], "pg_terminate_backend", "57P01") })
         {
             var reading = EndsAsync(() => RunAsync(session, "SELECT count(*) FROM t"), state);
@@ -181,7 +181,7 @@ public sealed class ColdPostgresTests
             waits.Add(clock.Elapsed.TotalMilliseconds);
         }
 
-        Assert.InRange(waits.Min(), 0, 200);
+        Assert.All(waits, wait => Assert.InRange(wait, 0, 200));
 
         if (setting != "io_method=sync")
         {

@@ -8,7 +8,7 @@ public sealed class SimulationTests
         bool isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") == "1";
 
         // The same ones in every usual run, so that it fails for what was changed; others each time in a long one.
-        int schedules = isSoak ? 10_000 : 500, first = isSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        int schedules = isSoak ? 10_000 : Tier.IsQuick ? 100 : 500, first = isSoak ? Random.Shared.Next(1_000_000_000) : 1;
         var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage);
         Assert.True(
             result.Failures.Count == 0,

@@ -41,10 +41,13 @@ internal sealed class S3Server : IAsyncDisposable
         Assert.SkipUnless(path.Any(folder => File.Exists(Path.Combine(folder, "npm"))), "npm is not installed, and it brings the server that speaks S3");
         var tools = Path.Combine(home, "tools", "s3rver");
         var program = Path.Combine(tools, "node_modules", "s3rver", "bin", "s3rver.js");
-        if (!File.Exists(program))
+        var installed = Path.Combine(tools, "installed");
+        if (!File.Exists(installed))
         {
+            // Suites run side by side: one installs, the others wait for it.
+            const string Once = """[ -e "$0" ] || { npm install --prefix "$1" --no-audit --no-fund --silent "$2" && touch "$0"; }""";
             Directory.CreateDirectory(tools);
-            using var install = Process.Start("npm", ["install", "--prefix", tools, "--no-audit", "--no-fund", "--silent", Package]);
+            using var install = Process.Start("flock", [tools, "sh", "-c", Once, installed, tools, Package]);
             await install.WaitForExitAsync();
             Assert.Equal(0, install.ExitCode);
         }

@@ -1,6 +1,7 @@
 namespace Redoubt.Cluster.Tests.Histories;
 
 /// <summary>The checker finds what it is there for.</summary>
+[Quick]
 public sealed class HistoryCheckTests
 {
     private static readonly Dictionary<int, int[]> Final = new() { [1] = [1, 3], [2] = [2, 4] };
