@@ -84,12 +84,11 @@ image() { # image NAME ENTRYPOINT: swaps the finished folder in
 }
 
 release=$("$top/services/build.sh" release "$home")
-export WORK=${WORK:-$out/.build}
 root=$work/redoubt/rootfs
 base "$root"
 runtime "$root"
 cp -a "$release/Redoubt.Storage" "$root/redoubt"
-"$here/publish.sh" "$root/redoubt" operator
+WORK=${WORK:-$home/build} flock -o "$home/build.lock" "$here/publish.sh" "$root/redoubt" operator
 image redoubt '"/redoubt/Redoubt.Storage"'
 
 cp -a "$release/Redoubt.Compute" "$work/redoubt-agent"

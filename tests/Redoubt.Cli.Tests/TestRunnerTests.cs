@@ -80,7 +80,7 @@ public sealed class TestRunnerTests
             return [];
         }
 
-        var listed = await Tool.RunAsync(RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", .. selection]);
+        var listed = await Tool.RunAsync(RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection]);
         Assert.True(listed.ExitCode == 0, listed.Output + listed.Error);
         return listed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
     }

@@ -39,7 +39,7 @@ public sealed class ArchiveTests : IDisposable
         {
             await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
             string uri = await UriAsync(old);
-            var bank = new Bank(uri, scale: 1);
+            var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10) };
             await bank.CreateAsync();
             await HasBaseAsync(old);
 
@@ -92,7 +92,7 @@ public sealed class ArchiveTests : IDisposable
         try
         {
             await SucceedAsync("up", "--dir", old, "--copies", "1", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
-            var bank = new Bank(await UriAsync(old), scale: 1);
+            var bank = new Bank(await UriAsync(old), scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10) };
             await bank.CreateAsync();
             using var stop = new CancellationTokenSource();
             var clients = bank.RunAsync(Clients, stop.Token);

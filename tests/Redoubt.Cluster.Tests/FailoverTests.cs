@@ -73,7 +73,7 @@ public sealed class FailoverTests
     }
 
     /// <summary>By the way a replica is used: it answers reads while another one writes. The keys that are read afterwards are others of the same table.</summary>
-    [Fact]
+    [Fact, Quick]
     public async Task Who_takes_over_has_the_pages_that_were_used_and_the_others_and_consumers_go_on()
     {
         const string Inserts = "SELECT coalesce(string_agg(substring(data FROM '\\d+'), ','), '') FROM pg_logical_slot_get_changes('consumer', NULL, NULL) WHERE data LIKE 'table public.news: INSERT%'";

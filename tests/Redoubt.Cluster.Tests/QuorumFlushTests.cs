@@ -22,7 +22,7 @@ public sealed class QuorumFlushTests
         "SET synchronous_commit = off; INSERT INTO t VALUES ({0}); SET synchronous_commit = on; INSERT INTO t VALUES (1000 + {0})",
     ];
 
-    [Fact, Quick]
+    [Fact]
     public async Task What_waits_for_a_quorum_is_neither_told_nor_shown_nor_sent_whatever_is_done_to_it()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 6, parameters: new Dictionary<string, string>
@@ -136,7 +136,7 @@ public sealed class QuorumFlushTests
         await cluster.ExecuteAsync("SELECT 1");
     }
 
-    [Fact]
+    [Fact, Quick]
     public async Task An_isolated_primary_stops_answering_and_says_why()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);

@@ -91,7 +91,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 return status;
             }
 
-            await Task.Delay(50);
+            await Task.Delay(100);
         }
         while (clock.Elapsed < Patience);
         Assert.Fail($"Waited in vain for {what}: {status.Phase}, {status.Message}\n{LogsTail()}");
@@ -155,10 +155,12 @@ internal sealed class TestCluster : IAsyncDisposable
     public static async Task UntilAsync(Func<Task<bool>> condition, string what)
     {
         var clock = Stopwatch.StartNew();
-        while (!await condition())
+        for (var asked = clock.Elapsed; !await condition(); asked = clock.Elapsed)
         {
             Assert.True(clock.Elapsed < Patience, $"waited in vain for {what}");
-            await Task.Delay(20);
+
+            // A condition that starts a program would keep a processor busy.
+            await Task.Delay((int)Math.Clamp((clock.Elapsed - asked).TotalMilliseconds, 20, 500));
         }
     }
 

@@ -4,6 +4,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>The agent's own SQL with a real PostgreSQL: nothing that SQL can do locks it out, nobody is there before it, and no password is told.</summary>
+[Full]
 public sealed class AccountsTests
 {
     private const string Hba = "host all dba 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n";

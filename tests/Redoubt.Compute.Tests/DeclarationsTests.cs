@@ -3,6 +3,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Roles, databases and extensions of the manifest are there, follow it, and what cannot be is told and costs nothing else.</summary>
+[Full]
 public sealed class DeclarationsTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>A disk of 128 MB under databases that are larger: nobody fails, nothing is wrong, and the folder keeps its size.</summary>
+[Full]
 public sealed class EvictionTests
 {
     private const int DiskMb = 128;

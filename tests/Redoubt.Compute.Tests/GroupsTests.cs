@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Several protection groups of which some have nothing to do for long: the whole volume stays readable, and opens after whatever was stopped.</summary>
+[Full]
 public class GroupsTests
 {
     /// <summary>Goes to group 0 alone: one entry, no page.</summary>

@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Two primaries of one volume: the old one, which cannot know of the new one, is believed no longer than the lease.</summary>
+[Full]
 public sealed class LeaseTests
 {
     private const int LeaseMs = 10_000;

@@ -6,6 +6,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>What a killed PostgreSQL had outside its data directory goes: nobody else would take it away, and a machine has only so much of it.</summary>
+[Full]
 public sealed partial class LeftoversTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>What PostgreSQL knows of itself is among the agent's metrics, and nothing of the .NET runtime is.</summary>
+[Full]
 public sealed class PostgresMetricsTests
 {
     [Fact]

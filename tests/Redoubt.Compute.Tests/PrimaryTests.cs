@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>The agent with real storage processes and a stock PostgreSQL.</summary>
+[Full]
 public class PrimaryTests
 {
     private const string Setup = """

@@ -12,7 +12,7 @@ public class ServerLogTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, Full]
     public async Task Every_line_is_one_JSON_object_and_statements_are_whole()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, 1));
@@ -44,7 +44,7 @@ public class ServerLogTests
         Assert.Equal(2, server.Count(e => e.GetProperty("Message").GetString() == "database system is ready to accept connections"));
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task People_read_PostgreSQLs_own_lines()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, 1));

@@ -4,6 +4,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>A bad parameter is told at once in PostgreSQL's words, and costs neither the running server nor the next start anything.</summary>
+[Full]
 public sealed class ServerSettingsTests
 {
     private static readonly (string Line, string Name, string Words)[] Bad =

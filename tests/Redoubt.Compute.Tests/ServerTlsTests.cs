@@ -5,6 +5,7 @@ using Redoubt.Protocol.Tls;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Clients verify PostgreSQL by name and authority; renewed files are in force without a restart, and bad ones take neither the server nor its encryption away.</summary>
+[Full]
 public sealed class ServerTlsTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using Redoubt.Protocol;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>The port of status and metrics when the process has no descriptor left.</summary>
+[Full]
 public sealed class StatusPortTests
 {
     [Fact]
@@ -21,9 +22,9 @@ public sealed class StatusPortTests
         await using var insert = new NpgsqlCommand("INSERT INTO t VALUES (1)", session);
         await insert.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         int pid = agent.Process.Id;
-        int last = Directory.GetFileSystemEntries($"/proc/{pid}/fd").Max(fd => int.Parse(Path.GetFileName(fd), CultureInfo.InvariantCulture));
+        int open = Directory.GetFileSystemEntries($"/proc/{pid}/fd").Length; // not the highest number: an inherited one may be far above
         string[] limits = File.ReadLines($"/proc/{pid}/limits").Single(l => l.StartsWith("Max open files", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        Limit(pid, $"{last + 40}"); // 32 of them are not for connections
+        Limit(pid, $"{open + 48}"); // 32 of them are not for connections
         var connections = new List<TcpClient>();
         try
         {
@@ -34,7 +35,7 @@ public sealed class StatusPortTests
                 await connection.ConnectAsync(IPAddress.Loopback, agent.HttpPort, TestContext.Current.CancellationToken);
             }
 
-            await WaitForAsync(() => Directory.GetFileSystemEntries($"/proc/{pid}/fd").Length >= last, "its descriptors to be used up");
+            await WaitForAsync(() => Directory.GetFileSystemEntries($"/proc/{pid}/fd").Length >= open + 8, "its descriptors to be used up");
             var before = Processor(pid);
             var clock = Stopwatch.StartNew();
             await Task.Delay(3000, TestContext.Current.CancellationToken);

@@ -6,6 +6,7 @@ namespace Redoubt.Verify.Tests;
 
 /// <summary>What one real log of each version is good for beside the oracle: fuzzing the reader, the splitter and redo, and redo on all
 /// cores. <c>REDOUBT_SOAK=1</c> fuzzes longer, <c>REDOUBT_SEED</c> repeats a run.</summary>
+[Full]
 public sealed class HostileBytesTests(ITestOutputHelper output)
 {
     private static readonly bool Soak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") == "1";

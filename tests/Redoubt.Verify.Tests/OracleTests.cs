@@ -14,9 +14,10 @@ public sealed class OracleTests(ITestOutputHelper output)
         (RmgrId.Xlog, 0xA0), (RmgrId.Clog, 0x00), (RmgrId.Clog, 0x10), (RmgrId.CommitTs, 0x10), (RmgrId.MultiXact, 0x00), (RmgrId.MultiXact, 0x30),
     ];
 
+    public static TheoryData<PgVersion> Versions => Tier.IsQuick ? [PgVersion.Pg17] : [PgVersion.Pg17, PgVersion.Pg18];
+
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(Versions))]
     public async Task Every_page_is_as_PostgreSQL_says_and_a_standby_has_the_same_files(PgVersion version)
     {
         var result = await RunAsync(version, VerifyPasses.Images | VerifyPasses.Standby, null);
@@ -33,7 +34,7 @@ public sealed class OracleTests(ITestOutputHelper output)
         Assert.DoesNotContain(result.Counts.Kinds(), kind => kind.Seen > 0 && UnreachableKinds.Reason(kind.Rmgr, kind.Info) is not null);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Full_page_writes_compressed_images_and_logged_hint_bits_are_redone_too()
     {
         var result = await RunAsync(PgVersion.Pg17, VerifyPasses.FullPageWrites, null);
@@ -41,7 +42,7 @@ public sealed class OracleTests(ITestOutputHelper output)
         Assert.Contains(result.Counts.Kinds(), kind => kind is { Rmgr: RmgrId.Xlog, Info: 0xA0, Seen: > 0 });
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task A_broken_redo_function_of_any_resource_manager_is_caught()
     {
         var broken = new BrokenRedo();
@@ -57,7 +58,7 @@ public sealed class OracleTests(ITestOutputHelper output)
         Assert.False(result.Passed);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Broken_redo_of_what_has_no_image_is_caught_by_the_standby()
     {
         var broken = new BrokenImplicitRedo();

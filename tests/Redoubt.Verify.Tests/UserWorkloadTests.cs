@@ -4,6 +4,7 @@ using Redoubt.Wal;
 namespace Redoubt.Verify.Tests;
 
 /// <summary>Users' SQL files (folder Workloads): any file that psql can run.</summary>
+[Full]
 public sealed class UserWorkloadTests(ITestOutputHelper output)
 {
     [Theory]

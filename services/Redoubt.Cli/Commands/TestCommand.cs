@@ -57,7 +57,7 @@ internal static class TestCommand
     private static async Task BuildAsync(CancellationToken cancellation)
     {
         Console.WriteLine("building the tests");
-        using var build = Process.Start(new ProcessStartInfo(RepositoryLayout.DotnetHost, ["build", "Cluster.sln", "-c", "Release", "--nologo", "-v", "q", "-clp:NoSummary"])
+        using var build = Process.Start(new ProcessStartInfo(RepositoryLayout.DotnetHost, ["msbuild", "Cluster.sln", "-restore", "-p:Configuration=Release", "-nologo", "-v:q", "-clp:NoSummary"])
         {
             WorkingDirectory = RepositoryLayout.Root,
         })!;

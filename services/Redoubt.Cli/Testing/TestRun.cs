@@ -65,7 +65,7 @@ internal sealed class TestRun(TestTier tier, string? filter, AllowedSkips? allow
     private static async Task<bool> IsEmptyAsync(TestSuite suite, IReadOnlyList<string> selection, CancellationToken cancellation)
     {
         var listed = await Tool.RunAsync(
-            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", .. selection], cancellation: cancellation);
+            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection], cancellation: cancellation);
         return listed.ExitCode == 0 && string.IsNullOrWhiteSpace(listed.Output);
     }
 

@@ -8,6 +8,9 @@ internal sealed record TestSuite(string Name, string Folder)
     private const string Cluster = "Redoubt.Cluster.Tests";
     private const string EndToEnd = "Redoubt.EndToEnd";
 
+    private static readonly string[] Longest =
+        [Cluster, EndToEnd, "Redoubt.Operator.Tests", "Redoubt.Compute.Tests", "Redoubt.Storage.Tests", "Redoubt.Verify.Tests"];
+
     /// <summary>The executable.</summary>
     public string Assembly => Path.Combine(Folder, "bin", "Release", "net10.0", Name + ".dll");
 
@@ -24,7 +27,7 @@ internal sealed record TestSuite(string Name, string Folder)
                 .Where(folder => Directory.EnumerateFiles(folder, "*.csproj").Any())
                 .Select(folder => new TestSuite(Path.GetFileName(folder), folder))
                 .Append(new TestSuite(EndToEnd, Path.Combine(tests, "EndToEnd")))
-                .OrderByDescending(suite => suite.StartsClusters)
+                .OrderBy(suite => (uint)Array.IndexOf(Longest, suite.Name))
                 .ThenBy(suite => suite.Name, StringComparer.Ordinal),
         ];
     }

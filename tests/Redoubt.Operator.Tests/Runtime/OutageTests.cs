@@ -7,6 +7,7 @@ using Redoubt.TestCluster.Api;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>An API server that is away for longer than a Lease lasts: both operator processes live on, and one leads again within seconds.</summary>
+[Full]
 public sealed class OutageTests
 {
     [Theory]

@@ -6,6 +6,7 @@ using Redoubt.TestCluster.Api;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>The operator as a process: configuration, endpoints, an ordered stop.</summary>
+[Full]
 public sealed class ProcessTests
 {
     [Theory]
