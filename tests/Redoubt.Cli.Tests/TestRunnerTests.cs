@@ -32,7 +32,9 @@ public sealed class TestRunnerTests
               <collection>
                 <test name="A.passes" result="Pass" time="1.5" />
                 <test name="A.skips" result="Skip" time="0"><reason>no root</reason></test>
-                <test name="A.fails" result="Fail" time="2"><output>last words</output><failure><message>1 is not 2</message></failure></test>
+                <test name="A.fails" result="Fail" time="2">
+                  <output>last words</output><failure><message>1 is not 2</message></failure>
+                </test>
                 <test name="A.odd" result="Maybe" time="2" />
               </collection>
             </assembly></assemblies>
@@ -45,7 +47,8 @@ public sealed class TestRunnerTests
     public void The_report_has_the_twenty_slowest_tests_and_ends_with_the_counts()
     {
         using var output = new StringWriter();
-        TestReport.Write(output, [.. Enumerable.Range(1, 30).Select(i => new TestCaseResult($"t{i}", TestOutcome.Passed, i, "")), Skip], "logs");
+        var passed = Enumerable.Range(1, 30).Select(i => new TestCaseResult($"t{i}", TestOutcome.Passed, i, ""));
+        TestReport.Write(output, [.. passed, Skip], "logs");
         string[] lines = output.ToString().TrimEnd().Split('\n');
         Assert.Equal(
             Enumerable.Range(11, 20).Reverse().Select(i => $"t{i}"),
@@ -80,7 +83,8 @@ public sealed class TestRunnerTests
             return [];
         }
 
-        var listed = await Tool.RunAsync(RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection]);
+        var listed = await Tool.RunAsync(
+            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection]);
         Assert.True(listed.ExitCode == 0, listed.Output + listed.Error);
         return listed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
     }

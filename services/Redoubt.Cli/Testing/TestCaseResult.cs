@@ -11,7 +11,9 @@ internal sealed record TestCaseResult(string Name, TestOutcome Outcome, double S
 {
     private const int OutputCharacters = 4000;
 
-    /// <summary>Reads xUnit's result format 2. An error of a fixture counts as a failed test, a test that was not run as a skipped one.</summary>
+    /// <summary>
+    /// Reads xUnit's result format 2. An error of a fixture counts as a failed test, a test that was not run as a skipped one.
+    /// </summary>
     public static IReadOnlyList<TestCaseResult> Read(XDocument results) =>
         [.. results.Descendants("test").Select(OfTest), .. results.Descendants("error").Select(OfError)];
 

@@ -20,7 +20,8 @@ internal static class TestReport
         output.WriteLine("\nSlowest tests:");
         foreach (var result in results.OrderByDescending(r => r.Seconds).Take(Slowest))
         {
-            output.WriteLine($"{result.Seconds,7:0.0} s  {(result.Name.Length > NameColumns ? result.Name[..NameColumns] + "…" : result.Name)}");
+            string name = result.Name.Length > NameColumns ? result.Name[..NameColumns] + "…" : result.Name;
+            output.WriteLine($"{result.Seconds,7:0.0} s  {name}");
         }
 
         output.WriteLine();

@@ -5,7 +5,9 @@ using Redoubt.Cli.Toolchain;
 
 namespace Redoubt.Cli.Testing;
 
-/// <summary>Runs built suites: side by side, since their tests mostly wait, and then one by one the tests that need the machine alone.</summary>
+/// <summary>
+/// Runs built suites: side by side, since their tests mostly wait, and then one by one the tests that need the machine alone.
+/// </summary>
 /// <param name="tier">Which tests.</param>
 /// <param name="filter">A part of their full names; null: all.</param>
 /// <param name="allowedSkips">Null: no skip is a failure.</param>
@@ -49,23 +51,28 @@ internal sealed class TestRun(TestTier tier, string? filter, AllowedSkips? allow
         string xml = Path.Combine(logs, name + ".xml"), log = Path.Combine(logs, name + ".log");
         long started = Stopwatch.GetTimestamp();
         string? abnormalEnd = await ExecuteAsync(
-            [suite.Assembly, "-result-xml", xml, "-noColor", "-noAutoReporters", "-longRunning", LongTestSeconds, .. selection], log, cancellation);
+            [suite.Assembly, "-result-xml", xml, "-noColor", "-noAutoReporters", "-longRunning", LongTestSeconds, .. selection],
+            log,
+            cancellation);
         var results = ReadResults(xml).Select(result => allowedSkips?.Judge(result) ?? result).ToList();
         if (results.Count == 0 || (abnormalEnd is not null && !results.Exists(r => r.Outcome == TestOutcome.Failed)))
         {
             string tail = string.Join('\n', File.ReadLines(log).TakeLast(LinesOfCrash));
-            results.Add(new TestCaseResult(name, TestOutcome.Failed, 0, $"It {abnormalEnd ?? "reported no test"}; its last lines:\n{tail}"));
+            results.Add(new(name, TestOutcome.Failed, 0, $"It {abnormalEnd ?? "reported no test"}; its last lines:\n{tail}"));
         }
 
         Console.WriteLine($"{name}: {TestReport.Counts(results)} in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
         return results;
     }
 
-    /// <summary>Asked first, because a suite's fixtures may take a minute to set up. A suite that cannot say is run, and fails there.</summary>
+    /// <summary>
+    /// Asked first, because a suite's fixtures may take a minute to set up. A suite that cannot say is run, and fails there.
+    /// </summary>
     private static async Task<bool> IsEmptyAsync(TestSuite suite, IReadOnlyList<string> selection, CancellationToken cancellation)
     {
         var listed = await Tool.RunAsync(
-            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection], cancellation: cancellation);
+            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection],
+            cancellation: cancellation);
         return listed.ExitCode == 0 && string.IsNullOrWhiteSpace(listed.Output);
     }
 

@@ -14,7 +14,9 @@ internal sealed record TestSuite(string Name, string Folder)
     /// <summary>The executable.</summary>
     public string Assembly => Path.Combine(Folder, "bin", "Release", "net10.0", Name + ".dll");
 
-    /// <summary>Whether its tests start whole clusters. Those are in the quick tier only when marked; all others are unless marked.</summary>
+    /// <summary>
+    /// Whether its tests start whole clusters. Those are in the quick tier only when marked; all others are unless marked.
+    /// </summary>
     public bool StartsClusters => Name is Cluster or EndToEnd;
 
     /// <summary>The suites of a checkout, the long ones first, so that the short ones fill the end of a run.</summary>
