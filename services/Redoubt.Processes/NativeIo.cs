@@ -19,6 +19,16 @@ public static partial class NativeIo
         }
     }
 
+    /// <summary>Makes a file durable. <see cref="RandomAccess.FlushToDisk"/> is no substitute: in .NET 10.0 on Linux it reports no failure.</summary>
+    /// <exception cref="IOException">The device failed: what was written since the last success is lost or unknown.</exception>
+    public static void Sync(SafeFileHandle file)
+    {
+        if (FSync(file) != 0)
+        {
+            throw new IOException("fsync: " + new Win32Exception(Marshal.GetLastPInvokeError()).Message);
+        }
+    }
+
     /// <summary>Opens a file for writes past the page cache that are durable when they return; null where that is not to be had.</summary>
     public static SafeFileHandle? OpenDirect(string path)
     {

@@ -20,7 +20,7 @@ public sealed class FolderStore(string root) : IObjectStore
             using (var file = File.OpenHandle(temporary, FileMode.CreateNew, FileAccess.Write, preallocationSize: contents.Length))
             {
                 await RandomAccess.WriteAsync(file, contents, 0, cancellation).ConfigureAwait(false);
-                RandomAccess.FlushToDisk(file);
+                NativeIo.Sync(file);
             }
 
             File.Move(temporary, path, overwrite: true);

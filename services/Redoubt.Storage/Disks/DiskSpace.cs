@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Storage.Disks;
 
 /// <summary>
@@ -62,7 +64,7 @@ public sealed class DiskSpace
             using (var file = File.OpenHandle(probe, FileMode.Create, FileAccess.Write, options: FileOptions.DeleteOnClose))
             {
                 RandomAccess.Write(file, new byte[4096], 0);
-                RandomAccess.FlushToDisk(file);
+                NativeIo.Sync(file);
             }
 
             return true;

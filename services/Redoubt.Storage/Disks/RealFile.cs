@@ -14,7 +14,7 @@ internal sealed class RealFile(SafeFileHandle handle) : IDiskFile
 
     public void DataSync() => NativeIo.DataSync(handle);
 
-    public void Sync() => RandomAccess.FlushToDisk(handle);
+    public void Sync() => NativeIo.Sync(handle);
 
     public void DropCache() => NativeIo.DropCache(handle);
 

@@ -109,7 +109,7 @@ internal sealed class IncomingStore : IDisposable
     {
         using (handle)
         {
-            RandomAccess.FlushToDisk(handle);
+            NativeIo.Sync(handle);
             if (name.EndsWith(BlobFile.Extension, StringComparison.Ordinal))
             {
                 BlobFile.Verify(handle, name);
