@@ -66,9 +66,16 @@ internal static class DownCommand
                 throw new CliException($"{paths.Folder} holds no cluster.json, so it is not deleted; remove it by hand if it is yours.");
             }
 
-            foreach (string mount in Folders.Delete(paths.Folder))
+            var (mounts, foreign) = ClusterFolder.Destroy(paths);
+            foreach (string mount in mounts)
             {
                 await Console.Error.WriteLineAsync($"{mount} is a mount point: it stays, empty.");
+            }
+
+            if (foreign.Count > 0)
+            {
+                await Console.Error.WriteLineAsync(
+                    $"The cluster is deleted. {paths.Folder} stays, with what Redoubt did not make: {string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
             }
         }
 

@@ -64,6 +64,11 @@ internal static class UpCommand
     {
         var existing = ClusterSpec.Load(paths.Spec);
         var spec = Settle(name, existing, wanted);
+        if (existing is null)
+        {
+            ClusterFolder.RequireUnused(paths);
+        }
+
         if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } running })
         {
             Console.WriteLine($"{name} is running already.");
