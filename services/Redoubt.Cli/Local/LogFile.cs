@@ -8,14 +8,17 @@ internal sealed class LogFile(string path) : IDisposable
     private FileStream _file = Open(path);
 
     /// <summary>Copies a stream of a child to its end.</summary>
-    public async Task CopyAsync(Stream from)
+    /// <returns>Its last line; null when there was none.</returns>
+    public async Task<string?> CopyAsync(Stream from)
     {
         byte[] buffer = new byte[16 << 10];
-        int got;
+        int got, last = 0;
         while ((got = await from.ReadAsync(buffer)) > 0)
         {
-            Write(buffer.AsSpan(0, got));
+            Write(buffer.AsSpan(0, last = got));
         }
+
+        return System.Text.Encoding.UTF8.GetString(buffer, 0, last).Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault();
     }
 
     /// <summary>Adds a line of the supervisor itself.</summary>

@@ -16,6 +16,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     private TimeSpan _pause = FirstPause;
     private CancellationTokenSource _wanted = new();
     private Process? _process;
+    private Task<string?> _lastError = Task.FromResult<string?>(null);
     private Task _running = Task.CompletedTask;
 
     /// <summary>How a process is started and reached.</summary>
@@ -52,6 +53,9 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
     /// <summary><c>stopped</c> (by request), <c>running</c>, <c>waiting</c> (dead, starts again soon), <c>failed</c>, <c>fenced</c> (both until started by hand).</summary>
     public string State { get; private set; } = "stopped";
+
+    /// <summary>The last line that a process in the state <c>failed</c> wrote to standard error, which says why; else null.</summary>
+    public string? Failure => State == "failed" && _lastError.IsCompletedSuccessfully ? _lastError.Result : null;
 
     /// <summary>Whether it runs or is about to; a kill that is under way is waited for.</summary>
     public async Task<bool> IsKeptAliveAsync()
@@ -163,7 +167,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
         _process = await spawner.StartAsync(Is.Program, Is.Arguments, "/", Is.Environment, ownSession: Is.Role != "storage");
         _process.StandardInput.Close();
         _ = log.CopyAsync(_process.StandardOutput.BaseStream);
-        _ = log.CopyAsync(_process.StandardError.BaseStream);
+        _lastError = log.CopyAsync(_process.StandardError.BaseStream);
         log.Note($"started, pid {_process.Id}");
         State = "running";
     }
@@ -184,6 +188,13 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
             log.Note($"ended with status {status}");
             if (status is ExitConfiguration or ExitFenced)
             {
+                // A child that it has left may hold the pipe open.
+                await Task.WhenAny(_lastError, Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None));
+                if (wanted.IsCancellationRequested)
+                {
+                    return;
+                }
+
                 State = status == ExitFenced ? "fenced" : "failed";
                 return;
             }

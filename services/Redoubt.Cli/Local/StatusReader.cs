@@ -157,7 +157,7 @@ internal sealed class StatusReader : IDisposable
             Pid = process.Pid,
             PostgresPid = document?["postgresPid"] is JsonValue pid && pid.TryGetValue(out int value) && value > 0 ? value : null,
             State = state,
-            Message = Text(document, "message"),
+            Message = Text(document, "message") ?? process.Failure,
             Restarts = process.Restarts,
             DataDir = process.Is.DataDir,
             Uri = process.Is.Role == "replica" ? LocalDatabase.Uri(process.Is.Environment["REDOUBT_PORT"]) : null,
