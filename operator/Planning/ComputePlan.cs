@@ -66,6 +66,12 @@ internal static class ComputePlan
     public static V1Pod Build(PlanDraft draft, long generation, ComputeImages images, int attempt = 0, int silences = 0, bool isReplica = false)
     {
         var pod = ComputePodBuilder.Build(draft.Cluster, draft.Snapshot.Options.RunAsUser, generation, draft.VolumeId, images, isReplica, draft.ServerCertificate);
+        if (draft.HasHadDatabase)
+        {
+            // After the pod's hash is taken: the pod that made the database is not replaced for lacking it.
+            pod.Spec.Containers[0].Env.Add(PodParts.Env("REDOUBT_VOLUME_EXISTS", "1"));
+        }
+
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
         pod.Metadata.Annotations[Names.SilenceAnnotation] = silences.ToString(CultureInfo.InvariantCulture);
         pod.Metadata.Annotations[Names.ConfigHashAnnotation] = draft.ConfigHash;

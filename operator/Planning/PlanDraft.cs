@@ -92,6 +92,9 @@ public sealed class PlanDraft
     /// <summary>Whether the volume was ever opened by a writer.</summary>
     public bool WasOpened => OldStatus.Epoch is > 0;
 
+    /// <summary>A compute has been ready on this volume. Opening is not enough: it comes before the import of a new database.</summary>
+    public bool HasHadDatabase => WasOpened && OldStatus.LastGoodComputeImage is not null;
+
     public List<PlanStep> Steps { get; } = [];
     public List<PlannedEvent> Events { get; } = [];
     public List<Problem> Problems { get; } = [];

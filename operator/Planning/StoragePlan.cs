@@ -23,6 +23,16 @@ internal static class StoragePlan
                 SecretsPlan.Stamp(draft, pod);
                 return pod;
             });
+        if (draft.HasHadDatabase && draft.Copies.All(c => c.Claim is null))
+        {
+            draft.Problems.Add(new Problem(
+                "AllVolumesLost",
+                "The volumes of all copies are gone, and no empty ones are made in their place; "
+                + "put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore",
+                Blocks: true));
+            return wanted;
+        }
+
         CheckStorageClass(draft);
         foreach (var copy in draft.Copies)
         {

@@ -12,6 +12,18 @@ public static class Membership
     public static bool IsNewer(this Member member, Member? than) =>
         than is null || member.Epoch > than.Epoch || (member.Epoch == than.Epoch && string.CompareOrdinal(member.Id, than.Id) > 0);
 
+    /// <summary>As which member a process holds its copy's place, by its own word.</summary>
+    /// <param name="state">What it answered.</param>
+    /// <param name="copy">Its copy.</param>
+    /// <returns>Null: as the first holder, or not at all.</returns>
+    public static Member? HolderOf(this SegmentState state, int copy) =>
+        state.Place == 0 ? null : state.Members.FirstOrDefault(m => m.Copy == copy && m.Epoch == state.Place);
+
+    /// <summary>False when a newer holder of the place is known. The loser of a tie has the winner's epoch, so the ids are compared too.</summary>
+    /// <param name="claimed">From <see cref="HolderOf"/>.</param>
+    /// <param name="known">The newest holder that the caller has heard of; null: none.</param>
+    public static bool IsCurrent(Member? claimed, Member? known) => known is null || !known.IsNewer(claimed);
+
     /// <summary>True when calls should go to its address from now on.</summary>
     /// <param name="member">It.</param>
     /// <param name="than">To whom they go now.</param>

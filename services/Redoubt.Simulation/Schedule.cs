@@ -10,7 +10,7 @@ namespace Redoubt.Simulation;
 /// One history of a volume, from a seed: storage processes and computes on simulated time, disks and network; a while of faults, then peace. After every
 /// event what was promised must hold, and at the end every copy must be whole.
 /// </summary>
-public sealed class Schedule
+public sealed partial class Schedule
 {
     private static readonly TimeSpan Faults = TimeSpan.FromSeconds(15);
     private const int Operator = 91;
@@ -35,11 +35,12 @@ public sealed class Schedule
 
     /// <param name="seed">Decides everything.</param>
     /// <param name="trace">Gets what happens, line by line.</param>
-    public Schedule(int seed, Action<string>? trace = null)
+    /// <param name="shape">Of the volume; null: the seed decides.</param>
+    public Schedule(int seed, Action<string>? trace = null, VolumeShape? shape = null)
     {
         Seed = seed;
         _random = new Random(seed);
-        _shape = VolumeShape.ForCopies(new[] { 1, 3, 3, 3, 6 }[_random.Next(5)], _random.Next(2) == 0 ? 1 : 3);
+        _shape = shape ?? VolumeShape.ForCopies(new[] { 1, 3, 3, 3, 6 }[_random.Next(5)], _random.Next(2) == 0 ? 1 : 3);
         _network = new SimulatedNetwork(_time, _random) { LossPerMille = _random.Next(3) * 2, DelayMs = _random.Next(1, 40) };
         _truth = new Truth(_shape.Groups);
         _archived = seed % 3 == 0 ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
@@ -439,6 +440,7 @@ public sealed class Schedule
         bool isGivenUp = _random.Next(4) == 0;
         var (stays, goes) = isGivenUp ? (old, next) : (next, old);
         _nodes[old.Index] = stays;
+        stays.IsSuccessor = false;
         _network.Welcome(stays.Number);
         if (_random.Next(3) == 0)
         {
@@ -465,6 +467,11 @@ public sealed class Schedule
                 int g = group;
                 await _network.Call(Operator, node.Number, () => node.Handler(g, async (copy, ct) =>
                 {
+                    foreach (var each in g == 0 ? node.Groups : [])
+                    {
+                        each.RequireCopied();
+                    }
+
                     await copy.TakePlaceAsync(ct).ConfigureAwait(false);
                     return true;
                 }), null, CancellationToken.None).ConfigureAwait(false);

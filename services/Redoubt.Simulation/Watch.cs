@@ -19,7 +19,9 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
             {
                 var (epoch, scl, applied, vdl, horizon) = group.Ledger.Positions();
                 _seen.TryGetValue((node.Index, group.Group), out var before);
-                ulong cut = group.Ledger.IsSettled ? epoch : before.CutEpoch;
+                ulong cut = group.Ledger.IsSettled ? epoch
+                    : before.Disks == node.Disks ? before.CutEpoch
+                    : group.Ledger.State().Truncations.Select(t => t.Epoch).DefaultIfEmpty().Max();
 
                 // It is told no higher than what is applied, which a crash takes back.
                 ulong highest = before.Disks == node.Disks && before.Horizon >= FirstRecord ? Math.Max(before.Horizon, horizon) : horizon;

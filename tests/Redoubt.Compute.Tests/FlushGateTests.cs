@@ -3,6 +3,7 @@ using Redoubt.Compute.Cache;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Tests;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Tests;

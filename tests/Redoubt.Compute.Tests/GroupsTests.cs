@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 
 namespace Redoubt.Compute.Tests;
 
@@ -11,7 +12,7 @@ public class GroupsTests
     /// <summary>Goes to group 0 alone: one entry, no page.</summary>
     private const string Message = "SELECT count(pg_logical_emit_message(false, 'x', repeat('x', 400000)))";
 
-    private const ulong FirstRecord = Volume.VdlRecovery.FirstRecord;
+    private const ulong FirstRecord = VdlRecovery.FirstRecord;
 
     private static readonly Dictionary<string, string> SmallLog = new()
     {

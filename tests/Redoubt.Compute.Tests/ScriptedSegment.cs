@@ -1,5 +1,6 @@
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Tests;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Tests;
@@ -67,6 +68,34 @@ public class VolumeOpenerTests
         var fenced = await Assert.ThrowsAsync<FencedException>(() => OpenAsync(old, old.HighestAsked));
         Assert.Equal(next.Epoch, fenced.Newer);
         Assert.All(segments, s => Assert.Equal(next.Epoch, s.State.Epoch));
+    }
+
+    [Fact]
+    public async Task Empty_copies_of_a_volume_that_had_a_database_are_refused_before_any_grant()
+    {
+        var segments = Segments(3);
+        var events = new Silent();
+        segments[2].IsAway = true;
+        var opening = OpenAsync(new VolumeOpener(VolumeShape.ForCopies(3), PgVersion.Pg17, segments, events, TimeProvider.System) { MustExist = true }, 0);
+        await events.Waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        Assert.False(opening.IsCompleted);
+        segments[2].IsAway = false;
+        await Assert.ThrowsAsync<VolumeLostException>(() => opening);
+        Assert.All(segments, s => Assert.Equal(0UL, s.State.Epoch));
+    }
+
+    [Fact]
+    public async Task A_real_copy_that_contradicts_a_truncation_is_not_taken_for_a_silent_one()
+    {
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        var agent = await volume.StartAgentAsync("compute");
+        await volume.WhenStorageAsync(0, 0, "a VDL", s => s.Vdl > VdlRecovery.FirstRecord);
+        agent.Kill();
+        using var process = volume.Connect(0);
+        var segment = volume.Segment(process, 0);
+        var granted = await segment.OpenEpochAsync(100, TestContext.Current.CancellationToken);
+        await Assert.ThrowsAsync<TruncationRefusedException>(
+            () => segment.TruncateAsync(new Protocol.V1.Truncation { Epoch = 100 }, granted.Truncations, TestContext.Current.CancellationToken));
     }
 
     private static ScriptedSegment[] Segments(int copies) => [.. Enumerable.Range(0, copies).Select(c => new ScriptedSegment(c))];

@@ -114,6 +114,7 @@ internal static class ClusterDefinition
                 ["REDOUBT_DISK_SIZE_FILE"] = paths.CacheSize,
                 ["REDOUBT_PARAMETERS_FILE"] = paths.Parameters,
                 ["REDOUBT_DECLARED_FILE"] = paths.Declared,
+                ["REDOUBT_VOLUME_MARKER_FILE"] = paths.VolumeMarker,
                 ["REDOUBT_LEASE_MS"] = $"{spec.LeaseMs}",
                 ["REDOUBT_APP_DATABASE"] = spec.AppDatabase ?? "",
                 ["REDOUBT_APP_USER"] = spec.AppUser ?? "",

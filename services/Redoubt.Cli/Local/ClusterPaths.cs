@@ -54,6 +54,9 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>What each compute may take of the disk, MiB.</summary>
     public string CacheSize => Path.Combine(Folder, "cache-size");
 
+    /// <summary>Exists once the cluster has had a database: empty storage folders are lost disks from then on.</summary>
+    public string VolumeMarker => Path.Combine(Folder, "volume-created");
+
     /// <summary>Folder of the logs, one a process.</summary>
     public string Logs => Path.Combine(Folder, "logs");
 

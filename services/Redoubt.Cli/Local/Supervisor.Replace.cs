@@ -48,7 +48,7 @@ internal sealed partial class Supervisor
             {
                 process.Become(process.Is with
                 {
-                    Environment = new Dictionary<string, string>(process.Is.Environment) { ["REDOUBT_SEGMENTS"] = next.Environment["REDOUBT_SEGMENTS"] },
+                    Environment = new Dictionary<string, string>(process.Is.Environment) { ["REDOUBT_SEGMENTS"] = next.Environment["REDOUBT_SEGMENTS"], ["REDOUBT_SUCCESSOR"] = "0" },
                 });
             }
 
@@ -130,6 +130,7 @@ internal sealed partial class Supervisor
                 ["REDOUBT_DATA_DIR"] = folder,
                 ["REDOUBT_HTTP_LISTEN"] = http,
                 ["REDOUBT_LISTEN"] = listen,
+                ["REDOUBT_SUCCESSOR"] = "1",
                 ["REDOUBT_SEGMENTS"] = old.Environment["REDOUBT_SEGMENTS"].Replace($"{old.Name}={old.Endpoint}", $"{old.Name}={endpoint}", StringComparison.Ordinal),
             },
         };

@@ -1,4 +1,5 @@
 using System.Net;
+using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
@@ -91,6 +92,9 @@ public sealed record ComputeOptions
     /// <summary>How long a primary may be believed after storage has confirmed its epoch, ms.</summary>
     public required int LeaseMs { get; init; }
 
+    /// <summary>Whether the volume has ever had a database.</summary>
+    public CreationRecord Creation { get; init; } = new(isKnown: false, file: null);
+
     /// <summary>How long versions of pages that no read needs any more are kept, ms.</summary>
     public required int HorizonAgeMs { get; init; }
 
@@ -170,6 +174,7 @@ public sealed record ComputeOptions
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),
             LeaseMs = s.Number("REDOUBT_LEASE_MS", 3_000, 600_000, 10_000),
+            Creation = new CreationRecord(s.Number("REDOUBT_VOLUME_EXISTS", 0, 1, 0) == 1, s.Optional("REDOUBT_VOLUME_MARKER_FILE")),
             HorizonAgeMs = s.Number("REDOUBT_HORIZON_AGE_MS", 1_000, 86_400_000, 60_000),
             ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, 2),
         };

@@ -4,6 +4,7 @@ using Redoubt.Archive;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Follow;

@@ -20,6 +20,8 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
 {
     /// <summary>Log that no slot asks for, up to 16 MiB, is fetched so much later: the first commits need processor and storage more.</summary>
     private static readonly TimeSpan AfterTheStart = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(1);
     private readonly CancellationTokenSource _ending = new();
     private readonly Lsn _page = WalAddress.PageStart(first);
     private Task _keeping = Task.CompletedTask;
@@ -36,13 +38,14 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
     /// <summary>Puts the log of a file that is not there, or not from its beginning on.</summary>
     /// <param name="needed">Where somebody reads on, in the file in which the log begins or an older one: if not all of the file can be had, its pages from there on.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    private async Task PutFileAsync(Lsn needed, CancellationToken cancellationToken)
+    /// <returns>False when no copy that answers has it.</returns>
+    private async Task<bool> PutFileAsync(Lsn needed, CancellationToken cancellationToken)
     {
         Lsn start = WalAddress.SegmentStart(needed);
         bool isLast = start == WalAddress.SegmentStart(first);
         if (isLast ? start == _page || directory.HasEarlierLog : directory.HasLogFile(start, control.Timeline))
         {
-            return;
+            return true;
         }
 
         Lsn to = isLast ? end : start + WalAddress.SegmentSize, from = start;
@@ -55,7 +58,7 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
 
         if (bytes is not { } found)
         {
-            return;
+            return false;
         }
 
         if (isLast)
@@ -66,6 +69,8 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
         {
             directory.WriteLogFile(from, found.Span, control);
         }
+
+        return true;
     }
 
     /// <summary>Begins to get what is before that page, and older files; PostgreSQL starts meanwhile, and who asks for it earlier waits.</summary>
@@ -84,14 +89,36 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
         _ending.Dispose();
     }
 
+    /// <returns>The positions whose files could not be had, and may be later.</returns>
+    private async Task<List<Lsn>> PutFilesAsync(IReadOnlyList<Lsn> needed)
+    {
+        var missing = new List<Lsn>();
+        foreach (var position in needed)
+        {
+            if (!await PutFileAsync(position, _ending.Token).ConfigureAwait(false) && !await log.IsGoneAsync(position, _ending.Token).ConfigureAwait(false))
+            {
+                missing.Add(position);
+            }
+        }
+
+        return missing;
+    }
+
     private async Task KeepAsync(IReadOnlyList<Lsn> needed, LogPage page)
     {
         try
         {
             await Task.Delay(needed.Count == 0 ? AfterTheStart : TimeSpan.Zero, _ending.Token).ConfigureAwait(false);
-            foreach (var position in needed.Append(WalAddress.SegmentStart(first)))
+            var missing = await PutFilesAsync(needed).ConfigureAwait(false);
+            await PutFileAsync(WalAddress.SegmentStart(first), _ending.Token).ConfigureAwait(false);
+
+            // The only copy that has a slot's log may be away. Its consumer gets an error meanwhile, and comes again.
+            page.SetEarlierComes(false);
+            for (var pause = FirstRetry; missing.Count > 0; pause = pause * 2 < LongestRetry ? pause * 2 : LongestRetry)
             {
-                await PutFileAsync(position, _ending.Token).ConfigureAwait(false);
+                logger.Warn($"replication slots need the log from {missing[^1]} on, which no copy that answers has; it is asked for again");
+                await Task.Delay(pause, _ending.Token).ConfigureAwait(false);
+                missing = await PutFilesAsync(missing).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Life;

@@ -31,13 +31,13 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         {
             return 0;
         }
-        catch (Exception e) when (e is VolumeMismatchException or PostgresException or IOException or UnauthorizedAccessException or InvalidOperationException or WalFormatException)
+        catch (Exception e) when (e is VolumeMismatchException or TruncationRefusedException or PostgresException or IOException or UnauthorizedAccessException or InvalidOperationException or WalFormatException)
         {
             status.Set("failed", e.Message);
             logger.Failed(e.Message);
             return 1;
         }
-        catch (ConfigurationException e)
+        catch (Exception e) when (e is ConfigurationException or VolumeLostException)
         {
             status.Set("failed", e.Message);
             logger.Failed(e.Message);
@@ -79,7 +79,10 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
                    from g in Enumerable.Range(0, options.Shape.Groups)
                    select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
             ];
-            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set("recovering", missing), logger), TimeProvider.System);
+            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set("recovering", missing), logger), TimeProvider.System)
+            {
+                MustExist = options.Creation.Exists,
+            };
             var volume = await opener.OpenAsync(mine, stop).ConfigureAwait(false);
             mine = opener.HighestAsked;
             clock.End("open");

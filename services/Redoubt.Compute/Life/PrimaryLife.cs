@@ -92,6 +92,10 @@ internal sealed class PrimaryLife(
             {
                 await ImportAsync(stop).ConfigureAwait(false);
             }
+            else
+            {
+                options.Creation.Record();
+            }
 
             var (router, control, begin) = await BootstrapAsync(stop).ConfigureAwait(false);
             await StartServerAsync(router, control, begin, stop).ConfigureAwait(false);
@@ -402,6 +406,7 @@ internal sealed class PrimaryLife(
 
         clock.End("postgres");
         await _writer!.WhenDurableAsync(begin.End).WaitAsync(stop).ConfigureAwait(false);
+        options.Creation.Record();
         clock.End("quorum");
         if (_administration.ComesFirst)
         {

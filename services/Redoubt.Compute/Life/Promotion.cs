@@ -31,8 +31,8 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
                from g in Enumerable.Range(0, options.Shape.Groups)
                select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
         ];
-        var volume = await new VolumeOpener(
-                options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set("recovering", missing), logger), TimeProvider.System)
+        var events = new OpenerEvents(missing => status.Set("recovering", missing), logger);
+        var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true }
             .OpenAsync(0, stop).ConfigureAwait(false);
         status.Epoch = volume.Epoch;
         await using var writer = new VolumeWriter(

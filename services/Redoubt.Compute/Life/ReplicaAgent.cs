@@ -104,7 +104,8 @@ public sealed class ReplicaAgent(
             logger.Fenced(e.Message);
             return 3;
         }
-        catch (Exception e) when (e is PostgresException or IOException or UnauthorizedAccessException or InvalidOperationException or WalFormatException or ConfigurationException)
+        catch (Exception e) when (e is PostgresException or IOException or UnauthorizedAccessException or InvalidOperationException or WalFormatException or ConfigurationException
+            or VolumeLostException or TruncationRefusedException)
         {
             status.Set("failed", e.Message);
             logger.Failed(e.Message);

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Protocol.Recovery;
 
 namespace Redoubt.Compute.Life;
 

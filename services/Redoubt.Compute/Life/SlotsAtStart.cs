@@ -10,11 +10,6 @@ namespace Redoubt.Compute.Life;
 /// <param name="logger">Told of a slot that is lost.</param>
 internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger logger)
 {
-    /// <summary>So often storage is asked for log that it does not give: copies may be starting.</summary>
-    private const int Tries = 8;
-
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
-
     /// <summary>Takes the slots away whose consumers could not go on, because storage no longer has the log that they need.</summary>
     /// <param name="files">All small files of the volume.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -25,7 +20,7 @@ internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger
         foreach (var (path, state) in files.Where(f => KeptFile.SlotOf(f.Path) is not null))
         {
             Lsn restart = KeptFile.RestartOf(state.Span);
-            if (restart.IsValid && restart < control.Lsn && !await IsThereAsync(restart, cancellationToken).ConfigureAwait(false))
+            if (restart.IsValid && restart < control.Lsn && await log.IsGoneAsync(restart, cancellationToken).ConfigureAwait(false))
             {
                 lost.Add(path);
                 logger.Warn($"replication slot {KeptFile.SlotOf(path)} is gone: storage no longer has the log from {restart} on, which it needs");
@@ -62,25 +57,5 @@ internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger
         }
 
         return needed;
-    }
-
-    /// <summary>Asks for the rest of the page, or of the log.</summary>
-    private async Task<bool> IsThereAsync(Lsn position, CancellationToken cancellationToken)
-    {
-        Lsn page = WalAddress.PageStart(position), next = page + WalAddress.PageSize;
-        for (int i = 1; ; i++)
-        {
-            if (await log.ReadAsync(control, page, next < control.Lsn ? next : control.Lsn, position, cancellationToken).ConfigureAwait(false) is not null)
-            {
-                return true;
-            }
-
-            if (i == Tries)
-            {
-                return false;
-            }
-
-            await Task.Delay(RetryAfter, cancellationToken).ConfigureAwait(false);
-        }
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Wal;
 

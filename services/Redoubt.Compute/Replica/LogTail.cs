@@ -1,5 +1,6 @@
 using Redoubt.Compute.Volume;
 using Redoubt.Processes;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Replica;

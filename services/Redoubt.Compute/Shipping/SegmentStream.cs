@@ -4,7 +4,9 @@ using System.Net.Sockets;
 using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.Sockets;
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Shipping;
@@ -29,7 +31,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     private int _ackBytes;
     private StreamChannel? _channel;
     private volatile Greeted? _greeted;     // the open stream, and who it is to
-    private ulong _place;
+    private Member? _place;
     private ulong _membership;
     private TaskCompletionSource<string> _broken = new();
     private Shipment? _sending;     // what did not fit the socket: the rest of it goes first
@@ -414,17 +416,22 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         }
 
         writer.Learn(segment.Group, state.Members);
-        (_place, _membership) = (state.Place, state.Membership);
+        if (!state.Joined)
+        {
+            // An emptied disk may have this epoch from a copy that is as cut off as this writer. It fetches log from its peers until it counts.
+            throw new SegmentUnavailableException(segment.Name, $"it does not count in quorums yet: {state.Message}");
+        }
+
+        (_place, _membership) = (state.HolderOf(segment.Copy), state.Membership);
+        lock (_sendLock)
+        {
+            _cursor = writer.Resume(this, _place, log, state.Scl);
+        }
 
         // A copy whose disk is full answers no batch, and still says whom it obeys.
         ConfirmedMs = Math.Max(ConfirmedMs, asked);
         Applied = state.Applied;
-        lock (_sendLock)
-        {
-            _cursor = writer.Resume(this, state.Place, log, state.Scl);
-        }
-
-        writer.Acknowledge(this, state.Place, new Lsn(state.Scl));
+        writer.Acknowledge(this, _place, new Lsn(state.Scl));
         return true;
     }
 
@@ -439,9 +446,9 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
     /// <summary>An open stream.</summary>
     /// <param name="Channel">Its socket.</param>
-    /// <param name="Place">Membership epoch for which the process at its end holds the copy's place.</param>
+    /// <param name="Place">As which member the process at its end holds the copy's place; null: as the first.</param>
     /// <param name="Membership">What that process had learned of its group's members when it was greeted.</param>
-    private sealed record Greeted(StreamChannel Channel, ulong Place, ulong Membership);
+    private sealed record Greeted(StreamChannel Channel, Member? Place, ulong Membership);
 
     /// <summary>Opens the stream and waits until it breaks; the result says why.</summary>
     private async Task<string> StreamAsync(CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -11,7 +12,7 @@ public sealed partial class VolumeWriter
 {
     /// <summary>A copy connects with this SCL: where its sending continues.</summary>
     /// <exception cref="SegmentUnavailableException">Another process holds its place.</exception>
-    internal long Resume(SegmentStream stream, ulong place, GroupLog log, ulong scl)
+    internal long Resume(SegmentStream stream, Member? place, GroupLog log, ulong scl)
     {
         lock (_gate)
         {
@@ -48,7 +49,7 @@ public sealed partial class VolumeWriter
     }
 
     /// <summary>False when another process holds the copy than the one that was greeted.</summary>
-    internal bool IsMember(SegmentStream stream, ulong place)
+    internal bool IsMember(SegmentStream stream, Member? place)
     {
         lock (_gate)
         {
@@ -56,9 +57,9 @@ public sealed partial class VolumeWriter
         }
     }
 
-    private bool IsMemberLocked(SegmentStream stream, ulong place) => place >= (_members[stream.Segment.Group][stream.Segment.Copy]?.Epoch ?? 0);
+    private bool IsMemberLocked(SegmentStream stream, Member? place) => Membership.IsCurrent(place, _members[stream.Segment.Group][stream.Segment.Copy]);
 
-    internal void Acknowledge(SegmentStream stream, ulong place, Lsn scl)
+    internal void Acknowledge(SegmentStream stream, Member? place, Lsn scl)
     {
         int g = stream.Segment.Group;
         ulong moved = 0;

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Volume;
@@ -20,6 +22,17 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private readonly ConcurrentDictionary<GrpcSegment, bool> _silent = [];  // did not answer: the others are asked first from then on
+    private readonly ConcurrentDictionary<GrpcSegment, SegmentState> _states = [];  // as they said when a read had failed, or a slot was judged
+
+    /// <summary>
+    /// True only when every copy of some group says that its log begins after a position. A copy that does not answer may have that log.
+    /// </summary>
+    public async Task<bool> IsGoneAsync(Lsn position, CancellationToken cancellationToken)
+    {
+        bool Has(GrpcSegment s) => _states.TryGetValue(s, out var state) && state.LogStart <= position.Value && (state.Joined || state.Scl > 0);
+        await AskStatesAsync(() => segments.GroupBy(s => s.Group).All(copies => copies.Any(Has)), cancellationToken).ConfigureAwait(false);
+        return segments.GroupBy(s => s.Group).Any(copies => copies.All(s => _states.ContainsKey(s) && !Has(s)));
+    }
 
     /// <summary>Reads a piece of one log file.</summary>
     /// <param name="control">State at the end of the log: timeline and system.</param>
@@ -28,10 +41,56 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
     /// <param name="needed">Position whose record is the first that must be there: what is before it on its page becomes zeros. Invalid: all from the start is
     /// needed.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Null when storage has not all of it any more.</returns>
+    /// <returns>Null when no copy that answers has all of it.</returns>
     public async Task<ReadOnlyMemory<byte>?> ReadAsync(ControlState control, Lsn from, Lsn end, Lsn needed, CancellationToken cancellationToken)
     {
-        foreach (ulong reach in Reaches)
+        if (await ReadAsync(control, from, end, needed, Reaches[..1], cancellationToken).ConfigureAwait(false) is { } found)
+        {
+            return found;
+        }
+
+        // The copy that was asked may have been rebuilt, and have only the log since then.
+        await AskStatesAsync(() => false, cancellationToken).ConfigureAwait(false);
+        return await ReadAsync(control, from, end, needed, Reaches, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks all copies at once, until all have answered or timed out, or the answers are enough.</summary>
+    private async Task AskStatesAsync(Func<bool> isEnough, CancellationToken cancellationToken)
+    {
+        _states.Clear();
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(Patience);
+        await Task.WhenAll(segments.Select(async segment =>
+        {
+            try
+            {
+                _states[segment] = await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
+                _silent.TryRemove(segment, out _);
+                if (isEnough())
+                {
+                    await timeout.CancelAsync().ConfigureAwait(false);
+                }
+            }
+            catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException)
+            {
+                // What it has stays unknown.
+            }
+        })).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>A group's copies, first those that are known to have the log between two positions, or most of it.</summary>
+    private IEnumerable<GrpcSegment> BestFirst(int group, ulong from, ulong to)
+    {
+        var copies = segments.Where(s => s.Group == group).Select(s => (Segment: s, State: _states.GetValueOrDefault(s))).ToList();
+        ulong end = Math.Min(to, copies.Max(c => c.State?.GroupVdl ?? 0));
+        return copies.OrderBy(c => _silent.ContainsKey(c.Segment)).ThenBy(c => c.State is null || c.State.Scl < end)
+            .ThenBy(c => Math.Max(from, c.State?.LogStart ?? 0)).Select(c => c.Segment);
+    }
+
+    private async Task<ReadOnlyMemory<byte>?> ReadAsync(ControlState control, Lsn from, Lsn end, Lsn needed, ulong[] reaches, CancellationToken cancellationToken)
+    {
+        foreach (ulong reach in reaches)
         {
             var records = new SortedList<ulong, (ulong End, byte[] Bytes)>();
             for (int group = 0; group < groups; group++)
@@ -88,7 +147,7 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
 
     private async Task<bool> FetchAsync(int group, ulong from, ulong to, SortedList<ulong, (ulong End, byte[] Bytes)> records, CancellationToken cancellationToken)
     {
-        foreach (var segment in segments.Where(s => s.Group == group).OrderBy(_silent.ContainsKey))
+        foreach (var segment in BestFirst(group, from, to))
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             patience.CancelAfter(Patience);

@@ -1,3 +1,4 @@
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Volume;

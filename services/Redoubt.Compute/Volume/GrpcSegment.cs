@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -63,11 +64,18 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
             cancellationToken: cancellationToken),
         cancellationToken);
 
-    public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken)
+    public async Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken)
     {
         var request = new TruncateRequest { Segment = Id, Epoch = truncation.Epoch, Above = truncation.Above, GroupEnd = truncation.GroupEnd };
         request.History.AddRange(history);
-        return Call(truncation.Epoch, process.Client.TruncateAsync(request, cancellationToken: cancellationToken), cancellationToken);
+        try
+        {
+            return await Call(truncation.Epoch, process.Client.TruncateAsync(request, cancellationToken: cancellationToken), cancellationToken).ConfigureAwait(false);
+        }
+        catch (SegmentUnavailableException e) when (e.InnerException is RpcException refused && refused.Refusal() == Refusal.Contradiction)
+        {
+            throw new TruncationRefusedException($"{Name} group {group}", refused.Status.Detail);
+        }
     }
 
     public Task<SegmentState> CatchUpAsync(ulong epoch, ulong target, CancellationToken cancellationToken)

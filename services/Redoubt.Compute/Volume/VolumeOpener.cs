@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -31,6 +32,9 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     /// <summary>Chance, by which waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;
 
+    /// <summary>The volume is known to have had a database: empty copies are lost disks, and are not opened as a new volume.</summary>
+    public bool MustExist { get; init; }
+
     /// <summary>The highest epoch that was asked for.</summary>
     public ulong HighestAsked { get; private set; }
 
@@ -38,6 +42,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     /// <param name="mine">The highest epoch that this writer asked for in an earlier life; 0: it had none. Who had the volume does not take it back from
     /// a newer writer: that would be a duel without end.</param>
     /// <exception cref="VolumeMismatchException">The segments hold another shape or version.</exception>
+    /// <exception cref="TruncationRefusedException">A copy knows log to be durable that recovery would cut off.</exception>
+    /// <exception cref="VolumeLostException">See <see cref="MustExist"/>.</exception>
     /// <exception cref="FencedException">A newer writer than <paramref name="mine"/> has the volume.</exception>
     public async Task<OpenedVolume> OpenAsync(ulong mine, CancellationToken cancellationToken)
     {
@@ -79,7 +85,13 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             }
 
             RequireQuorumShape(states.Select(s => (s.Segment, s.State)));
-            if (IsQuorum(states, out string missing))
+            bool isQuorum = IsQuorum(states, out string missing);
+            if (isQuorum && MustExist && states.TrueForAll(s => Math.Max(s.State.Scl, s.State.Held) < VdlRecovery.FirstRecord))
+            {
+                // Before any grant, so that no epoch of an empty volume meets the disks when they are put back.
+                missing = states.Count < segments.Count ? "the copies that answer are empty; start the others" : throw new VolumeLostException();
+            }
+            else if (isQuorum)
             {
                 _found ??= states.Max(s => s.State.Epoch);
                 ulong epoch = Math.Max(HighestAsked, states.Max(s => s.State.Epoch)) + 1;
@@ -121,7 +133,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
 
         if (end.Vdl < VdlRecovery.FirstRecord)
         {
-            end = RecoveredEnd.Nothing(shape.Groups);
+            end = MustExist ? throw new VolumeLostException() : RecoveredEnd.Nothing(shape.Groups);
         }
 
         events.Recovered(epoch, new Lsn(end.Vdl));
@@ -332,7 +344,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     private bool IsMember((ISegment Segment, SegmentState State) answer) => !_cutOff.Contains(answer.Segment) && IsHolder(answer);
 
     private bool IsHolder((ISegment Segment, SegmentState State) answer) =>
-        !_members.TryGetValue((answer.Segment.Group, (uint)answer.Segment.Copy), out var holder) || answer.State.Place >= holder.Epoch;
+        Membership.IsCurrent(answer.State.HolderOf(answer.Segment.Copy), _members.GetValueOrDefault((answer.Segment.Group, (uint)answer.Segment.Copy)));
 
     private bool IsQuorum(IReadOnlyList<(ISegment Segment, SegmentState State)> answers, out string missing)
     {

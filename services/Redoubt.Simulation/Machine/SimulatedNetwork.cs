@@ -10,6 +10,7 @@ internal sealed class SimulatedNetwork(SimulatedTime time, Random random)
     private readonly HashSet<int> _cutOff = [];
     private readonly HashSet<int> _otherSide = [];
     private readonly HashSet<int> _shunned = [];
+    private readonly HashSet<(int From, int To)> _severed = [];
 
     /// <summary>Messages of a thousand that are lost.</summary>
     public int LossPerMille { get; set; }
@@ -43,8 +44,11 @@ internal sealed class SimulatedNetwork(SimulatedTime time, Random random)
         _otherSide.UnionWith(side);
     }
 
+    /// <summary>Breaks the link between two processes for good.</summary>
+    public void Sever(int one, int other) => _severed.UnionWith([(one, other), (other, one)]);
+
     /// <summary>True when a message arrives now.</summary>
-    public bool Carries(int from, int to) => !_cutOff.Contains(from) && !_cutOff.Contains(to)
+    public bool Carries(int from, int to) => !_severed.Contains((from, to)) && !_cutOff.Contains(from) && !_cutOff.Contains(to)
         && !(_shunned.Contains(from) && to < FirstCompute) && !(_shunned.Contains(to) && from < FirstCompute)
         && _otherSide.Contains(from) == _otherSide.Contains(to) && random.Next(1000) >= LossPerMille;
 

@@ -127,6 +127,9 @@ internal sealed class GroupCopy
         return Ledger.Grant(request.Epoch, request.Writer);
     }
 
+    /// <summary>As <c>Segment.RequireCopied</c>.</summary>
+    public void RequireCopied() => _placing.RequireCopied();
+
     /// <summary>As <c>Segment.TakePlaceAsync</c>.</summary>
     public async Task TakePlaceAsync(CancellationToken cancellation)
     {

@@ -116,13 +116,15 @@ internal sealed class ModelPages(SegmentContext context, SegmentLedger ledger, S
 
     public int BegunFrom() => -1;
 
-    public async Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation)
+    public async Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation)
     {
         var (applied, rows) = Read(await copyOf(source, context.Group, cancellation).ConfigureAwait(false));
         Write(StoreFolders.Rebuild(context.Folder), applied, rows);
         await learn().ConfigureAwait(false);
         var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = new SegmentId { Group = (uint)context.Group } }, cancellationToken: cancellation).ConfigureAwait(false);
-        ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)]);
+
+        // Half of the time as if a replication slot needed the peers' older log.
+        ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], context.Random.Next(2) == 0 ? peersLogFrom : applied);
         Follow();
     }
 

@@ -2,18 +2,17 @@ using System.Runtime.CompilerServices;
 using Grpc.Core;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>A copy as the production's recovery sees it; what <c>GrpcSegment</c> does, over the simulated network.</summary>
-internal sealed class SimulatedSegment(int writer, StorageNode configured, int group, VolumeShape shape, SimulatedNetwork network, StorageNodes processes, Action<string> broken) : ISegment
+internal sealed class SimulatedSegment(int writer, FollowedProcess process, int group, VolumeShape shape, SimulatedNetwork network, Action<string> broken) : ISegment
 {
-    private Member _holder = new() { Address = configured.Address };
-
     /// <summary>The process that holds the copy, as the writer knows.</summary>
-    public StorageNode Node { get; private set; } = configured;
+    public StorageNode Node => process.Node;
 
     public string Name => $"storage-{Node.Index}";
 
@@ -21,13 +20,7 @@ internal sealed class SimulatedSegment(int writer, StorageNode configured, int g
 
     public int Group => group;
 
-    public void Follow(Member member)
-    {
-        if (member.IsElsewhere(_holder))
-        {
-            (_holder, Node) = (member, processes.At(member.Address));
-        }
-    }
+    public void Follow(Member member) => process.Follow(member);
 
     public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) =>
         CallAsync(0, (g, _) => Task.FromResult(g.Ledger.State()), cancellationToken);
@@ -60,30 +53,11 @@ internal sealed class SimulatedSegment(int writer, StorageNode configured, int g
             epoch,
             (g, _) => Task.FromResult(g.FetchLog(new FetchLogRequest { Epoch = epoch, From = from, To = to, Positions = true })),
             cancellationToken).ConfigureAwait(false);
-        var positions = new List<LogPosition>();
-        foreach (var chunk in chunks)
-        {
-            for (var rest = chunk.Frame.Memory; rest.Length > 0;)
-            {
-                rest = rest[Read(rest.Span, positions)..];
-            }
-        }
-
+        var positions = chunks.SelectMany(chunk => LogPosition.Read(chunk.Frame.Span)).ToList();
         foreach (var position in positions.Take(network.Reach(positions.Count)))
         {
             yield return position;
         }
-    }
-
-    private static int Read(ReadOnlySpan<byte> bytes, List<LogPosition> positions)
-    {
-        var frame = LogFrame.Parse(bytes);
-        foreach (var entry in frame.Entries)
-        {
-            positions.Add(new LogPosition(entry.Start.Value, entry.End.Value, entry.PrevEnd.Value, entry.GroupMask, entry.Kind));
-        }
-
-        return frame.Bytes.Length;
     }
 
     private async Task<T> CallAsync<T>(ulong epoch, Func<GroupCopy, CancellationToken, Task<T>> work, CancellationToken cancellation)

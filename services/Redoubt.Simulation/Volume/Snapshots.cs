@@ -99,7 +99,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
         {
             var made = await network.Call(Number, node.Number, () => node.Handler(0, (_, ct) => node.Snapshots.CreateAsync(name, "", "", ct)), null, CancellationToken.None).ConfigureAwait(false);
             trace?.Invoke($"{time.Now.TotalSeconds:00.0000} snapshot {name} is of {made.Lsn:X}");
-            if (made.Lsn < acknowledged && shape.Groups == 1)
+            if (made.Lsn < acknowledged)
             {
                 violated($"snapshot {name} is of {made.Lsn:X}; up to {acknowledged:X} was acknowledged before it was asked for");
             }

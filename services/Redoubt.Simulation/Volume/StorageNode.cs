@@ -42,6 +42,9 @@ internal sealed class StorageNode(
     /// <summary>Another process holds its place, and it will not be started again.</summary>
     public bool IsRetired { get; set; }
 
+    /// <summary>It is started as another process's successor, until whoever ordered that has seen it take the place.</summary>
+    public bool IsSuccessor { get; set; } = number != index;
+
     /// <summary>The machine's.</summary>
     public NodeClock Clock { get; } = new(time);
 
@@ -84,6 +87,7 @@ internal sealed class StorageNode(
             Volume = "volume",
             DataDir = "/data",
             Index = index,
+            IsSuccessor = IsSuccessor,
             Listen = new IPEndPoint(IPAddress.Loopback, 1),
             HttpListen = new IPEndPoint(IPAddress.Loopback, 2),
             Shape = shape,
@@ -94,8 +98,11 @@ internal sealed class StorageNode(
             ScrubBytesPerSecond = index % 2,
         };
         int life = Life;
+
+        // As SegmentHost: all groups share the addresses of the other processes.
+        Peer[] peers = [.. Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf)];
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
-            options, g, _disk, time, Clock, random, Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf), PeerOf(index), CopyOfAsync,
+            options, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOfAsync,
             archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace)))];
         Groups = groups;
         Say("has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));

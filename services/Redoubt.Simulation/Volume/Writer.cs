@@ -2,6 +2,7 @@ using Grpc.Core;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 using Redoubt.Wal;
@@ -38,7 +39,7 @@ internal sealed class Writer : IVolumeOpenerEvents
     private (LogConnection? Connection, long Next)[][] _streams = [];
     private ulong[][] _confirmed = [];
     private Member?[][] _members = [];
-    private (ulong Place, ulong Membership)[][] _greeted = [];
+    private (Member? Place, ulong Membership)[][] _greeted = [];
     private bool _leaseLost;
     private bool _writes = true;
     private ulong _reported;
@@ -61,7 +62,8 @@ internal sealed class Writer : IVolumeOpenerEvents
         _trace = trace;
         ulong all = new GroupRouter(shape.Groups).All;
         _busy = shape.Groups > 1 && random.Next(3) == 0 ? 1UL << random.Next(shape.Groups) : all;
-        _segments = [.. processes.Configured.SelectMany(n => Enumerable.Range(0, shape.Groups).Select(g => new SimulatedSegment(number, n, g, shape, network, processes, violated)))];
+        _segments = [.. processes.Configured.Select(n => new FollowedProcess(n, processes))
+            .SelectMany(p => Enumerable.Range(0, shape.Groups).Select(g => new SimulatedSegment(number, p, g, shape, network, violated)))];
     }
 
     /// <summary>The process's number on the network.</summary>
@@ -170,7 +172,7 @@ internal sealed class Writer : IVolumeOpenerEvents
         _streams = [.. _logs.Select(_ => new (LogConnection?, long)[_shape.Copies])];
         _confirmed = [.. _logs.Select(_ => new ulong[_shape.Copies])];
         _members = [.. _logs.Select(_ => new Member?[_shape.Copies])];
-        _greeted = [.. _logs.Select(_ => new (ulong, ulong)[_shape.Copies])];
+        _greeted = [.. _logs.Select(_ => new (Member?, ulong)[_shape.Copies])];
         _reported = _end = volume.End.Vdl;
         if (volume.IsNew)
         {
@@ -434,15 +436,16 @@ internal sealed class Writer : IVolumeOpenerEvents
         }
 
         Learn(g, state.Members);
-        if (!IsMember(g, c, state.Place))
+        var place = state.HolderOf(c);
+        if (!state.Joined || !IsMember(g, c, place))
         {
-            throw new SegmentUnavailableException(segment.Name, "another process holds this copy now");
+            throw new SegmentUnavailableException(segment.Name, "it does not count in quorums");
         }
 
-        _greeted[g][c] = (state.Place, state.Membership);
+        _greeted[g][c] = (place, state.Membership);
         _quorum!.Acknowledge(g, c, state.Scl);
         _streams[g][c].Next = _logs[g].SequenceAfter(state.Scl);
-        Acknowledge(g, c, state.Place, Epoch, state.Scl);
+        Acknowledge(g, c, place, Epoch, state.Scl);
         return true;
     }
 
@@ -465,9 +468,9 @@ internal sealed class Writer : IVolumeOpenerEvents
         }
     }
 
-    private bool IsMember(int g, int c, ulong place) => place >= (_members[g][c]?.Epoch ?? 0);
+    private bool IsMember(int g, int c, Member? place) => Membership.IsCurrent(place, _members[g][c]);
 
-    private void Acknowledge(int g, int c, ulong place, ulong epoch, ulong scl)
+    private void Acknowledge(int g, int c, Member? place, ulong epoch, ulong scl)
     {
         if (IsDead || !IsMember(g, c, place))
         {

@@ -103,6 +103,12 @@ internal sealed class BaseArchiver(
         }
 
         var pins = ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At).ToArray();
+        if (pins.Length == 0 && Newest == 0 && context.Group != 0 && !_hasMissed)
+        {
+            // Another group has its part of the first base, and the pin went before this one wrote its own.
+            _hasMissed = Wait(archive.BasesAsync(cancellation)).Count > 0;
+        }
+
         if (pins.Length == 0 && IsDue())
         {
             Wait(snapshots.CreateAsync($"archive-{Guid.NewGuid().ToString("N")[..12]}", "", NeededBy, cancellation));

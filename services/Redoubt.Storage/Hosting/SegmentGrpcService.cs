@@ -78,6 +78,11 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override async Task<ProcessState> TakePlace(TakePlaceRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);
+        foreach (var segment in host.Segments)
+        {
+            segment.RequireCopied();
+        }
+
         do
         {
             foreach (var segment in host.Segments)

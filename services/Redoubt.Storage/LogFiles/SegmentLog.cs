@@ -336,7 +336,9 @@ internal sealed partial class SegmentLog : IDisposable
                 return;
             }
 
+            // An index that came back after a loss of power would name the filler as a frame.
             Distrust(file.Sequence);
+            _disk.SyncFolder(_folder);
             if (damage.Offset >= LogFile.HeaderLength && damage.Length >= LogEnvelope.Length + 8)
             {
                 Overwrite(file, new LogEnvelope(damage.Length - LogEnvelope.Length, file.Sequence, damage.Offset, damage.Offset, EnvelopeKind.Filler));

@@ -174,20 +174,6 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
     }
 
-    /// <summary>From where on replication slots need the log: the start of PostgreSQL's file, which consumers may ask for. A slot whose log has gone holds none.</summary>
-    private ulong NeededBySlots(PageStore store)
-    {
-        ulong needed = ulong.MaxValue, begins = ledger.LogStart;
-        store.ForEachNewest(StoreKeys.SmallFile, Encoding.UTF8.GetBytes(KeptFile.Slots), ulong.MaxValue, (_, value) =>
-        {
-            if (value[0] == 1 && KeptFile.RestartOf(value.AsSpan(1)) is { IsValid: true } restart && WalAddress.SegmentStart(restart).Value is var from && from >= begins)
-            {
-                needed = Math.Min(needed, from);
-            }
-        });
-        return needed;
-    }
-
     /// <summary>Removes files from the front of the log that are applied, flushed, and wanted by no other copy, or beyond the budget.</summary>
     private void TrimLog(PageStore store)
     {
@@ -198,7 +184,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         ledger.Log.KeepSpares(retention.Spares);
-        if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(NeededBySlots(store))) is var (last, begins))
+        if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotRetention.NeededFrom(store, ledger.LogStart))) is var (last, begins))
         {
             ledger.Log.RemoveUpTo(last, retention.Spares);
             context.Logger.LogTrimmed(context.Group, new Lsn(begins), ledger.Log.Bytes);

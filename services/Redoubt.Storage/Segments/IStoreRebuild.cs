@@ -11,6 +11,7 @@ internal interface IStoreRebuild
     /// <summary>Copies the peer's pages and makes them count.</summary>
     /// <param name="source">The peer.</param>
     /// <param name="learn">Learns of the truncations by which the peer's pages are made; before they count.</param>
+    /// <param name="peersLogFrom">Where the oldest log of the peers begins.</param>
     /// <param name="cancellation">Ends it; what was copied is kept.</param>
-    Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation);
+    Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation);
 }

@@ -47,7 +47,7 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
         var shape = context.Options.Shape;
         bool enough = joined.Length >= shape.Copies - shape.WriteQuorum + 1 && joined.Length > 0 && (ledger.MyPlace is null || knowing.Length >= ledger.MustKnow);
         ulong origin = ledger.Origin;
-        bool isNew = ledger.MyPlace is null && states.Count == shape.Copies - 1 && states.All(s => s.State.Scl == origin && s.State.Applied == origin);
+        bool isNew = !context.Options.IsSuccessor && ledger.MyPlace is null && states.Count == shape.Copies - 1 && states.All(s => s.State.Scl == origin && s.State.Applied == origin);
         if (!enough && !isNew)
         {
             if (knowing.Length < states.Count)

@@ -190,7 +190,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             bool rebuild = ledger.Need() == PeerNeed.Pages;
             var ahead = states.Where(s => s.State.Scl > ledger.Scl && s.State.Epoch > 0).OrderByDescending(s => s.State.Scl).ToArray();
             var reach = ahead.Where(s => s.State.LogStart <= ledger.Scl).ToArray();
-            if (rebuild || (ahead.Length > 0 && reach.Length == 0))
+            if (rebuild || (ahead.Length > 0 && reach.Length == 0 && !ledger.TryBeginLogAt(ahead.Min(s => s.State.LogStart))))
             {
                 await RebuildAsync(states, cancellation).ConfigureAwait(false);
                 return;
@@ -241,7 +241,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         try
         {
-            await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), cancellation).ConfigureAwait(false);
+            ulong peersLogFrom = states.Where(s => s.State.Joined).Min(s => s.State.LogStart);
+            await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), peersLogFrom, cancellation).ConfigureAwait(false);
             Array.Clear(_failedSources);
         }
         catch (StoreCorruptException)

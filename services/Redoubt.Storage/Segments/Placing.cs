@@ -12,8 +12,8 @@ internal sealed class Placing(SegmentContext context, SegmentLedger ledger, Peer
     private const ulong MaxBehind = 16 << 20;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Another process holds the copy, as the others say: this one only copies until it takes the place.</summary>
-    public bool IsSuccessor { get; private set; }
+    /// <summary>Another process holds the copy, as this one was told or the others say: it only copies until it takes the place.</summary>
+    public bool IsSuccessor { get; private set; } = context.Options.IsSuccessor;
 
     /// <summary>What another copy says of members.</summary>
     public void Learn(TellMembersRequest request)
@@ -38,6 +38,16 @@ internal sealed class Placing(SegmentContext context, SegmentLedger ledger, Peer
         IsSuccessor = knowing == 0 && refusing > 0;
     }
 
+    /// <summary>Asked of all groups before the first takes its place: from then on the others call this process for every group.</summary>
+    /// <exception cref="SegmentNotReadyException">This group is still being copied.</exception>
+    public void RequireCopied()
+    {
+        if (!ledger.HasCopied)
+        {
+            throw ledger.DoesNotCount();
+        }
+    }
+
     /// <summary>Tells the others, so many that whoever counts copies hears of it. Until the first of them has heard of it nothing has changed.</summary>
     /// <exception cref="SegmentNotReadyException">This copy has not copied everything yet, or too few others answer.</exception>
     public async Task TakePlaceAsync(CancellationToken cancellation)
@@ -49,7 +59,7 @@ internal sealed class Placing(SegmentContext context, SegmentLedger ledger, Peer
             end = Math.Max(end, state.Scl);
         }
 
-        if (!ledger.HasJoined || end > ledger.Scl + MaxBehind)
+        if (!ledger.HasCopied || end > ledger.Scl + MaxBehind)
         {
             throw new SegmentNotReadyException(
                 NotReadyReason.Joining, $"{context.Name} is complete to {new Lsn(ledger.Scl)}, the group's log reaches {new Lsn(end)}: wait until it has copied everything");

@@ -223,6 +223,9 @@ internal sealed partial class Segment : IDisposable
         await _joining.RequireAsync(cancellation).ConfigureAwait(false);
     }
 
+    /// <inheritdoc cref="Placing.RequireCopied"/>
+    public void RequireCopied() => _placing.RequireCopied();
+
     /// <inheritdoc cref="SegmentLedger.HoldsPlace"/>
     public bool HoldsPlace => _ledger.HoldsPlace;
 

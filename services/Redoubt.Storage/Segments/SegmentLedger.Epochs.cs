@@ -9,6 +9,7 @@ internal sealed partial class SegmentLedger
 {
     private string JoiningMessage => _file.JoinTarget == 0
         ? "new copy: asking the others whether the volume is new"
+        : HasReachedTarget && !MayJoin ? "has copied everything, and waits to take its copy's place"
         : $"new copy of an existing volume: complete to {new Lsn(_core.Chain.Scl)} of {new Lsn(_file.JoinTarget)}";
 
     private string LackingMessage =>
@@ -59,7 +60,7 @@ internal sealed partial class SegmentLedger
             var next = _core.Epochs.Truncate(point, earlier);
             if (!ReferenceEquals(next, _core.Epochs))
             {
-                _core.CheckTruncation(point, _applied);
+                CheckTruncations(next);
                 ulong before = _core.Chain.Scl;
                 Take(next);
                 _context.Logger.Truncated(_context.Group, point.Epoch, new Lsn(point.Above), new Lsn(point.GroupEnd), new Lsn(before), new Lsn(_core.Chain.Scl));
@@ -82,7 +83,7 @@ internal sealed partial class SegmentLedger
                 return;
             }
 
-            _core.CheckTruncation(history.Points[^1], _applied);
+            CheckTruncations(next);
             ulong before = _core.Chain.Scl;
             Take(next);
             _context.Logger.HistoryLearned(_context.Group, next.Epoch, peer, new Lsn(before), new Lsn(_core.Chain.Scl));
@@ -96,7 +97,7 @@ internal sealed partial class SegmentLedger
         using var change = _changes.EnterScope();
         lock (_gate)
         {
-            if (!_file.Joined && _file.JoinTarget != 0 && _core.Chain.Scl >= _file.JoinTarget && _file.PinsLearned)
+            if (!_file.Joined && HasReachedTarget && MayJoin)
             {
                 Persist(_file with { Joined = true });
                 _context.Logger.Joined(_context.Group, new Lsn(_core.Chain.Scl));
@@ -140,7 +141,7 @@ internal sealed partial class SegmentLedger
 
             ulong target = joined.Max(p => Math.Min(p.Held, _core.Epochs.History.Cut(p.Epoch)));
             var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
-            var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned };
+            var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned && MayJoin };
             Persist(file.Fix((int)_context.Options.PgVersion, _context.Options.Shape));
             _core.Adopt(next);
             if (!_file.Joined)
@@ -198,6 +199,16 @@ internal sealed partial class SegmentLedger
         }
     }
 
+    /// <summary>Checks every truncation that is new here: an older one below the VDL would be taken for a voided import, and empty this copy.</summary>
+    /// <exception cref="ChainException">One would lose log that is durable.</exception>
+    private void CheckTruncations(EpochState next)
+    {
+        foreach (var point in next.History.Points.Where(p => p.Epoch > _core.Epochs.History.LastEpoch))
+        {
+            _core.CheckTruncation(point, _applied);
+        }
+    }
+
     /// <summary>Persists an epoch state, then makes it take effect. An unfinished import that it voids takes the page store with it.</summary>
     private void Take(EpochState next)
     {
@@ -207,8 +218,16 @@ internal sealed partial class SegmentLedger
         {
             BaseEnd = emptied ? 0 : _file.BaseEnd,
             BaseStart = emptied ? 0 : _file.BaseStart,
+
+            // In the same write: after a crash between two, the voided pages would count beside the history that voids them.
+            StoreGeneration = emptied ? StoreFolders.NextGeneration(_context.Disk, _context.Folder, _file.StoreGeneration) : _file.StoreGeneration,
             JoinTarget = Math.Min(_file.JoinTarget, next.History.Cut(_core.Epochs.History.LastEpoch)),
         });
+        if (emptied)
+        {
+            _applied = _applyPosition = 0;
+        }
+
         if (!_core.Adopt(next) || emptied)
         {
             _context.Logger.ImportReset(_context.Group);

@@ -24,7 +24,16 @@ internal sealed partial class SegmentLedger
     private bool HoldsPlaceLocked => MyPlace is not { } mine || mine.Id == _file.PlaceId;
 
     /// <summary>True when what a process says of its place is not out of date.</summary>
-    public bool IsMember(int copy, SegmentState state) => state.Place >= (MemberOf(copy)?.Epoch ?? 0);
+    public bool IsMember(int copy, SegmentState state) =>
+        Membership.IsCurrent(state.HolderOf(copy), MemberOf(copy) is { } known ? new Member { Epoch = known.Epoch, Id = known.Id } : null);
+
+    /// <summary>True when this disk has all that a member must have; a successor then still needs the place.</summary>
+    public bool HasCopied => Locked(() => _file.Joined || HasReachedTarget);
+
+    /// <summary>A successor, and a disk that has asked for its copy's place, join only once they hold it: until then another process may count for that copy.</summary>
+    private bool MayJoin => (_file.PlaceId.Length == 0 && !_context.Options.IsSuccessor) || MyPlace?.Id == _file.PlaceId;
+
+    private bool HasReachedTarget => _file.JoinTarget != 0 && _core.Chain.Scl >= _file.JoinTarget && _file.PinsLearned;
 
     /// <summary>True while this disk is new and does not hold its copy's place: the one before may have acknowledged log that is still on its way to others.</summary>
     public bool IsNewcomer => Locked(() => !_file.Joined && (MyPlace is null || !HoldsPlaceLocked));

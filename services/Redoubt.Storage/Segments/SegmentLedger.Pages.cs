@@ -186,8 +186,10 @@ internal sealed partial class SegmentLedger
     /// <summary>A store that was copied from a peer counts from now on, with the log behind it.</summary>
     /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
     /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
-    public void TakeRebuilt(ulong at, IReadOnlyCollection<SnapshotPin> sourcePins)
+    /// <param name="logFrom">Where a peer's log begins, if replication slots need log below <paramref name="at"/>: it is fetched from there on.</param>
+    public void TakeRebuilt(ulong at, IReadOnlyCollection<SnapshotPin> sourcePins, ulong logFrom = ulong.MaxValue)
     {
+        ulong begins = Math.Min(at, logFrom);
         Merge(sourcePins);
         using var change = _changes.EnterScope();
         lock (_gate)
@@ -196,16 +198,17 @@ internal sealed partial class SegmentLedger
             StoreFolders.FinishRebuild(_context.Disk, _context.Folder, generation);
 
             // Durable before it is said: a position that only memory knows may be taken into a quorum.
-            bool movesOn = at > _core.Chain.Scl;
+            bool movesOn = begins > _core.Chain.Scl;
             Persist(_file with
             {
                 StoreGeneration = generation,
-                BaseEnd = movesOn ? at : _core.Chain.Base,
+                BaseEnd = movesOn ? begins : _core.Chain.Base,
                 BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
                 Horizon = Math.Max(_file.Horizon, at),
                 Pins = PinsAfterRebuild(at, sourcePins),
             });
-            _core.Rebase(at);
+            _core.Rebase(begins);
+            _rebuiltAt = at;
             (_applied, _applyPosition, _applyFailure) = (at, at, null);
             _storeDamaged = false;
             _repairing = null;
@@ -213,6 +216,29 @@ internal sealed partial class SegmentLedger
         }
 
         _kick();
+    }
+
+    /// <summary>Gives up log that was wanted only for replication slots after a rebuild, and that the peers have removed meanwhile.</summary>
+    /// <param name="logFrom">Where the oldest log of the peers begins.</param>
+    /// <returns>False when the rebuilt pages do not reach there: they have to be copied.</returns>
+    public bool TryBeginLogAt(ulong logFrom)
+    {
+        using var change = _changes.EnterScope();
+        lock (_gate)
+        {
+            if (logFrom > Math.Min(_rebuiltAt, _applied))
+            {
+                return false;
+            }
+
+            if (logFrom > _core.Chain.Scl)
+            {
+                Persist(_file with { BaseEnd = logFrom, BaseStart = 0 });
+                _core.Rebase(logFrom);
+            }
+
+            return true;
+        }
     }
 
     /// <summary>The page store cannot be trusted: it is copied anew from a peer, when there is one.</summary>
@@ -341,8 +367,10 @@ internal sealed partial class SegmentLedger
     private void ReportDamage(LogAddress frame)
     {
         Log.Distrust(frame.File);
-        ReportDamage(new LogDamage(Log.PathOf(frame.File), frame.Offset - LogEnvelope.Length, LogEnvelope.Footprint(frame.Length)));
+        ReportDamage(RangeOf(frame));
     }
+
+    private LogDamage RangeOf(LogAddress frame) => new(Log.PathOf(frame.File), frame.Offset - LogEnvelope.Length, LogEnvelope.Footprint(frame.Length));
 
     private void ReportDamage(LogDamage damage)
     {

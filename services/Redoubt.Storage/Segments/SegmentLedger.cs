@@ -31,6 +31,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     private ulong _applied;
     private ulong _applyPosition;
     private ulong _archived;
+    private ulong _rebuiltAt;
     private string? _logFailure;
     private string? _applyFailure;
     private string? _repairing;
@@ -161,13 +162,18 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
     /// <summary>Takes a writer's stream in.</summary>
     /// <exception cref="EpochRefusedException">The writer is fenced.</exception>
-    /// <exception cref="SegmentNotReadyException">It has not sent its truncation.</exception>
+    /// <exception cref="SegmentNotReadyException">It has not sent its truncation, or this copy has not joined: then the epoch that it obeys may be a fenced one.</exception>
     public void Enter(ILogWriter writer)
     {
         lock (_gate)
         {
             RequireInService();
             _core.RequireWriter(writer.Epoch);
+            if (!_file.Joined)
+            {
+                throw DoesNotCount();
+            }
+
             _writers.ForEach(w => w.IsReplaced = true);
             _writers.Add(writer);
             writer.Wake();
@@ -267,6 +273,10 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         foreach (var frame in frames)
         {
             _context.Metrics.Acked(Stopwatch.GetElapsedTime(frame.ArrivedAt));
+            if (frame.Refusal is ChainException)
+            {
+                Erase(frame.At);
+            }
         }
 
         _kick();
@@ -321,6 +331,19 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         catch (ChainException e)
         {
             _context.Logger.Contradiction(_context.Group, frame.Epoch, e.Message);
+        }
+    }
+
+    /// <summary>Covers a refused frame. Behind a gap a later start could not tell that it contradicts the chain, and would hand it to peers.</summary>
+    private void Erase(LogAddress frame)
+    {
+        try
+        {
+            Log.Fill(RangeOf(frame));
+        }
+        catch (IOException e)
+        {
+            _context.BackgroundFailed(e.Message);
         }
     }
 

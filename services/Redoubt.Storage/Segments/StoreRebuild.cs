@@ -31,20 +31,20 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
 
     /// <exception cref="RpcException">The peer went away: what was copied is kept.</exception>
     /// <exception cref="StoreCorruptException">It sent nothing, or what is damaged: another one should be asked.</exception>
-    public async Task RunAsync(Peer source, Func<Task> learn, CancellationToken cancellation)
+    public async Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation)
     {
         ledger.Repairing = $"rebuilding from {source.Name}";
         context.Logger.RebuildBegun(context.Group, source.Name, new Lsn(ledger.Scl));
         try
         {
             long bytes = await Task.Factory.StartNew(() => Copy(source, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
-            ulong at = Verify();
+            var (at, slotsNeed) = Verify(peersLogFrom);
 
             // A pin that the source serves now it served all the time since it was made: its versions are in the files, or come with the log behind them.
             var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = peers.Id(context.Group) }, cancellationToken: cancellation).ConfigureAwait(false);
             await learn().ConfigureAwait(false);
             File.Delete(SourceFile);
-            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)]);
+            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], slotsNeed < at ? peersLogFrom : at);
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
         }
@@ -119,11 +119,11 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     }
 
     /// <summary>What has rotted on the source's disk must not become a second copy's.</summary>
-    /// <returns>What the store has applied.</returns>
-    private ulong Verify()
+    /// <returns>What the store has applied, and from where on its replication slots need log that a peer has.</returns>
+    private (ulong Applied, ulong SlotsNeed) Verify(ulong peersLogFrom)
     {
         using var store = slot.OpenRebuild();
         store.VerifyTables();
-        return store.ReadApplied();
+        return (store.ReadApplied(), SlotRetention.NeededFrom(store, peersLogFrom));
     }
 }

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Peers;
@@ -26,6 +27,9 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
 
     /// <summary>A quorum decides. Who answers right behind it still counts as a copy that holds the snapshot; each round of a create waits for that.</summary>
     private static readonly TimeSpan StragglerPatience = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>A writer that lives reports a new VDL within milliseconds. After this long the groups' logs are walked instead.</summary>
+    private static readonly TimeSpan VdlTimeout = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ListPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LookAgainWhenFew = TimeSpan.FromMilliseconds(100);
@@ -122,15 +126,30 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     /// <summary>Where a new snapshot is, as pins of all groups.</summary>
     private async Task<(ulong Epoch, Pin[] Pins)> PinsOfNowAsync(long begun, Pin pin, CancellationToken cancellation)
     {
-        ulong target = 0;
+        ulong epoch = 0, target = 0;
+        RecoveredEnd? walked = null;
         while (true)
         {
             var answers = await StatesAsync(Quorum, cancellation).ConfigureAwait(false);
-            var look = new VolumeLook(shape, answers.Values.Select(a => (int)a.Group).Zip(answers.Values.Select(a => a.Value)));
-            target = target == 0 && look.IsQuorum ? look.AcknowledgedAtMost : target;
+            var look = new VolumeLook(shape, answers.Values.Select(a => (a.Copy, (int)a.Group, a.Value)));
+            if (look.IsQuorum && look.Epoch != epoch)
+            {
+                // A recovery keeps what was acknowledged, and may cut off what was only on its way.
+                (epoch, target, walked) = (look.Epoch, look.AcknowledgedAtMost, null);
+            }
+
             var waited = time.GetElapsedTime(begun);
             ulong at = look.IsQuorum ? look.DurableAt() : 0;
-            if (look.IsQuorum && (at >= target || (shape.Groups > 1 && waited > Deadline / 2)))
+            if (look.IsQuorum && at < target && shape.Groups > 1 && waited > VdlTimeout)
+            {
+                walked ??= await new AcknowledgedEnd(volume, shape, copies).FindAsync(look, cancellation).ConfigureAwait(false);
+                if (walked is not null && look.IsOnWriteQuorum(walked.GroupEnds))
+                {
+                    at = target = Math.Max(at, walked.Vdl);
+                }
+            }
+
+            if (look.IsQuorum && at >= target)
             {
                 if (at < SegmentCore.FirstRecordLsn)
                 {
@@ -268,10 +287,10 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     {
         var answers = await AskAsync(
             (peer, id, ct) => CallAsync(() => peer.Client.GetStateAsync(id, null, DateTime.UtcNow + CallTimeout, ct).ResponseAsync), enough, null, cancellation, ofAll: true).ConfigureAwait(false);
-        var members = answers.Values.SelectMany(a => a.Value.Members.Select(m => (a.Group, Member: m))).ToLookup(m => ((int)m.Member.Copy, m.Group), m => m.Member.Epoch);
+        var members = answers.Values.SelectMany(a => a.Value.Members.Select(m => (a.Group, Member: m))).ToLookup(m => ((int)m.Member.Copy, m.Group), m => m.Member);
         foreach (var (copy, group, state) in answers.Values)
         {
-            _replaced[(copy, (int)group)] = members[(copy, group)].Any(epoch => epoch > state.Place);
+            _replaced[(copy, (int)group)] = members[(copy, group)].Any(known => !Membership.IsCurrent(state.HolderOf(copy), known));
         }
 
         return answers with { Values = [.. answers.Values.Where(a => !_replaced[(a.Copy, (int)a.Group)])] };

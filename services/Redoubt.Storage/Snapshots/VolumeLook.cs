@@ -8,11 +8,11 @@ namespace Redoubt.Storage.Snapshots;
 internal sealed class VolumeLook
 {
     private readonly VolumeShape _shape;
-    private readonly (int Group, SegmentState State)[] _counted;
+    private readonly (int Copy, int Group, SegmentState State)[] _counted;
 
     /// <param name="shape">Of the volume.</param>
-    /// <param name="states">What was said, with the group.</param>
-    public VolumeLook(VolumeShape shape, IEnumerable<(int Group, SegmentState State)> states)
+    /// <param name="states">What was said, with copy and group.</param>
+    public VolumeLook(VolumeShape shape, IEnumerable<(int Copy, int Group, SegmentState State)> states)
     {
         var all = states.ToArray();
         _shape = shape;
@@ -33,11 +33,22 @@ internal sealed class VolumeLook
 
     /// <summary>Everything that was acknowledged before ends at or below: it is on a write quorum, so that of these, too, so many have it as are not among
     /// those that are missing.</summary>
-    public ulong AcknowledgedAtMost => Enumerable.Range(0, _shape.Groups).Max(g =>
+    public ulong AcknowledgedAtMost => Enumerable.Range(0, _shape.Groups).Max(g => Bound(g).State.RecordEnd);
+
+    /// <summary>The copy whose last record bounds what was acknowledged in a group: all of that is in its log.</summary>
+    public (int Copy, SegmentState State) Bound(int group)
     {
-        var ends = _counted.Where(c => c.Group == g).Select(c => c.State.RecordEnd).OrderDescending().ToArray();
-        return ends[_shape.WriteQuorum - (_shape.Copies - ends.Length) - 1];
-    });
+        var copies = _counted.Where(c => c.Group == group).OrderByDescending(c => c.State.RecordEnd).ToArray();
+        var (copy, _, state) = copies[_shape.WriteQuorum - (_shape.Copies - copies.Length) - 1];
+        return (copy, state);
+    }
+
+    /// <summary>A record end up to which every group is known to be durable: nothing above the VDL is applied or removed.</summary>
+    public ulong KnownVdl => _counted.Max(c => Math.Max(c.State.Vdl, Math.Max(c.State.Applied, c.State.LogStart)));
+
+    /// <summary>True when a write quorum of every group has its log up to the group's end.</summary>
+    public bool IsOnWriteQuorum(IReadOnlyList<ulong> groupEnds) =>
+        Enumerable.Range(0, _shape.Groups).All(g => _counted.Count(c => c.Group == g && c.State.Scl >= groupEnds[g]) >= _shape.WriteQuorum);
 
     /// <summary>The highest LSN known to be durable in every group: a VDL that was heard; with one group, what a write quorum has is durable too, and stays so
     /// through every recovery.</summary>

@@ -1,4 +1,4 @@
-namespace Redoubt.Compute.Volume;
+namespace Redoubt.Protocol.Recovery;
 
 /// <summary>A segment did not answer, or answered that it cannot.</summary>
 public sealed class SegmentUnavailableException(string segment, string detail, Exception? inner = null)

@@ -1,8 +1,7 @@
 using System.Numerics;
-using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Volume;
+namespace Redoubt.Protocol.Recovery;
 
 /// <summary>
 /// Finds the recovered VDL: the highest record end such that every record up to it is in every group it belongs to, as far as read quorums know.

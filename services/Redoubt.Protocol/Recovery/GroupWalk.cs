@@ -1,7 +1,6 @@
-using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Volume;
+namespace Redoubt.Protocol.Recovery;
 
 /// <summary>One group's records above a position, in order, as one copy tells them: only the next one is in memory. What the copy tells must be the whole
 /// chain up to where its valid log ends; a chain that is cut short would make recovery end the log too early.</summary>

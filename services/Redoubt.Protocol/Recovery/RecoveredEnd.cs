@@ -1,4 +1,4 @@
-namespace Redoubt.Compute.Volume;
+namespace Redoubt.Protocol.Recovery;
 
 /// <summary>Where a recovered volume's log ends.</summary>
 /// <param name="Vdl">End of its last record; below <see cref="VdlRecovery.FirstRecord"/>: no finished import.</param>

@@ -1,0 +1,63 @@
+using Redoubt.Simulation.Machine;
+using Redoubt.Simulation.Volume;
+
+namespace Redoubt.Simulation;
+
+/// <content>The controls of a scripted schedule: a test injects each fault itself, and the seed decides only delays and records.</content>
+public sealed partial class Schedule
+{
+    /// <summary>The first promise that was broken; null: none. A model that has lost track of the log counts as one.</summary>
+    internal string? Violation => _violation ?? _time.Failure?.ToString() ?? (_truth.IsUnknown ? "the model has lost track" : null);
+
+    internal SimulatedNetwork Network => _network;
+
+    internal IReadOnlyList<StorageNode> Nodes => _nodes;
+
+    /// <summary>End of the log that clients were told is durable.</summary>
+    internal ulong AcknowledgedEnd => _truth.End;
+
+    /// <summary>Starts the storage processes on a network without loss, and a writer that has been at work for some seconds.</summary>
+    internal Writer Begin()
+    {
+        (_network.LossPerMille, _network.DelayMs) = (0, 2);
+        foreach (var node in _nodes)
+        {
+            StartSafely(node);
+            KeepHouse(node);
+        }
+
+        var writer = StartWriter();
+        RunFor(seconds: 3);
+        return writer;
+    }
+
+    internal Writer StartWriter()
+    {
+        NewWriter();
+        return _writers[^1];
+    }
+
+    /// <summary>Starts a process with an empty disk for a copy, at another address.</summary>
+    internal StorageNode StartSuccessor(int copy)
+    {
+        var next = Make(copy, _trace);
+        StartSafely(next);
+        KeepHouse(next);
+        return next;
+    }
+
+    /// <summary>Runs events, with all checks after each, until a condition holds, a promise is broken, or the time is over.</summary>
+    /// <returns>Whether the condition holds.</returns>
+    internal bool RunUntil(Func<bool> condition, double seconds)
+    {
+        var end = _time.Now + TimeSpan.FromSeconds(seconds);
+        while (Violation is null && !condition() && _time.Now < end && _time.Step())
+        {
+            Attempt(_watch.Look);
+        }
+
+        return condition();
+    }
+
+    internal void RunFor(double seconds) => RunUntil(() => false, seconds);
+}

@@ -1,0 +1,29 @@
+using System.Text;
+using Redoubt.Storage.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>The log that PostgreSQL's replication slots hold.</summary>
+internal static class SlotRetention
+{
+    /// <summary>
+    /// From where on slots need the log: the start of PostgreSQL's file, which consumers may ask for, or as much of that file as there is.
+    /// A slot whose log has gone holds none.
+    /// </summary>
+    /// <param name="store">Has the slots' files.</param>
+    /// <param name="logStart">Where the log that there is begins.</param>
+    /// <returns><see cref="ulong.MaxValue"/> when no slot needs any.</returns>
+    public static ulong NeededFrom(PageStore store, ulong logStart)
+    {
+        ulong needed = ulong.MaxValue;
+        store.ForEachNewest(StoreKeys.SmallFile, Encoding.UTF8.GetBytes(KeptFile.Slots), ulong.MaxValue, (_, value) =>
+        {
+            if (value[0] == 1 && KeptFile.RestartOf(value.AsSpan(1)) is { IsValid: true } restart && restart.Value >= logStart)
+            {
+                needed = Math.Min(needed, Math.Max(WalAddress.SegmentStart(restart).Value, logStart));
+            }
+        });
+        return needed;
+    }
+}

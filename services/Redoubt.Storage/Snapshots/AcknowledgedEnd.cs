@@ -1,0 +1,71 @@
+using System.Runtime.CompilerServices;
+using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Peers;
+
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>
+/// Finds a record end at or above all that was acknowledged in a volume of several groups whose writer no longer reports the VDL. It is
+/// recovery's walk over the groups' logs, without an epoch of its own and without a truncation.
+/// </summary>
+/// <param name="volume">Volume id.</param>
+/// <param name="shape">Its shape.</param>
+/// <param name="copies">All copies.</param>
+internal sealed class AcknowledgedEnd(string volume, VolumeShape shape, IReadOnlyList<Peer> copies)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+
+    /// <param name="look">Of a quorum.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <returns>
+    /// Null when a copy fails or its log has changed since the look. The end holds only while the look's epoch is obeyed.
+    /// </returns>
+    public async Task<RecoveredEnd?> FindAsync(VolumeLook look, CancellationToken cancellation)
+    {
+        ulong known = look.KnownVdl;
+        GroupWalk[] walks =
+        [
+            .. from g in Enumerable.Range(0, shape.Groups)
+               let bound = look.Bound(g)
+               let peer = copies.Single(p => p.Index == bound.Copy)
+               let end = bound.State.RecordEnd
+               select new GroupWalk(peer.Name, known, end, PositionsAsync(peer, g, look.Epoch, known, end, cancellation)),
+        ];
+        try
+        {
+            return await VdlRecovery.WalkAsync(known, walks).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RpcException or SegmentUnavailableException or InvalidDataException or LogFrameException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return null;
+        }
+        finally
+        {
+            await Task.WhenAll(walks.Select(w => w.DisposeAsync().AsTask())).ConfigureAwait(false);
+        }
+    }
+
+    private async IAsyncEnumerable<LogPosition> PositionsAsync(
+        Peer peer, int group, ulong epoch, ulong from, ulong to, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var id = new SegmentId { Volume = volume, Group = (uint)group };
+        var request = new FetchLogRequest { Segment = id, Epoch = epoch, From = from, To = to, Positions = true };
+        using var call = peer.Client.FetchLog(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation);
+        await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
+        {
+            if (chunk.Epoch != epoch)
+            {
+                throw new SegmentUnavailableException(peer.Name, $"it obeys epoch {chunk.Epoch} now");
+            }
+
+            foreach (var position in LogPosition.Read(chunk.Frame.Span))
+            {
+                yield return position;
+            }
+        }
+    }
+}

@@ -1,0 +1,84 @@
+steps:
+  - 'create Pod demo-compute-2: there is no compute pod'
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events:
+  - 'Warning AllVolumesLost: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore'
+status:
+  phase: 'Unavailable: see describe'
+  message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+      observedGeneration: 1
+      reason: AllVolumesLost
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not judged the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: group 0 has 0 of the 2 segments that a commit needs
+      observedGeneration: 1
+      reason: QuorumMissing
+      status: "False"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Not complete: demo-storage-0 (missing), demo-storage-1 (missing), demo-storage-2 (missing)'
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "False"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+      observedGeneration: 1
+      reason: Hindered
+      status: "False"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+      observedGeneration: 1
+      reason: AllVolumesLost
+      status: "True"
+      type: Degraded
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/1F00000
+  primary: demo-compute-2
+  computeGeneration: 2
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  segmentsReady: 0/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      state: missing
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      state: missing
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      state: missing

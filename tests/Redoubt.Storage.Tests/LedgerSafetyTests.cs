@@ -1,0 +1,131 @@
+using Microsoft.Win32.SafeHandles;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.LogFiles;
+
+namespace Redoubt.Storage.Tests;
+
+/// <summary>What a copy must not believe: failed syncs, stale members, truncations below durable log, frames that it has refused.</summary>
+public sealed class LedgerSafetyTests
+{
+    private const ulong Begin = SegmentCore.FirstRecordLsn;
+
+    [Fact]
+    public void A_failed_fsync_is_an_error()
+    {
+        using var file = new RealFile(new SafeFileHandle(int.MaxValue, ownsHandle: false));
+        Assert.Throws<IOException>(file.Sync);
+    }
+
+    [Fact]
+    public void A_disk_that_has_not_joined_takes_no_stream_whatever_epoch_it_has_learned()
+    {
+        using var test = new TestLedger(isNew: false);
+        test.Ledger.Learn([new Truncation { Epoch = 1 }], "a peer");
+        Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Enter(new TestLedger.Writer(1)));
+    }
+
+    [Fact]
+    public void A_successor_does_not_join_before_it_holds_the_place_not_after_a_restart_either()
+    {
+        using var test = new TestLedger(isNew: false);
+        var candidate = test.Ledger.Candidate(takesOver: false);
+        test.Ledger.Learn([new Truncation { Epoch = 1 }], "a peer");
+        test.Append(null, test.Frame(1, 0, Begin + 100));
+        test.Ledger.LearnedPins();
+        Assert.False(test.Ledger.Join(1, [(Begin + 100, 1)]));
+        test.Restart();
+        Assert.Equal((false, true), (test.Ledger.IsJoined(), test.Ledger.HasCopied));
+
+        test.Ledger.Learn([candidate]);
+        test.Ledger.LearnedPins();
+        Assert.True(test.Ledger.Join(1, [(Begin + 100, 1)]));
+    }
+
+    [Theory]
+    [InlineData("a", false)]
+    [InlineData("b", true)]
+    public void Of_two_disks_that_took_a_place_in_the_same_epoch_only_the_winner_is_a_member(string id, bool isMember)
+    {
+        using var test = new TestLedger();
+        test.Ledger.Learn([new Member { Copy = 1, Epoch = 3, Id = "b" }]);
+        var answer = new SegmentState { Joined = true, Place = 3, Members = { new Member { Copy = 1, Epoch = 3, Id = id } } };
+        Assert.Equal(isMember, test.Ledger.IsMember(1, answer));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_earlier_truncation_below_durable_log_is_refused_and_empties_nothing(bool isFromPeer)
+    {
+        using var test = new TestLedger();
+        var writer = test.OpenWriter(1);
+        test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200));
+        test.Ledger.Hear(writer, Begin + 200, Begin + 200, 0);
+        TruncationPoint[] history = [new(1, 0, 0), new(2, Begin + 100, Begin + 100), new(3, Begin + 300, Begin + 300)];
+        Truncation[] told = [.. history.Select(p => new Truncation { Epoch = p.Epoch, Above = p.Above, GroupEnd = p.GroupEnd })];
+        Action tell = isFromPeer
+            ? () => test.Ledger.Learn(told, "a peer")
+            : () => test.Ledger.Truncate(history[^1], history[..^1]);
+        Assert.Throws<ChainException>(tell);
+        Assert.Equal(Begin + 200, test.Ledger.Scl);
+    }
+
+    [Fact]
+    public void The_pages_of_a_voided_import_go_with_the_write_that_records_the_truncation()
+    {
+        var disk = new FaultyDisk();
+        using var test = new TestLedger(disk: disk);
+        test.Append(test.OpenWriter(1), test.Frame(1, 0, 16));
+        int generation = test.Ledger.StoreGeneration;
+        test.Ledger.PublishApplied(generation, 16, 16);
+        test.Ledger.Grant(2, "test");
+
+        // Only the first write of the segment file gets through.
+        disk.Syncing = folder => disk.Failure = folder == test.Folder ? "the process dies" : disk.Failure;
+        _ = Record.Exception(() => test.Ledger.Truncate(new TruncationPoint(2, 0, 0), [new TruncationPoint(1, 0, 0)]));
+        (disk.Syncing, disk.Failure) = (null, null);
+        test.Restart();
+        Assert.True(test.Ledger.IsSettled);
+        Assert.NotEqual(generation, test.Ledger.StoreGeneration);
+    }
+
+    [Fact]
+    public void A_refused_frame_does_not_come_back_behind_a_gap()
+    {
+        using var test = new TestLedger();
+        var writer = test.OpenWriter(1);
+        var first = test.Append(writer, test.Frame(1, 0, Begin + 100));
+        test.Append(writer, test.Frame(1, Begin + 100, Begin + 200));
+        Assert.IsType<ChainException>(test.Append(null, test.Frame(1, Begin + 199, Begin + 900)).Refusal);
+
+        test.Restart(() => test.Spoil(first.At, 20, 0xFF, 0xFF));
+        Assert.Equal(Begin + 200, test.Ledger.State().Held);
+    }
+
+    [Fact]
+    public void The_removal_of_an_index_is_durable_before_a_frame_that_it_names_is_covered()
+    {
+        var disk = new FaultyDisk();
+        using var test = new TestLedger(disk: disk);
+        var frame = test.Append(test.OpenWriter(1), test.Frame(1, 0, Begin + 100));
+        string path = test.Ledger.Log.PathOf(frame.At.File);
+        int envelope = frame.At.Offset - LogEnvelope.Length;
+        byte[] before = Envelope();
+        bool isSyncedBefore = false;
+        disk.Syncing = folder => isSyncedBefore |= folder == test.LogFolder && before.SequenceEqual(Envelope());
+
+        test.Ledger.Log.Fill(new LogDamage(path, envelope, LogEnvelope.Footprint(frame.At.Length)));
+        Assert.NotEqual(before, Envelope());
+        Assert.True(isSyncedBefore);
+
+        byte[] Envelope()
+        {
+            byte[] bytes = new byte[LogEnvelope.Length];
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            RandomAccess.Read(file, bytes, envelope);
+            return bytes;
+        }
+    }
+}
