@@ -104,6 +104,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
 
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
+
+        // A process that stops hears nobody, which says nothing of the others.
+        cancellation.ThrowIfCancellationRequested();
         bool canLeave = states.Count(s => s.State.Joined && s.State.State != "failed") >= context.Options.Shape.WriteQuorum;
         if (canLeave != ledger.IsQuarantined)
         {

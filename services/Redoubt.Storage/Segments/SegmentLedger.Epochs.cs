@@ -144,7 +144,8 @@ internal sealed partial class SegmentLedger
             var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned && MayJoin };
             Persist(file.Fix((int)_context.Options.PgVersion, _context.Options.Shape));
             _core.Adopt(next);
-            if (!_file.Joined)
+            _isGroupEmpty = target == 0 && _file.PinsLearned;
+            if (!_file.Joined && !_isGroupEmpty)
             {
                 _context.Logger.Rejoining(_context.Group, new Lsn(target));
             }

@@ -9,6 +9,7 @@ internal sealed partial class SegmentLedger
 {
     private readonly Dictionary<PlaceHolder, string> _addresses = [];  // as heard in this life
     private ulong _membership = 1;
+    private bool _isGroupEmpty;  // the peers held no log when they were asked last: a join target of 0 cannot say that
 
     /// <summary>This copy's place as it was given last; null: never.</summary>
     public PlaceHolder? MyPlace => MemberOf(_context.Options.Index);
@@ -28,7 +29,7 @@ internal sealed partial class SegmentLedger
         Membership.IsCurrent(state.HolderOf(copy), MemberOf(copy) is { } known ? new Member { Epoch = known.Epoch, Id = known.Id } : null);
 
     /// <summary>True when this disk has all that a member must have; a successor then still needs the place.</summary>
-    public bool HasCopied => Locked(() => _file.Joined || HasReachedTarget);
+    public bool HasCopied => Locked(() => _file.Joined || HasReachedTarget || _isGroupEmpty);
 
     /// <summary>A successor, and a disk that has asked for its copy's place, join only once they hold it: until then another process may count for that copy.</summary>
     private bool MayJoin => (_file.PlaceId.Length == 0 && !_context.Options.IsSuccessor) || MyPlace?.Id == _file.PlaceId;
