@@ -9,8 +9,8 @@ FROM debian:bookworm-slim AS build
 ARG BUILDARCH
 ARG TARGETARCH
 RUN case $BUILDARCH-$TARGETARCH in \
-      amd64-arm64) cross="gcc-aarch64-linux-gnu libc6-dev-arm64-cross" ;; \
-      arm64-amd64) cross="gcc-x86-64-linux-gnu libc6-dev-amd64-cross" ;; \
+      amd64-arm64) cross="clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross" ;; \
+      arm64-amd64) cross="clang gcc-x86-64-linux-gnu libc6-dev-amd64-cross" ;; \
     esac \
  && apt-get update && apt-get install -y --no-install-recommends gcc libc6-dev $cross libssl3 ca-certificates
 COPY --from=sdk /usr/share/dotnet /usr/share/dotnet

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # publish.sh OUT PROJECT...: publishes the release build into one folder: storage and compute as native programs, the operator as
 # ReadyToRun for a .NET runtime beside it. The Dockerfiles and rootfs.sh call it.
-# TARGETARCH=amd64 or arm64: for that processor, with Debian's cross compiler where this is another.
+# TARGETARCH=amd64 or arm64: for that processor; where this is another, it needs clang and Debian's cross toolchain.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 out=$(realpath -m "$1"); shift
@@ -12,7 +12,7 @@ case $target in
   *) echo "no image for $target" >&2; exit 1 ;;
 esac
 cross=()
-[ "$machine" = "$(uname -m)" ] || cross=("-p:CppCompilerAndLinker=$machine-linux-gnu-gcc" "-p:ObjCopyName=$machine-linux-gnu-objcopy")
+[ "$machine" = "$(uname -m)" ] || cross=(-p:CppCompilerAndLinker=clang "-p:ObjCopyName=$machine-linux-gnu-objcopy")
 for project in "$@"; do
   dotnet publish "$root/$project" -c Release -r "$rid" -o "$out" --nologo -v q -clp:NoSummary "${cross[@]}" \
     -p:Compiled=native -p:DebugType=none -p:RunAnalyzers=false -p:NuGetAudit=false -p:ArtifactsPath="${WORK:-$root/.redoubt/images/build}"
