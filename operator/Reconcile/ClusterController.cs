@@ -16,9 +16,13 @@ public sealed class ClusterController(
     private const int Workers = 4;
     private readonly ILogger log = logs.CreateLogger("Redoubt.Operator");
     private readonly Repeats repeats = new(time);
+    private readonly WorkQueue<ObjectKey> queue = new(time, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5));
 
     /// <summary>Whether the caches are filled and workers run.</summary>
     public bool IsRunning { get; private set; }
+
+    /// <summary>Whether it runs and no cluster is due or being reconciled.</summary>
+    public bool IsIdle => IsRunning && queue.IsIdle;
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -28,7 +32,6 @@ public sealed class ClusterController(
         using var http = new HttpClient(pods ?? handler, disposeHandler: false);
         using var monitor = new DataPlaneMonitor(http, time);
         var caches = new ObjectCaches(api, options.WatchNamespace, options.ClusterSelector, log, metrics);
-        var queue = new WorkQueue<ObjectKey>(time, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5));
         var expectations = new Expectations(time);
         var refusals = new Refusals(time);
         var events = new EventRecorder(api, options.Identity, time, repeats, log);
@@ -48,7 +51,7 @@ public sealed class ClusterController(
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             tasks.Add(new SnapshotController(options, api, caches, metrics, time, log).RunAsync(stop.Token));
-            tasks.AddRange(Enumerable.Range(0, Workers).Select(_ => WorkAsync(queue, reconciler, caches, stop.Token)));
+            tasks.AddRange(Enumerable.Range(0, Workers).Select(_ => WorkAsync(reconciler, caches, stop.Token)));
 
             // None of them ends before it is told to; one that does has failed, and the process must not go on half alive.
             await await Task.WhenAny(tasks);
@@ -72,7 +75,7 @@ public sealed class ClusterController(
         }
     }
 
-    private async Task WorkAsync(WorkQueue<ObjectKey> queue, ClusterReconciler reconciler, ObjectCaches caches, CancellationToken cancel)
+    private async Task WorkAsync(ClusterReconciler reconciler, ObjectCaches caches, CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
         {

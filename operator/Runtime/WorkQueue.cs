@@ -30,6 +30,18 @@ public sealed class WorkQueue<TKey>(TimeProvider time, TimeSpan firstDelay, Time
         }
     }
 
+    /// <summary>True when no key is due or being worked on.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (gate)
+            {
+                return dirty.Count + working.Count == 0;
+            }
+        }
+    }
+
     /// <summary>Wants work on a key now.</summary>
     public void Add(TKey key)
     {

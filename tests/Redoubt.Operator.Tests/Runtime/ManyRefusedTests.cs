@@ -25,7 +25,9 @@ public sealed class ManyRefusedTests
             harness.Apply("{storage: {copies: 1}}", $"c{i}");
         }
 
+        // The clock must not run ahead of the operator's start, which takes real time.
         harness.StartOperator();
+        await harness.UntilAsync(() => Enumerable.Range(0, Clusters).All(i => harness.Cluster($"c{i}")?.Status is not null), () => "every cluster has a status");
         await PassAsync(TimeSpan.FromMinutes(10));
         Assert.All(Enumerable.Range(0, Clusters), i => Assert.Equal("Waiting: quota", harness.Cluster($"c{i}")?.Status?.Phase));
 
@@ -51,8 +53,8 @@ public sealed class ManyRefusedTests
                 harness.Node.Cordon("w1", cordoned = !cordoned);
                 time.Advance(Step);
 
-                // Until the operator has nothing to do: no request for a while.
-                for (int before = -1, now = requests.Count; now != before; now = requests.Count)
+                // Until the operator has nothing to do: no work under way, and no request for a while.
+                for (int before = -1, now = requests.Count; now != before || !harness.IsIdle; now = requests.Count)
                 {
                     before = now;
                     await Task.Delay(30);

@@ -17,6 +17,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
     private CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
+    private ClusterController? controller;
 
     private OperatorHarness(ApiServer server)
     {
@@ -81,10 +82,13 @@ internal sealed class OperatorHarness : IAsyncDisposable
     {
         Metrics = new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry());
         var client = Client([.. handlers, new RefusalLog(Refusals)]);
-        var controller = new ClusterController(
+        controller = new ClusterController(
             options, new KubeApi(client, Metrics), Metrics, Time, NullLoggerFactory.Instance, Node);
         running = Task.WhenAll(running, RunAsync(controller, client, stop.Token));
     }
+
+    /// <inheritdoc cref="ClusterController.IsIdle"/>
+    public bool IsIdle => controller!.IsIdle;
 
     /// <summary>Writes that the operator has asked for.</summary>
     public double Writes => Metrics.ApiRequests.GetAllLabelValues().Where(l => l[0] is not ("watch" or "list" or "get")).Sum(l => Metrics.ApiRequests.WithLabels(l).Value);
