@@ -136,6 +136,7 @@ public static class Names
     public static string TlsSecret(string cluster, int generation = 1) => OfVolume(cluster + "-tls", generation);
     public static string PostgresConfig(string cluster) => cluster + "-postgres";
     public static string RestoreObject(string cluster, int generation = 1) => OfVolume(cluster + "-restore", generation);
+    public static string Membership(string cluster, int generation = 1) => OfVolume(cluster + "-membership", generation);
     public static string ServiceAccount(string cluster) => cluster;
 
     /// <summary>Labels of every object of a cluster.</summary>

@@ -93,7 +93,10 @@ public sealed class PlanDraft
     public bool WasOpened => OldStatus.Epoch is > 0;
 
     /// <summary>A compute has been ready on this volume. Opening is not enough: it comes before the import of a new database.</summary>
-    public bool HasHadDatabase => WasOpened && OldStatus.LastGoodComputeImage is not null;
+    public bool HasHadDatabase => HadDatabase(OldStatus);
+
+    /// <inheritdoc cref="HasHadDatabase"/>
+    public static bool HadDatabase(DatabaseClusterStatus? status) => status is { Epoch: > 0, LastGoodComputeImage: not null };
 
     public List<PlanStep> Steps { get; } = [];
     public List<PlannedEvent> Events { get; } = [];

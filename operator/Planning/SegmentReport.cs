@@ -13,6 +13,12 @@ public sealed record SegmentReport
     [JsonPropertyName("state")] public string? State { get; init; }
     [JsonPropertyName("message")] public string? Message { get; init; }
 
+    /// <summary>Of the configuration that the copy has stored; 0: none.</summary>
+    [JsonPropertyName("generation")] public long Generation { get; init; }
+
+    /// <summary><c>member</c>, <c>learner</c>, <c>changing</c> or <c>unconfigured</c>; null: a program of release 33c64ee.</summary>
+    [JsonPropertyName("membership")] public string? Membership { get; init; }
+
     /// <summary>The copy has taken itself out for good, as its disk cannot be trusted.</summary>
     [JsonPropertyName("quarantined")] public bool IsQuarantined { get; init; }
 

@@ -31,12 +31,16 @@ internal static class StorageRollPlan
             return;
         }
 
-        var next = outdated[0];
-        if (!draft.CopyGoes && draft.Copies.Where(c => c.Index != next.Index).All(c => c.IsComplete(draft.Groups)) && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
+        // A disk that is lost while some pods run release 33c64ee becomes a member only after the last of them is upgraded.
+        var next = outdated.Find(c => draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o)));
+        if (!draft.CopyGoes && next is not null && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
         {
             draft.DeletePod(
                 next.Pod!, $"{next.Name} is replaced by what the spec asks for; all others are complete",
                 new PlannedEvent(false, "StorageUpgrading", $"{next.Name} is replaced by what the spec asks for"));
         }
     }
+
+    private static bool AwaitsConfiguration(PlanDraft draft, CopyState copy) =>
+        copy.Segment(0)?.Membership == "unconfigured" && draft.Copies.Any(c => c.Segment(0) is { Membership: null });
 }

@@ -48,6 +48,7 @@ public sealed class ClusterController(
             await Task.WhenAll(caches.All.Select(i => i.Synced)).WaitAsync(cancel);
             Log.CachesFilled(log);
             IsRunning = true;
+            tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             tasks.Add(new SnapshotController(options, api, caches, metrics, time, log).RunAsync(stop.Token));

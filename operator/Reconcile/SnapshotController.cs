@@ -67,7 +67,8 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
                 queue.Add(ObjectKey.Of(cluster));
             }
 
-            await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => WorkAsync(cancel)));
+            var worker = new QueueWorker(queue, repeats, ReconcileAsync, (key, error, times) => Log.SnapshotsFailed(log, key, error, times));
+            await Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => worker.RunAsync(cancel)));
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -80,41 +81,6 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
     private static ObjectKey ClusterOf(V1ObjectMeta metadata, string cluster) => new(metadata.NamespaceProperty, cluster);
 
     private static string NameOf(DatabaseSnapshot snapshot) => Prefix + snapshot.Metadata.Uid;
-
-    private async Task WorkAsync(CancellationToken cancel)
-    {
-        while (true)
-        {
-            var key = await queue.TakeAsync(cancel);
-            try
-            {
-                var again = await ReconcileAsync(key, cancel);
-                queue.Forget(key);
-                repeats.Forget(key.ToString());
-                if (again is { } delay)
-                {
-                    queue.AddAfter(key, delay);
-                }
-            }
-            catch (Exception) when (cancel.IsCancellationRequested)
-            {
-                // gRPC has a word of its own for it.
-                return;
-            }
-            catch (Exception e)
-            {
-                queue.AddRateLimited(key);
-                if (repeats.IsWorthSaying(key.ToString(), e.Message, out var times))
-                {
-                    Log.SnapshotsFailed(log, key.ToString(), e is RpcException rpc ? rpc.Status.Detail : e.Message, times);
-                }
-            }
-            finally
-            {
-                queue.Done(key);
-            }
-        }
-    }
 
     /// <returns>When to look again though nothing changes.</returns>
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)

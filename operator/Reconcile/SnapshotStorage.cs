@@ -1,10 +1,8 @@
-using System.Text;
 using Grpc.Core;
-using Grpc.Net.Client;
-using k8s.Models;
 using Redoubt.Operator.Planning;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
+using k8s.Models;
 
 namespace Redoubt.Operator.Reconcile;
 
@@ -13,7 +11,7 @@ public sealed class SnapshotStorage : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(12);
     private readonly string volume;
-    private readonly List<GrpcChannel> channels;
+    private readonly StorageChannels channels;
 
     /// <param name="volumeId">Of the cluster.</param>
     /// <param name="pods">Its storage pods.</param>
@@ -22,14 +20,7 @@ public sealed class SnapshotStorage : IDisposable
     public SnapshotStorage(string volumeId, IEnumerable<V1Pod> pods, V1Secret certificates)
     {
         volume = volumeId;
-        string Pem(string key) => certificates.Data.TryGetValue(key, out var value) ? Encoding.UTF8.GetString(value) : "";
-        var credentials = TlsCredentials.FromPem(volumeId, Pem("compute.crt"), Pem("compute.key"), Pem(TlsIdentity.AuthoritiesFile));
-        channels =
-        [
-            .. pods.Where(p => p.IsReady() && p.Status.PodIP is { Length: > 0 }).Select(p => GrpcChannel.ForAddress(
-                $"https://{p.Host()}:{Ports.StorageGrpc}",
-                new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = credentials.ConnectAsync }, DisposeHttpClient = true })),
-        ];
+        channels = new StorageChannels(volumeId, pods.Where(p => p.IsReady()), certificates);
     }
 
     /// <summary>Makes a snapshot of now; one of that name is taken as it is.</summary>
@@ -56,12 +47,12 @@ public sealed class SnapshotStorage : IDisposable
     public Task DeleteAsync(string name, CancellationToken cancel) =>
         AskAsync(c => c.DeleteAsync(new DeleteSnapshotRequest { Volume = volume, Name = name }, deadline: DateTime.UtcNow + Patience, cancellationToken: cancel), cancel);
 
-    public void Dispose() => channels.ForEach(c => c.Dispose());
+    public void Dispose() => channels.Dispose();
 
     private async Task<T> AskAsync<T>(Func<SnapshotService.SnapshotServiceClient, AsyncUnaryCall<T>> ask, CancellationToken cancel)
     {
         var last = new RpcException(new Status(StatusCode.Unavailable, "no storage pod is ready"));
-        foreach (var channel in channels)
+        foreach (var (_, channel) in channels.All)
         {
             try
             {

@@ -10,8 +10,8 @@ namespace Redoubt.Protocol;
 /// Little-endian. Batch: u32 length of what follows, u64 vdl, u64 group vdl, u64 gc horizon, u64 the writer's clock, frame (may be empty). Ack: u64 scl,
 /// u64 applied, u64 epoch, u64 the clock of the newest batch that had come when the epoch was looked at: so a writer knows until when at least it was
 /// the newest one, however late it reads that; u32 the room on its disk (<see cref="TightBit"/>, <see cref="LowBit"/>); u32 what replicas have
-/// asked for here (<see cref="ReplicaRequests"/>), and in its highest bit whether one follows the log here (an older writer takes any change for one more checkpoint asked for); u64 how often the copy had learned of its group's membership when it had this SCL (<c>SegmentState.membership</c>): a writer counts it only
-/// when it has learned the same. A batch without a frame whose clock is 0 is not acknowledged. Errors close the connection; why is what SegmentService.GetState says.
+/// asked for here (<see cref="ReplicaRequests"/>), and in its highest bit whether one follows the log here (an older writer takes any change for one more checkpoint asked for); u64 the generation of the copy's configuration when it had this SCL: a writer counts it only
+/// under the same one. A batch without a frame whose clock is 0 is not acknowledged. Errors close the connection; why is what SegmentService.GetState says.
 /// </remarks>
 public static class LogStream
 {

@@ -53,4 +53,7 @@ public enum Refusal
 
     /// <summary>An error that nobody expected.</summary>
     Internal,
+
+    /// <summary>It has another configuration than the caller.</summary>
+    Generation,
 }

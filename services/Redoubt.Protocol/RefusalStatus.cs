@@ -22,7 +22,7 @@ public static class RefusalStatus
     public static StatusCode CodeOf(Refusal refusal) => refusal switch
     {
         Protocol.Refusal.Epoch or Protocol.Refusal.Unsettled or Protocol.Refusal.Incomplete or Protocol.Refusal.NotApplied => StatusCode.FailedPrecondition,
-        Protocol.Refusal.Joining or Protocol.Refusal.Stopping => StatusCode.Unavailable,
+        Protocol.Refusal.Joining or Protocol.Refusal.Stopping or Protocol.Refusal.Generation => StatusCode.Unavailable,
         Protocol.Refusal.Horizon => StatusCode.OutOfRange,
         Protocol.Refusal.Shape or Protocol.Refusal.Malformed => StatusCode.InvalidArgument,
         Protocol.Refusal.Segment or Protocol.Refusal.NoSnapshot => StatusCode.NotFound,
@@ -50,6 +50,7 @@ public static class RefusalStatus
         Protocol.Refusal.Corrupt => "corrupt",
         Protocol.Refusal.Malformed => "malformed",
         Protocol.Refusal.Cancelled => "cancelled",
+        Protocol.Refusal.Generation => "generation",
         _ => "internal",
     };
 }

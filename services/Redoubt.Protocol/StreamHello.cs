@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol;
 
@@ -7,7 +8,8 @@ namespace Redoubt.Protocol;
 /// What a raw stream on the gRPC port begins with (docs/decisions/0008): a magic number instead of HTTP/2's preface says which kind it is, the rest
 /// which segment it is for.
 /// </summary>
-/// <remarks>Little-endian: u32 magic, u32 length of what follows, u64 epoch, u32 group, u16 length and bytes of the volume id. With TLS the magic number comes
+/// <remarks>Little-endian: u32 magic, u32 length of what follows, u64 epoch, u32 group, u16 length and bytes of the volume id; then, with a
+/// <see cref="Vote"/>, u64 generation and the bytes of the disk id. With TLS the magic number comes
 /// first in clear, then the handshake, then all of the hello.</remarks>
 /// <param name="Magic"><see cref="LogStream.Magic"/>, <see cref="PageStream.Magic"/>, <see cref="TailStream.Magic"/> or <see cref="StoreStream.Magic"/>.</param>
 /// <param name="Volume">Volume id.</param>
@@ -26,17 +28,27 @@ public sealed record StreamHello(uint Magic, string Volume, int Group, ulong Epo
 
     private const int FixedLength = 14;
 
+    /// <summary>Of a log stream: as whose vote the writer counts its acknowledgements. Any other disk or generation refuses the stream.</summary>
+    public Vote? Vote { get; init; }
+
     /// <summary>The whole hello.</summary>
     public byte[] Encode()
     {
         int volumeLength = Encoding.UTF8.GetByteCount(Volume);
-        var hello = new byte[PrefixLength + FixedLength + volumeLength];
+        int voteAt = PrefixLength + FixedLength + volumeLength;
+        var hello = new byte[voteAt + (Vote is null ? 0 : 8 + Encoding.UTF8.GetByteCount(Vote.Disk))];
         BinaryPrimitives.WriteUInt32LittleEndian(hello, Magic);
         BinaryPrimitives.WriteInt32LittleEndian(hello.AsSpan(4), hello.Length - PrefixLength);
         BinaryPrimitives.WriteUInt64LittleEndian(hello.AsSpan(8), Epoch);
         BinaryPrimitives.WriteInt32LittleEndian(hello.AsSpan(16), Group);
         BinaryPrimitives.WriteUInt16LittleEndian(hello.AsSpan(20), (ushort)volumeLength);
         Encoding.UTF8.GetBytes(Volume, hello.AsSpan(22));
+        if (Vote is not null)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(hello.AsSpan(voteAt), Vote.Generation);
+            Encoding.UTF8.GetBytes(Vote.Disk, hello.AsSpan(voteAt + 8));
+        }
+
         return hello;
     }
 
@@ -51,6 +63,16 @@ public sealed record StreamHello(uint Magic, string Volume, int Group, ulong Epo
         ulong epoch = BinaryPrimitives.ReadUInt64LittleEndian(body);
         int group = BinaryPrimitives.ReadInt32LittleEndian(body[8..]);
         int volumeLength = BinaryPrimitives.ReadUInt16LittleEndian(body[12..]);
-        return body.Length == FixedLength + volumeLength ? new StreamHello(magic, Encoding.UTF8.GetString(body[FixedLength..]), group, epoch) : null;
+        int voteLength = body.Length - FixedLength - volumeLength;
+        if (voteLength is not (0 or > 8))
+        {
+            return null;
+        }
+
+        var vote = body[^voteLength..];
+        return new StreamHello(magic, Encoding.UTF8.GetString(body.Slice(FixedLength, volumeLength)), group, epoch)
+        {
+            Vote = vote.IsEmpty ? null : new Vote { Generation = BinaryPrimitives.ReadUInt64LittleEndian(vote), Disk = Encoding.UTF8.GetString(vote[8..]) },
+        };
     }
 }

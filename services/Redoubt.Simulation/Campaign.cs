@@ -7,12 +7,13 @@ public static class Campaign
     /// <param name="firstSeed">Of the first.</param>
     /// <param name="schedules">How many.</param>
     /// <param name="say">Gets a line for each that fails.</param>
-    public static CampaignResult Run(int firstSeed, int schedules, Action<string> say)
+    /// <param name="profile">Null: <see cref="Profile.Full"/>.</param>
+    public static CampaignResult Run(int firstSeed, int schedules, Action<string> say, Profile? profile = null)
     {
         var result = new CampaignResult();
         Parallel.For(firstSeed, firstSeed + schedules, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
         {
-            var schedule = new Schedule(seed);
+            var schedule = new Schedule(seed, profile: profile);
             string? violation;
             try
             {

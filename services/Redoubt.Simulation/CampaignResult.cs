@@ -5,6 +5,18 @@ public sealed class CampaignResult
 {
     private readonly List<(int Seed, string Violation)> _failures = [];
 
+    private readonly long[] _reached = new long[Enum.GetValues<Goal>().Length];
+
+    /// <summary>A campaign of at least so many schedules must reach every coverage goal.</summary>
+    public const int CoverageFrom = 500;
+
+    /// <summary>How often each coverage goal was reached.</summary>
+    public IEnumerable<(Goal Goal, long Times)> Coverage => Enum.GetValues<Goal>().Select(goal => (goal, _reached[(int)goal]));
+
+    /// <summary>Goals that fail the campaign. A light schedule is shorter than a lease.</summary>
+    public IEnumerable<Goal> Missed(Profile profile) =>
+        Coverage.Where(c => c.Times == 0 && Schedules >= CoverageFrom && !(profile.IsLight && c.Goal == Goal.LeaseLost)).Select(c => c.Goal);
+
     public int Schedules { get; private set; }
 
     public long Acknowledged { get; private set; }
@@ -41,6 +53,11 @@ public sealed class CampaignResult
     internal void Count(Schedule schedule, string? violation)
     {
         Schedules++;
+        foreach (var goal in Enum.GetValues<Goal>())
+        {
+            _reached[(int)goal] += schedule.Reached(goal);
+        }
+
         Acknowledged += schedule.Acknowledged;
         Opened += schedule.Opened;
         Reads += schedule.Reads;

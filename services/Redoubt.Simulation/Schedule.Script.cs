@@ -6,10 +6,12 @@ namespace Redoubt.Simulation;
 /// <content>The controls of a scripted schedule: a test injects each fault itself, and the seed decides only delays and records.</content>
 public sealed partial class Schedule
 {
-    /// <summary>The first promise that was broken; null: none. A model that has lost track of the log counts as one.</summary>
-    internal string? Violation => _violation ?? _time.Failure?.ToString() ?? (_truth.IsUnknown ? "the model has lost track" : null);
+    /// <summary>The first promise that was broken; null: none.</summary>
+    internal string? Violation => _violation ?? _time.Failure?.ToString();
 
     internal SimulatedNetwork Network => _network;
+
+    internal Issuer Issuer => _issuer;
 
     internal IReadOnlyList<StorageNode> Nodes => _nodes;
 
@@ -20,12 +22,7 @@ public sealed partial class Schedule
     internal Writer Begin()
     {
         (_network.LossPerMille, _network.DelayMs) = (0, 2);
-        foreach (var node in _nodes)
-        {
-            StartSafely(node);
-            KeepHouse(node);
-        }
-
+        StartStorage();
         var writer = StartWriter();
         RunFor(seconds: 3);
         return writer;
@@ -37,10 +34,11 @@ public sealed partial class Schedule
         return _writers[^1];
     }
 
-    /// <summary>Starts a process with an empty disk for a copy, at another address.</summary>
+    /// <summary>Starts a process with an empty disk for a copy, at another address, and has the issuer make it the member.</summary>
     internal StorageNode StartSuccessor(int copy)
     {
-        var next = Make(copy, _trace);
+        var next = _successors[copy] = Make(copy, _trace);
+        _issuer.SetLeaving(copy, _nodes[copy]);
         StartSafely(next);
         KeepHouse(next);
         return next;

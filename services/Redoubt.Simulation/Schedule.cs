@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Simulation.Machine;
 using Redoubt.Simulation.Volume;
@@ -12,8 +11,7 @@ namespace Redoubt.Simulation;
 /// </summary>
 public sealed partial class Schedule
 {
-    private static readonly TimeSpan Faults = TimeSpan.FromSeconds(15);
-    private const int Operator = 91;
+    private const int FaultKinds = 17;
     private static readonly TimeSpan Peace = TimeSpan.FromSeconds(90);
     private readonly SimulatedTime _time = new();
     private readonly Random _random;
@@ -26,7 +24,11 @@ public sealed partial class Schedule
     private readonly Watch _watch;
     private readonly Snapshots _snapshots;
     private readonly Archived? _archived;
+    private readonly Issuer _issuer;
+    private readonly Profile _profile;
     private readonly int _faultEveryMs;
+    private readonly int[] _faultKinds;         // that this schedule draws from
+    private readonly Dictionary<int, StorageNode> _successors = [];
     private string? _violation;
     private readonly Action<string>? _trace;
     private readonly HashSet<int> _replacing = [];
@@ -36,14 +38,24 @@ public sealed partial class Schedule
     /// <param name="seed">Decides everything.</param>
     /// <param name="trace">Gets what happens, line by line.</param>
     /// <param name="shape">Of the volume; null: the seed decides.</param>
-    public Schedule(int seed, Action<string>? trace = null, VolumeShape? shape = null)
+    /// <param name="profile">Null: <see cref="Profile.Full"/>.</param>
+    public Schedule(int seed, Action<string>? trace = null, VolumeShape? shape = null, Profile? profile = null)
     {
+        _profile = profile ?? Profile.Full;
         Seed = seed;
         _random = new Random(seed);
-        _shape = shape ?? VolumeShape.ForCopies(new[] { 1, 3, 3, 3, 6 }[_random.Next(5)], _random.Next(2) == 0 ? 1 : 3);
-        _network = new SimulatedNetwork(_time, _random) { LossPerMille = _random.Next(3) * 2, DelayMs = _random.Next(1, 40) };
+        _shape = shape ?? (_profile.IsLight
+            ? VolumeShape.ForCopies(_random.Next(10) == 0 ? 6 : 3, _random.Next(4) == 0 ? 2 : 1)
+            : VolumeShape.ForCopies(new[] { 1, 3, 3, 3, 6 }[_random.Next(5)], _random.Next(2) == 0 ? 1 : 3));
+        _network = new SimulatedNetwork(_time, _random)
+        {
+            LossPerMille = _random.Next(3) * 2,
+            DelayMs = _random.Next(1, _profile.IsLight ? 15 : 40),
+            LongestDelayMs = _profile.IsLight ? 400 : 2000,
+            Patience = TimeSpan.FromSeconds(_profile.IsLight ? 0.3 : 5),
+        };
         _truth = new Truth(_shape.Groups);
-        _archived = seed % 3 == 0 ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
+        _archived = seed % 3 == 0 && !_profile.IsLight ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
         _nodes = new StorageNode[_shape.Copies];
         _processes = new StorageNodes(_nodes);
         for (int i = 0; i < _nodes.Length; i++)
@@ -52,8 +64,13 @@ public sealed partial class Schedule
         }
 
         _trace = trace;
-        _watch = new Watch(_nodes, _truth);
-        _faultEveryMs = _random.Next(100, 1500);
+        _issuer = new Issuer(_shape, _time, _network, _random, _processes, _truth, trace);
+        _watch = new Watch(_processes, new DurabilityWatch(_shape, _processes, _issuer, _truth), _truth);
+        _faultEveryMs = _profile.IsLight ? _random.Next(60, 400) : _random.Next(100, 1500);
+
+        // Swarm testing: half of the schedules leave kinds of faults out, so that the others come in longer runs.
+        bool isSwarm = _random.Next(2) == 0;
+        _faultKinds = [.. Enumerable.Range(0, FaultKinds).Where(kind => !isSwarm || kind == 9 || _random.Next(3) == 0)];
         _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _truth, Violated, trace);
     }
 
@@ -95,6 +112,9 @@ public sealed partial class Schedule
     /// <summary>Copies that other processes took over.</summary>
     public int Replaced { get; private set; }
 
+    /// <summary>How often a coverage goal was reached.</summary>
+    public int Reached(Goal goal) => _processes.Probes[goal];
+
     /// <summary>Events that happened.</summary>
     public int Events { get; private set; }
 
@@ -108,19 +128,20 @@ public sealed partial class Schedule
     /// <returns>What promise was broken; null: none.</returns>
     public string? Run()
     {
-        foreach (var node in _nodes)
-        {
-            StartSafely(node);
-            KeepHouse(node);
-        }
-
+        StartStorage();
         NewWriter();
         NextFault();
+        _processes.Probes.Fault = Seed % 2 == 0 ? FaultAt : null;
+        if (_profile.IsLight)
+        {
+            NextWriter();
+        }
+
         _snapshots.Start();
         _archived?.NextFault();
         _archived?.NextRestore();
-        _time.After(Faults, BeginPeace);
-        if (Seed % 4 == 1 && _shape.Copies > 1)
+        _time.After(_profile.Faults, BeginPeace);
+        if (Seed % 4 == 1 && !_profile.IsLight && _shape.Copies > 1)
         {
             _time.After(TimeSpan.FromMilliseconds(_random.Next(2000, 10_000)), LeaveTheRottenBehind);
         }
@@ -130,7 +151,7 @@ public sealed partial class Schedule
             NextFaultyRequest();
         }
 
-        while (_violation is null && _time.Failure is null && !_truth.IsUnknown && !IsOver() && _time.Step())
+        while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
         {
             Events++;
             Attempt(_watch.Look);
@@ -139,7 +160,18 @@ public sealed partial class Schedule
         return _violation ?? _time.Failure?.ToString();
     }
 
-    private void SilenceSoon(Writer writer) => _time.After(TimeSpan.FromSeconds(5), () =>
+    private void StartStorage()
+    {
+        foreach (var node in _nodes)
+        {
+            StartSafely(node);
+            KeepHouse(node);
+        }
+
+        _ = _issuer.RunAsync(copy => _successors.GetValueOrDefault(copy) ?? _nodes[copy], Violated);
+    }
+
+    private void SilenceSoon(Writer writer) => _time.After(_profile.LastWrites, () =>
     {
         if (writer.Serves)
         {
@@ -158,9 +190,9 @@ public sealed partial class Schedule
         }
     });
 
-    private bool IsOver() => _isPeace && Events % 64 == 0 && (_replacing.Count == 0 || _time.Now > Faults + Peace) && (_time.Now > Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
+    private bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0 && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace) && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
 
-    private string? WhatIsNotWhole() => _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong();
+    private string? WhatIsNotWhole() => (_issuer.IsSettled ? null : "the issuer has not settled") ?? _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong();
 
     private bool Fails(string? notWhole)
     {
@@ -170,8 +202,7 @@ public sealed partial class Schedule
         return true;
     }
 
-    /// <remarks>A schedule ends when the model has lost track, but events go on while production's code waits: they are judged by nothing.</remarks>
-    private void Violated(string promise) => _violation ??= _truth.IsUnknown ? null : promise;
+    private void Violated(string promise) => _violation ??= promise;
 
     private void Attempt(Action action)
     {
@@ -187,7 +218,8 @@ public sealed partial class Schedule
 
     private void NewWriter()
     {
-        var writer = new Writer(100 + _writers.Count, _shape, _time, _network, _random, _processes, _truth, Violated, _trace);
+        var writer = new Writer(100 + _writers.Count, _shape, _time, _network, _random, _processes, _truth, Violated, _trace) { IsSlow = _profile.IsLight };
+        _writers.ForEach(older => older.IsOvertaken = true);
         _writers.Add(writer);
         _ = writer.RunAsync();
     }
@@ -230,14 +262,68 @@ public sealed partial class Schedule
 
         if (!node.IsRetired)
         {
-            _time.After(TimeSpan.FromMilliseconds(_random.Next(30, 150)), () => KeepHouse(node));
+            _time.After(TimeSpan.FromMilliseconds(_random.Next(30, _profile.IsLight ? 500 : 150)), () => KeepHouse(node));
         }
     }
 
     private void Restart(StorageNode node, bool power)
     {
         node.Crash(power);
-        _time.After(TimeSpan.FromMilliseconds(_random.Next(_random.Next(5) == 0 ? 6000 : 500)), () => StartSafely(node));
+        _time.After(Outage(_random.Next(5) == 0 ? 6000 : 500), () => StartSafely(node));
+    }
+
+    private TimeSpan Outage(int longestMs) => TimeSpan.FromMilliseconds(_random.Next(_profile.IsLight ? longestMs / 4 : longestMs));
+
+    private void NextWriter() => _time.After(TimeSpan.FromMilliseconds(_random.Next(100, 700)), () =>
+    {
+        if (!_isPeace)
+        {
+            Inject(9, _nodes[_random.Next(_nodes.Length)]);
+            NextWriter();
+        }
+    });
+
+    /// <summary>Now and then: the process at a named point dies or is cut off, or the writer does.</summary>
+    private bool FaultAt(Goal point, int process)
+    {
+        if (_isPeace || _random.Next(point is Goal.FaultAfterGrant or Goal.FaultAfterTruncation ? 10 * _shape.Copies * _shape.Groups : 6) != 0)
+        {
+            return false;
+        }
+
+        FaultCount++;
+        _trace?.Invoke($"{_time.Now.TotalSeconds:00.0000} {point} at process {process}");
+        var node = _processes.All.ElementAtOrDefault(process);
+        switch (_random.Next(3))
+        {
+            case 0 when node is { IsUp: true }:
+                node.Disk!.DiesAfter = 0;
+                break;
+            case 1:
+                // Later, as an event of its own: production's code is running.
+                _time.After(TimeSpan.Zero, () => Inject(_isPeace ? -1 : 9, node ?? _nodes[0]));
+                break;
+            default:
+                CutOff(process, Outage(3000));
+                break;
+        }
+
+        return true;
+    }
+
+    /// <summary>Every link between any two processes is broken by chance, in each direction by itself or in both.</summary>
+    private void Partition(TimeSpan time)
+    {
+        int[] all = [.. _processes.All.Select(n => n.Number), .. _writers.TakeLast(2).Select(w => w.Number), 100 + _writers.Count, Issuer.Number];
+        int percent = _random.Next(10, 60);
+        Action<int, int> cut = _random.Next(2) == 0 ? _network.Block : _network.Sever;
+        foreach (var (from, to) in all.SelectMany(from => all.Select(to => (from, to))).Where(l => l.from != l.to && _random.Next(100) < percent))
+        {
+            cut(from, to);
+        }
+
+        _processes.Probes.Reach(Goal.Partition);
+        _time.After(time, _network.Mend);
     }
 
     private void NextFault() => _time.After(TimeSpan.FromMilliseconds(_random.Next(2 * _faultEveryMs)), () =>
@@ -245,7 +331,7 @@ public sealed partial class Schedule
         if (!_isPeace)
         {
             FaultCount++;
-            Fault();
+            Inject(_faultKinds[_random.Next(_faultKinds.Length)], _nodes[_random.Next(_nodes.Length)]);
             NextFault();
         }
     });
@@ -260,11 +346,10 @@ public sealed partial class Schedule
         }
     });
 
-    private void Fault()
+    private void Inject(int kind, StorageNode node)
     {
-        var node = _nodes[_random.Next(_nodes.Length)];
-        var after = TimeSpan.FromMilliseconds(_random.Next(_random.Next(4) == 0 ? 8000 : 800));
-        switch (_random.Next(14))
+        var after = Outage(_random.Next(4) == 0 ? 8000 : 800);
+        switch (kind)
         {
             case 0 or 1:
                 Restart(node, power: _random.Next(2) == 0);
@@ -286,7 +371,7 @@ public sealed partial class Schedule
             case 7 when MayDamage(node) && node.IsUp:
                 node.FlipBit(behindMark: false);
                 break;
-            case 8 when MayDamage(node) && _random.Next(3) == 0:
+            case 8 when MayDamage(node) && (_profile.IsLight || _random.Next(3) == 0):
                 node.Wipe();
                 _time.After(after, () => StartSafely(node));
                 break;
@@ -307,7 +392,7 @@ public sealed partial class Schedule
                     CutOff(_writers[^1].Number, _random.Next(2) == 0 ? after : TimeSpan.FromMinutes(1));
                 }
 
-                _time.After(TimeSpan.FromMilliseconds(_random.Next(500)), () =>
+                _time.After(Outage(500), () =>
                 {
                     if (!_isPeace)
                     {
@@ -334,8 +419,17 @@ public sealed partial class Schedule
             case 12:
                 node.Clock.Error = TimeSpan.FromSeconds(_random.Next(-100_000, 100_000));
                 break;
-            case 13 when _shape.Copies > 1 && !_replacing.Contains(node.Index) && MayDamage(node) && _random.Next(3) == 0:
+            case 13 when _shape.Copies > 1 && !_replacing.Contains(node.Index) && MayDamage(node) && (_profile.IsLight || _random.Next(3) == 0):
                 _ = ReplaceAsync(node, after);
+                break;
+            case 14:
+                Partition(after);
+                break;
+            case 15:
+                CutOff(Issuer.Number, 2 * after);
+                break;
+            case 16:
+                _issuer.LoseRecord();
                 break;
             default:
                 break;
@@ -347,7 +441,7 @@ public sealed partial class Schedule
     private void LeaveTheRottenBehind()
     {
         int few = _shape.Copies - _shape.WriteQuorum;
-        if (_isPeace || _replacing.Count > 0 || !_nodes.All(n => n is { IsUp: true, IsDamaged: false, HasJoined: true }))
+        if (_isPeace || _replacing.Count > 0 || !_nodes.All(n => n is { IsUp: true, IsDamaged: false } && _issuer.Names(n)))
         {
             if (!_isPeace)
             {
@@ -399,7 +493,7 @@ public sealed partial class Schedule
         {
             node.Stop();
         }
-        catch (CrashException)
+        catch (Exception e) when (e is CrashException or IOException)
         {
             node.Crash(power: false);
         }
@@ -414,7 +508,7 @@ public sealed partial class Schedule
     /// <summary>Of what a write quorum has, one copy must stay: so many copies may be damaged at once as need not be in a quorum. One that has not joined yet
     /// has nothing.</summary>
     private bool MayDamage(StorageNode node) =>
-        node.IsDamaged || _nodes.Count(n => n.IsDamaged || !n.HasJoined || _replacing.Contains(n.Index)) < _shape.Copies - _shape.WriteQuorum;
+        node.IsDamaged || _nodes.Count(n => n.IsDamaged || !_issuer.Names(n) || _replacing.Contains(n.Index)) < _shape.Copies - _shape.WriteQuorum;
 
     private StorageNode Make(int index, Action<string>? trace)
     {
@@ -423,67 +517,46 @@ public sealed partial class Schedule
         return node;
     }
 
-    /// <summary>A process at another address copies everything while the one before serves, then takes its place, or whoever orders that gives up, and the one before is to have it
-    /// again. Both go on for a while; perhaps no other copy can tell the one that goes, or it loses its disk and begins anew.</summary>
+    /// <summary>As <c>Supervisor.ReplaceAsync</c>: a process at another address becomes the member while the one before serves, or whoever ordered that gives up, at any
+    /// step. Both go on for a while; perhaps no other copy can tell the one that goes, or it loses its disk.</summary>
     private async Task ReplaceAsync(StorageNode old, TimeSpan after)
     {
-        _replacing.Add(old.Index);
-        var next = Make(old.Index, _trace);
-        StartSafely(next);
-        KeepHouse(next);
+        int copy = old.Index;
+        _replacing.Add(copy);
+        var next = StartSuccessor(copy);
         if (_random.Next(2) == 0)
         {
             _network.Shun(old.Number);
         }
 
-        await TakePlaceAsync(next).ConfigureAwait(false);
         bool isGivenUp = _random.Next(4) == 0;
+        var givesUpAt = isGivenUp ? _time.Now + Outage(3000) : TimeSpan.MaxValue;
+        await UntilAsync(() => _issuer.HasMadeMember(copy) || _time.Now > givesUpAt).ConfigureAwait(false);
         var (stays, goes) = isGivenUp ? (old, next) : (next, old);
-        _nodes[old.Index] = stays;
-        stays.IsSuccessor = false;
+        _successors.Remove(copy);
+        _nodes[copy] = stays;
+        _issuer.SetLeaving(copy, goes);
         _network.Welcome(stays.Number);
         if (_random.Next(3) == 0)
         {
             goes.Wipe();
-            _time.After(TimeSpan.FromMilliseconds(_random.Next(500)), () => StartSafely(goes));
+            _time.After(Outage(500), () => StartSafely(goes));
         }
 
         await Pause.ForAsync(after, _time, CancellationToken.None).ConfigureAwait(false);
         goes.IsRetired = true;
         goes.Crash(power: false);
-
-        // As Supervisor.ReplaceAsync: with an empty disk it may have taken the place again.
-        await TakePlaceAsync(stays).ConfigureAwait(false);
-        _replacing.Remove(old.Index);
+        _issuer.SetLeaving(copy, null);
+        await UntilAsync(() => _issuer.HasMadeMember(copy)).ConfigureAwait(false);
+        _replacing.Remove(copy);
         Replaced += isGivenUp ? 0 : 1;
     }
 
-    private async Task TakePlaceAsync(StorageNode node)
+    private async Task UntilAsync(Func<bool> condition)
     {
-        for (int group = 0; group < _shape.Groups;)
+        while (!condition())
         {
-            try
-            {
-                int g = group;
-                await _network.Call(Operator, node.Number, () => node.Handler(g, async (copy, ct) =>
-                {
-                    foreach (var each in g == 0 ? node.Groups : [])
-                    {
-                        each.RequireCopied();
-                    }
-
-                    await copy.TakePlaceAsync(ct).ConfigureAwait(false);
-                    return true;
-                }), null, CancellationToken.None).ConfigureAwait(false);
-
-                // As SegmentGrpcService.TakePlace: all at the same time.
-                group = ++group == _shape.Groups && !(node.IsUp && node.Groups.All(c => c.Ledger.HoldsPlace)) ? 0 : group;
-            }
-            catch (RpcException)
-            {
-                await Pause.ForAsync(TimeSpan.FromMilliseconds(_random.Next(50, 500)), _time, CancellationToken.None).ConfigureAwait(false);
-                StartSafely(node);
-            }
+            await Pause.ForAsync(TimeSpan.FromMilliseconds(_random.Next(50, 300)), _time, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
@@ -493,6 +566,8 @@ public sealed partial class Schedule
         _snapshots.MakeNoMore();
         _network.LossPerMille = 0;
         _network.Split();
+        _network.Mend();
+        _network.CutOff(Issuer.Number, false);
         _archived?.MakePeace();
         foreach (var node in _processes.All)
         {

@@ -4,7 +4,7 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Simulation;
 
 /// <summary>Looks at every copy after every event.</summary>
-internal sealed class Watch(StorageNode[] nodes, Truth truth)
+internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, Truth truth)
 {
     private const ulong FirstRecord = 0x1000000;
     private readonly Dictionary<(int Node, int Group), Seen> _seen = [];
@@ -13,15 +13,14 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
     /// <exception cref="SimulationException">One does.</exception>
     public void Look()
     {
-        foreach (var node in nodes)
+        durability.Look();
+        foreach (var node in processes.All)
         {
             foreach (var group in node.Disk is { IsDead: false } ? node.Groups : [])
             {
                 var (epoch, scl, applied, vdl, horizon) = group.Ledger.Positions();
-                _seen.TryGetValue((node.Index, group.Group), out var before);
-                ulong cut = group.Ledger.IsSettled ? epoch
-                    : before.Disks == node.Disks ? before.CutEpoch
-                    : group.Ledger.State().Truncations.Select(t => t.Epoch).DefaultIfEmpty().Max();
+                _seen.TryGetValue((node.Number, group.Group), out var before);
+                ulong cut = group.Ledger.TruncationEpoch;
 
                 // It is told no higher than what is applied, which a crash takes back.
                 ulong highest = before.Disks == node.Disks && before.Horizon >= FirstRecord ? Math.Max(before.Horizon, horizon) : horizon;
@@ -46,7 +45,7 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
                     Require(applied <= truth.End || applied < FirstRecord || applied <= truth.Pinned.Max, $"{who} has applied {applied:X}; durable is {truth.End:X}");
                 }
 
-                _seen[(node.Index, group.Group)] = new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, highest, node.IsDamaged);
+                _seen[(node.Number, group.Group)] = new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, highest, node.IsDamaged);
             }
         }
     }
@@ -73,7 +72,7 @@ internal sealed class Watch(StorageNode[] nodes, Truth truth)
     /// <summary>The first copy that is not whole, and why; null: all are.</summary>
     public string? WhatIsNotWhole()
     {
-        foreach (var node in nodes)
+        foreach (var node in processes.Configured)
         {
             if (!node.IsUp)
             {

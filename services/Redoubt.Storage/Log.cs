@@ -116,8 +116,14 @@ internal static partial class Log
     [LoggerMessage(50, LogLevel.Information, "group {Group}: snapshot '{Name}' pins {At}")]
     public static partial void Pinned(this ILogger log, int group, string name, Lsn at);
 
-    [LoggerMessage(54, LogLevel.Information, "group {Group}: copy {Copy} is held by disk {Id} at {Address} (membership epoch {Epoch})")]
-    public static partial void MemberLearned(this ILogger log, int group, int copy, string id, string address, ulong epoch);
+    [LoggerMessage(54, LogLevel.Information, "group {Group}: configuration {Generation} is stored; disk {Disk} is {Standing}")]
+    public static partial void Configured(this ILogger log, int group, ulong generation, string disk, string standing);
+
+    [LoggerMessage(80, LogLevel.Information, "issued {Configuration}")]
+    public static partial void Issued(this ILogger log, string configuration);
+
+    [LoggerMessage(81, LogLevel.Error, "no configuration can be issued with {File}: {Error}")]
+    public static partial void IssuerFailed(this ILogger log, string file, string error);
 
     [LoggerMessage(52, LogLevel.Information, "group {Group}: begins with {Source}")]
     public static partial void Seeded(this ILogger log, int group, string source);

@@ -21,8 +21,8 @@ public sealed record StorageOptions
 
     public string Zone { get; init; } = "";
 
-    /// <summary><c>REDOUBT_SUCCESSOR</c>: another process holds this copy until this one is told to take its place.</summary>
-    public bool IsSuccessor { get; init; }
+    /// <summary>This process issues the volume's configurations, and keeps their record there; null: the operator or the supervisor does.</summary>
+    public string? IssuerFile { get; init; }
 
     /// <summary>gRPC and raw streams.</summary>
     public required IPEndPoint Listen { get; init; }
@@ -142,7 +142,7 @@ public sealed record StorageOptions
             PgVersion = volume.PgVersion,
             Segments = [.. volume.Segments.Select(segment => segment.Address)],
             Tls = volume.Tls,
-            IsSuccessor = s.Number("REDOUBT_SUCCESSOR", 0, 1, 0) == 1,
+            IssuerFile = s.Optional("REDOUBT_ISSUER_FILE"),
             LogRetentionBytes = (long)s.Number("REDOUBT_LOG_RETENTION_MB", 0, int.MaxValue, 1024) << 20,
             LogFileBytes = s.Number("REDOUBT_LOG_FILE_MB", MinLogFileBytes >> 20, 1024, 16) << 20,
             BlockCacheBytes = (long)s.Number("REDOUBT_PAGE_CACHE_MB", 1, 1 << 20, 48) << 20,

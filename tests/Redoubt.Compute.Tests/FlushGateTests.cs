@@ -82,14 +82,6 @@ public sealed class FlushGateTests : IDisposable
         Assert.Equal(0u, DurableWrites());
     }
 
-    [Theory]
-    [InlineData(new ulong[] { 0, 0, 0, 50, 60, 70 }, 3, 50)]
-    [InlineData(new ulong[] { 0, 0, 0, 0, 60, 70 }, 3, 0)]
-    [InlineData(new ulong[] { 9 }, 1, 9)]
-    [InlineData(new ulong[] { 40, 10, 30 }, 2, 30)]
-    public void The_lease_counts_from_what_enough_copies_have_confirmed(ulong[] confirmed, int enough, ulong at) =>
-        Assert.Equal(at, VolumeWriter.ConfirmedByEnough(confirmed, enough));
-
     private uint DurableWrites()
     {
         using var file = File.OpenHandle(_file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);

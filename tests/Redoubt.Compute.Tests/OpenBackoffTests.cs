@@ -77,17 +77,21 @@ public class OpenBackoffTests
 
         public int Group => 0;
 
-        public void Follow(Member member) => throw new NotSupportedException();
+        public void Follow(VolumeConfiguration? configuration)
+        {
+        }
+
+        public Task<SegmentState> ConfigureAsync(VolumeConfiguration configuration, CancellationToken cancellationToken) => throw new NotSupportedException();
 
         public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) => State();
 
-        public Task<SegmentState> OpenEpochAsync(ulong epoch, CancellationToken cancellationToken)
+        public Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken)
         {
             _epoch = epoch;
             return State();
         }
 
-        public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken)
+        public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, ulong generation, CancellationToken cancellationToken)
         {
             if (Races == 0)
             {
@@ -104,7 +108,11 @@ public class OpenBackoffTests
         public IAsyncEnumerable<LogPosition> FetchPositionsAsync(ulong epoch, ulong from, ulong to, CancellationToken cancellationToken) =>
             AsyncEnumerable.Empty<LogPosition>();
 
-        private Task<SegmentState> State() => Task.FromResult(new SegmentState { Segment = new SegmentId { Group = 0 }, Epoch = _epoch });
+        private Task<SegmentState> State()
+        {
+            var first = TestConfigurations.First(VolumeShape.ForCopies(1));
+            return Task.FromResult(new SegmentState { Segment = new SegmentId { Group = 0 }, Epoch = _epoch, Configuration = first, Vote = first.VoteOf("d0") });
+        }
     }
 
     private sealed class Counter : IVolumeOpenerEvents

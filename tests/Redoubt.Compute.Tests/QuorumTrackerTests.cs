@@ -1,6 +1,8 @@
 using CsCheck;
 using Redoubt.Compute.Shipping;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Tests;
 
@@ -9,13 +11,13 @@ public class QuorumTrackerTests
     [Fact]
     public void The_vdl_moves_when_the_fourth_of_six_has_a_record()
     {
-        var tracker = new QuorumTracker(VolumeShape.ForCopies(6), 100, [100]);
+        var tracker = Tracker(VolumeShape.ForCopies(6), 100, [100]);
         tracker.Add(200, 1);
-        Assert.False(tracker.Acknowledge(0, 0, 200));
-        Assert.False(tracker.Acknowledge(0, 1, 200));
-        Assert.False(tracker.Acknowledge(0, 2, 200));
+        Assert.False(tracker.Acknowledge(0, Member(0), 200));
+        Assert.False(tracker.Acknowledge(0, Member(1), 200));
+        Assert.False(tracker.Acknowledge(0, Member(2), 200));
         Assert.Equal(100u, tracker.Vdl);
-        Assert.True(tracker.Acknowledge(0, 5, 200));
+        Assert.True(tracker.Acknowledge(0, Member(5), 200));
         Assert.Equal(200u, tracker.Vdl);
         Assert.Equal(200u, tracker.GroupVdl(0));
     }
@@ -23,12 +25,12 @@ public class QuorumTrackerTests
     [Fact]
     public void A_record_of_two_groups_counts_when_both_have_it_and_holds_up_later_ones()
     {
-        var tracker = new QuorumTracker(VolumeShape.ForCopies(1, 2), 100, [100, 90]);
+        var tracker = Tracker(VolumeShape.ForCopies(1, 2), 100, [100, 90]);
         tracker.Add(200, 0b11);
         tracker.Add(300, 0b10);
-        Assert.False(tracker.Acknowledge(1, 0, 300));
+        Assert.False(tracker.Acknowledge(1, Member(0), 300));
         Assert.Equal(100u, tracker.Vdl);
-        Assert.True(tracker.Acknowledge(0, 0, 200));
+        Assert.True(tracker.Acknowledge(0, Member(0), 200));
         Assert.Equal(300u, tracker.Vdl);
         Assert.Equal(200u, tracker.GroupVdl(0));
         Assert.Equal(300u, tracker.GroupVdl(1));
@@ -37,23 +39,23 @@ public class QuorumTrackerTests
     [Fact]
     public void Positions_inside_a_record_are_durable_but_no_vdl()
     {
-        var tracker = new QuorumTracker(VolumeShape.ForCopies(1, 2), 100, [100, 100]);
-        Assert.False(tracker.Acknowledge(0, 0, 150));
-        Assert.False(tracker.Acknowledge(1, 0, 170));
+        var tracker = Tracker(VolumeShape.ForCopies(1, 2), 100, [100, 100]);
+        Assert.False(tracker.Acknowledge(0, Member(0), 150));
+        Assert.False(tracker.Acknowledge(1, Member(0), 170));
         Assert.Equal((100u, 150u, 170u), (tracker.Vdl, tracker.GroupDurable(0), tracker.GroupDurable(1)));
         tracker.Add(200, 0b11);
-        Assert.False(tracker.Acknowledge(0, 0, 200));
-        Assert.True(tracker.Acknowledge(1, 0, 200));
+        Assert.False(tracker.Acknowledge(0, Member(0), 200));
+        Assert.True(tracker.Acknowledge(1, Member(0), 200));
         Assert.Equal((200u, 200u, 200u), (tracker.Vdl, tracker.GroupVdl(0), tracker.GroupVdl(1)));
     }
 
     [Fact]
     public void The_vdl_never_goes_back_when_a_copy_loses_its_disk()
     {
-        var tracker = new QuorumTracker(VolumeShape.ForCopies(1), 100, [100]);
+        var tracker = Tracker(VolumeShape.ForCopies(1), 100, [100]);
         tracker.Add(200, 1);
-        tracker.Acknowledge(0, 0, 200);
-        tracker.Acknowledge(0, 0, 0);
+        tracker.Acknowledge(0, Member(0), 200);
+        tracker.Acknowledge(0, Member(0), 0);
         Assert.Equal(200u, tracker.Vdl);
     }
 
@@ -63,7 +65,7 @@ public class QuorumTrackerTests
         {
             var random = new Random(seed);
             var shape = VolumeShape.ForCopies(3, groups);
-            var tracker = new QuorumTracker(shape, 0, new ulong[groups]);
+            var tracker = Tracker(shape, 0, new ulong[groups]);
             var records = new List<(ulong End, ulong Mask)>();
             var scl = new ulong[groups, 3];
             ulong end = 0;
@@ -79,7 +81,7 @@ public class QuorumTrackerTests
                 {
                     int g = random.Next(groups), copy = random.Next(3);
                     scl[g, copy] = Math.Max(scl[g, copy], records.Where(r => (r.Mask & (1UL << g)) != 0).Select(r => r.End).DefaultIfEmpty(0UL).OrderBy(_ => random.Next()).First());
-                    tracker.Acknowledge(g, copy, scl[g, copy]);
+                    tracker.Acknowledge(g, Member(copy), scl[g, copy]);
                 }
 
                 ulong expected = 0;
@@ -98,4 +100,55 @@ public class QuorumTrackerTests
                 Assert.Equal(expected, tracker.Vdl);
             }
         });
+
+    [Theory]
+    [InlineData(new ulong[] { 0, 0, 0, 50, 60, 70 }, 50)]
+    [InlineData(new ulong[] { 0, 0, 0, 0, 60, 70 }, 0)]
+    [InlineData(new ulong[] { 9 }, 9)]
+    [InlineData(new ulong[] { 40, 10, 30 }, 30)]
+    public void The_lease_counts_from_what_enough_copies_have_confirmed(ulong[] confirmed, ulong at)
+    {
+        var tracker = Tracker(VolumeShape.ForCopies(confirmed.Length), 100, [100]);
+        for (int copy = 0; copy < confirmed.Length; copy++)
+        {
+            tracker.Acknowledge(0, Member(copy), 100, confirmed[copy]);
+        }
+
+        Assert.Equal(at, tracker.Confirmed(out _));
+    }
+
+    [Fact]
+    public void Acknowledgements_and_confirmations_of_an_older_configuration_count_no_more()
+    {
+        var shape = VolumeShape.ForCopies(3);
+        var tracker = Tracker(shape, 100, [100]);
+        tracker.Add(200, 1);
+        tracker.Acknowledge(0, Member(0), 200, confirmedMs: 5);
+        var next = TestConfigurations.First(shape).Joint(0, "new").Finished();
+        Assert.True(tracker.Learn(next));
+        Assert.False(tracker.Acknowledge(0, SeatOf(1, "d1"), 200, confirmedMs: 6));
+        Assert.False(tracker.Acknowledge(0, Member(2), 200, confirmedMs: 6));
+        Assert.False(tracker.Acknowledge(0, SeatOf(0, "d0"), 200, confirmedMs: 6));
+        Assert.Equal(0UL, tracker.Confirmed(out _));
+        Assert.True(tracker.Acknowledge(0, SeatOf(0, "new"), 200, confirmedMs: 7));
+        Assert.Equal(6UL, tracker.Confirmed(out _));
+
+        Seat SeatOf(int copy, string disk) => tracker.SeatOf(0, copy, new SegmentState { Joined = true, Vote = next.VoteOf(disk) });
+    }
+
+    [Fact]
+    public void A_lease_runs_out_while_a_new_configuration_has_confirmed_nothing()
+    {
+        var lease = new Lease();
+        Assert.False(lease.Update(confirmedMs: 0, lengthMs: 100, nowMs: 500));
+        Assert.True(lease.Update(confirmedMs: 500, lengthMs: 100, nowMs: 510));
+        Assert.False(lease.Update(confirmedMs: 0, lengthMs: 100, nowMs: 600));
+        Assert.True(lease.Update(confirmedMs: 0, lengthMs: 100, nowMs: 601));
+        Assert.False(lease.Update(confirmedMs: 602, lengthMs: 100, nowMs: 603));
+        Assert.Equal((true, 600UL), (lease.IsLost, lease.UntilMs));
+    }
+
+    private static Seat Member(int copy) => new(Generation: 1, copy, InMembers: true, InNext: true);
+
+    private static QuorumTracker Tracker(VolumeShape shape, ulong vdl, ulong[] ends) => new(shape, TestConfigurations.First(shape), vdl, ends);
 }

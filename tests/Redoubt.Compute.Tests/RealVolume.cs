@@ -10,6 +10,7 @@ using Redoubt.Cli.Toolchain;
 using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -32,6 +33,8 @@ internal sealed class RealVolume : IAsyncDisposable
     private readonly IReadOnlyDictionary<string, string> _storageSettings;
     private readonly List<Process> _storage = [];
     private readonly List<RealAgent> _agents = [];
+    private readonly StorageProcess[] _issuersWays;
+    private readonly TestIssuer _issuer;
 
     private RealVolume(VolumeShape shape, int version, string pgBin, string shim, IReadOnlyDictionary<string, string>? storageSettings)
     {
@@ -46,6 +49,8 @@ internal sealed class RealVolume : IAsyncDisposable
         ClusterCertificates.Ensure(_paths, Guid.Parse(_id), DateTimeOffset.UtcNow, isDown: true);
         _ports = FreePorts.Take(shape.Copies);
         _httpPorts = FreePorts.Take(shape.Copies);
+        _issuersWays = [.. Enumerable.Range(0, shape.Copies).Select(Connect)];
+        _issuer = new TestIssuer(_id, shape, _folder, () => [.. _issuersWays.Select(p => new StorageTarget(p.Copy, p.Client))]);
     }
 
     /// <summary>Starts the storage processes.</summary>
@@ -62,6 +67,7 @@ internal sealed class RealVolume : IAsyncDisposable
             volume._storage.Add(volume.LaunchStorage(i));
         }
 
+        volume._issuer.Wake();
         return volume;
     }
 
@@ -167,6 +173,7 @@ internal sealed class RealVolume : IAsyncDisposable
 
         _storage[copy].Dispose();
         _storage[copy] = LaunchStorage(copy);
+        _issuer.Wake();
     }
 
     /// <summary>A copy's data directory.</summary>
@@ -207,6 +214,8 @@ internal sealed class RealVolume : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _issuer.DisposeAsync();
+        Array.ForEach(_issuersWays, p => p.Dispose());
         foreach (var agent in _agents)
         {
             agent.Kill();

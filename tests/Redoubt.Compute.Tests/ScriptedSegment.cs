@@ -6,7 +6,7 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>A segment that answers with the state it is given, and obeys epochs. How real ones behave under faults is the simulation's matter.</summary>
-internal sealed class ScriptedSegment(int copy) : ISegment
+internal sealed class ScriptedSegment(int copy, int copies = 3) : ISegment
 {
     public string Name => $"storage-{copy}";
 
@@ -21,16 +21,19 @@ internal sealed class ScriptedSegment(int copy) : ISegment
 
     public SegmentState State { get; set; } = new() { Segment = new SegmentId() };
 
-    public void Follow(Member member)
+    public void Follow(VolumeConfiguration? configuration)
     {
     }
 
+    public Task<SegmentState> ConfigureAsync(VolumeConfiguration configuration, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("all have the one configuration");
+
     public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) => Answer(State.Epoch);
 
-    public Task<SegmentState> OpenEpochAsync(ulong epoch, CancellationToken cancellationToken) =>
+    public Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken) =>
         epoch > State.Epoch ? Answer(epoch) : Task.FromException<SegmentState>(new StaleEpochException(Name, epoch, $"has {State.Epoch}"));
 
-    public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken)
+    public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, ulong generation, CancellationToken cancellationToken)
     {
         var answer = Answer(truncation.Epoch);
         IsAway |= DiesWhenCut;
@@ -58,6 +61,8 @@ internal sealed class ScriptedSegment(int copy) : ISegment
         }
 
         State.Epoch = epoch;
+        State.Configuration = TestConfigurations.First(VolumeShape.ForCopies(copies));
+        State.Vote = State.Configuration.VoteOf($"d{copy}");
         return Task.FromResult(State.Clone());
     }
 }

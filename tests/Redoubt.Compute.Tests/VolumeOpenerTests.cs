@@ -93,12 +93,12 @@ public class VolumeOpenerTests
         agent.Kill();
         using var process = volume.Connect(0);
         var segment = volume.Segment(process, 0);
-        var granted = await segment.OpenEpochAsync(100, TestContext.Current.CancellationToken);
+        var granted = await segment.OpenEpochAsync(100, 1, TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<TruncationRefusedException>(
-            () => segment.TruncateAsync(new Protocol.V1.Truncation { Epoch = 100 }, granted.Truncations, TestContext.Current.CancellationToken));
+            () => segment.TruncateAsync(new Protocol.V1.Truncation { Epoch = 100 }, granted.Truncations, 1, TestContext.Current.CancellationToken));
     }
 
-    private static ScriptedSegment[] Segments(int copies) => [.. Enumerable.Range(0, copies).Select(c => new ScriptedSegment(c))];
+    private static ScriptedSegment[] Segments(int copies) => [.. Enumerable.Range(0, copies).Select(c => new ScriptedSegment(c, copies))];
 
     private static VolumeOpener Opener(ScriptedSegment[] segments, Silent events) =>
         new(VolumeShape.ForCopies(segments.Length), PgVersion.Pg17, segments, events, TimeProvider.System);

@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Simulation.Volume;
 
 namespace Redoubt.Simulation.Tests;
@@ -38,14 +39,16 @@ public sealed class ScriptedScheduleTests
     });
 
     [Fact]
-    public void A_successor_counts_only_in_the_groups_that_it_has_taken_over() => Run(copies: 3, groups: 2, seeds: 30, (schedule, old) =>
+    public void A_move_that_only_one_group_has_heard_of_loses_no_commit() => Run(copies: 3, groups: 2, seeds: 30, (schedule, old) =>
     {
-        var successor = CopyEverything(schedule, copy: 0);
-        var taken = successor.Groups[0].TakePlaceAsync(CancellationToken.None);
-        schedule.RunUntil(() => taken.IsCompleted, seconds: 5);
-        schedule.RunFor(1);
+        // The configuration that ends the move reaches one group of one copy, and with it the successor's address.
+        var successor = schedule.StartSuccessor(copy: 0);
+        Assert.True(schedule.RunUntil(() => schedule.Issuer.Names(successor), seconds: 10), schedule.Violation);
+        schedule.Network.CutOff(Issuer.Number, true);
+        schedule.Nodes[1].Groups[0].Configure(schedule.Issuer.Newest!.WithAddresses(m => m.Copy == 0 ? successor.Address : ""));
+        schedule.RunFor(0.05);
 
-        // Group 1 still commits on the old process and copy 2. The next writer reaches the successor and copy 1.
+        // The old writer keeps the old process and copy 2. The next writer reaches the successor and copy 1.
         schedule.Network.Sever(old.Number, 1);
         schedule.RunFor(0.2);
         old.Die();
@@ -76,16 +79,62 @@ public sealed class ScriptedScheduleTests
     });
 
     [Fact]
-    public void A_successor_is_no_first_holder_of_a_volume_that_is_still_empty()
+    public void A_move_does_not_end_while_old_members_can_renew_a_fenced_lease() => Run(copies: 6, groups: 1, seeds: 3, (schedule, old) =>
     {
-        SynchronizationContext.SetSynchronizationContext(null);
-        var schedule = new Schedule(seed: 1, shape: VolumeShape.ForCopies(3));
+        old.FallSilent();
         var successor = schedule.StartSuccessor(copy: 0);
-        schedule.Nodes.ToList().ForEach(node => node.Start());
-        Assert.True(schedule.RunUntil(() => schedule.Nodes.All(node => node.HasJoined), seconds: 20), schedule.Violation);
-        schedule.RunFor(10);
-        Assert.False(successor.HasJoined);
-    }
+        Assert.True(schedule.RunUntil(() => schedule.Issuer.Newest!.Next.Count > 0, seconds: 10), schedule.Violation);
+
+        // Three members store the joint configuration, which is enough for the successor to join. The other three keep the writer.
+        schedule.Network.Split(old.Number, 0, 4, 5);
+        schedule.RunFor(8);
+        schedule.StartWriter();
+        schedule.RunFor(12);
+        Assert.False(schedule.Issuer.Names(successor));
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Three_members_of_six_rebuild_lost_disks_until_commits_go_on(int wiped) => Run(copies: 6, groups: 2, seeds: 2, (schedule, _) =>
+    {
+        schedule.Nodes.Take(3).ToList().ForEach(node => node.Crash(power: true));
+        foreach (var node in schedule.Nodes.Take(wiped))
+        {
+            node.Wipe();
+            node.Start();
+        }
+
+        schedule.RunFor(0.5);
+        var writer = Open(schedule);
+        ulong before = schedule.AcknowledgedEnd;
+        Assert.True(schedule.RunUntil(() => writer.Serves && schedule.AcknowledgedEnd > before, seconds: 10), schedule.Violation);
+    });
+
+    [Fact]
+    public void A_new_disk_that_stays_away_does_not_hold_up_the_next_one() => Run(copies: 6, groups: 1, seeds: 2, (schedule, _) =>
+    {
+        schedule.Nodes[0].Wipe();
+        schedule.Nodes[0].Start();
+        Assert.True(schedule.RunUntil(() => schedule.Issuer.Newest!.Next.Count > 0, seconds: 10), schedule.Violation);
+        schedule.Nodes[0].Crash(power: true);
+        schedule.Nodes[1].Wipe();
+        schedule.Nodes[1].Start();
+        Assert.True(schedule.RunUntil(() => schedule.Issuer.Names(schedule.Nodes[1]), seconds: 10), schedule.Violation);
+    });
+
+    [Fact]
+    public void Commits_and_recoveries_go_on_without_the_issuer_in_the_middle_of_a_change() => Run(copies: 3, groups: 2, seeds: 3, (schedule, old) =>
+    {
+        schedule.StartSuccessor(copy: 0);
+        Assert.True(schedule.RunUntil(() => schedule.Nodes[1].Groups[0].Ledger.Generation == 2, seconds: 10), schedule.Violation);
+        schedule.Network.CutOff(Issuer.Number, true);
+        schedule.Issuer.IsPaused = true;
+        old.Die();
+        Open(schedule);
+        ulong before = schedule.AcknowledgedEnd;
+        Assert.True(schedule.RunUntil(() => schedule.AcknowledgedEnd > before, seconds: 5), schedule.Violation);
+    });
 
     [Theory]
     [InlineData(false)]
@@ -135,8 +184,10 @@ public sealed class ScriptedScheduleTests
 
     private static StorageNode CopyEverything(Schedule schedule, int copy)
     {
+        schedule.Issuer.IsPaused = true;
         var successor = schedule.StartSuccessor(copy);
-        Assert.True(schedule.RunUntil(() => successor.Groups.All(group => group.Ledger.HasCopied), seconds: 10), schedule.Violation);
+        ulong end = schedule.AcknowledgedEnd;
+        Assert.True(schedule.RunUntil(() => successor.Groups[0].Ledger.Scl >= end, seconds: 10), schedule.Violation);
         return successor;
     }
 }

@@ -13,17 +13,23 @@ public sealed class SimulationTests
         Assert.True(
             result.Failures.Count == 0,
             string.Join('\n', result.Failures.Take(10).Select(f => $"./redoubt simulate --seed {f.Seed}: {f.Violation}")));
+        Assert.Empty(result.Missed(Profile.Full));
         Assert.True(
             result.Acknowledged > 100 * schedules && result.Opened > 2 * schedules && result.Reads > 20 * schedules && result.Faults > 10 * schedules && result.Believed > 100 * schedules && result.LeasesLost > schedules / 20 && result.Restored > schedules,
             $"from seed {first}: the schedules did too little: {result.Acknowledged} records, {result.Opened} writers, {result.Reads} reads, {result.Faults} faults, {result.Believed} times believed, {result.LeasesLost} leases lost, {result.Restored} moments restored");
     }
 
-    [Theory]
-    [InlineData(1848)] // the model loses track of trimmed log while a base is written
-    [InlineData(2896)] // a copy whose log has rotted says where a group ends in a snapshot
-    [InlineData(8563)] // pages come from a peer that are older than the log that is left
-    [InlineData(9929)] // a dead writer's late request fences its successor
-    public void What_a_long_run_found_stays_mended(int seed) => Assert.Null(new Schedule(seed).Run());
+    [Fact]
+    public void Every_promise_holds_through_many_recoveries_and_every_coverage_goal_is_reached()
+    {
+        int schedules = Tier.IsSoak ? 50_000 : Tier.IsQuick ? 500 : 1500, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Light);
+        Assert.True(
+            result.Failures.Count == 0,
+            string.Join('\n', result.Failures.Take(10).Select(f => $"./redoubt simulate --profile light --seed {f.Seed}: {f.Violation}")));
+        Assert.Empty(result.Missed(Profile.Light));
+        Assert.InRange(result.Opened, 5 * schedules, long.MaxValue);
+    }
 
     [Fact]
     public void A_seed_is_one_history()

@@ -26,34 +26,6 @@ public sealed class LedgerSafetyTests
         Assert.Throws<SegmentNotReadyException>(() => test.Ledger.Enter(new TestLedger.Writer(1)));
     }
 
-    [Fact]
-    public void A_successor_does_not_join_before_it_holds_the_place_not_after_a_restart_either()
-    {
-        using var test = new TestLedger(isNew: false);
-        var candidate = test.Ledger.Candidate(takesOver: false);
-        test.Ledger.Learn([new Truncation { Epoch = 1 }], "a peer");
-        test.Append(null, test.Frame(1, 0, Begin + 100));
-        test.Ledger.LearnedPins();
-        Assert.False(test.Ledger.Join(1, [(Begin + 100, 1)]));
-        test.Restart();
-        Assert.Equal((false, true), (test.Ledger.IsJoined(), test.Ledger.HasCopied));
-
-        test.Ledger.Learn([candidate]);
-        test.Ledger.LearnedPins();
-        Assert.True(test.Ledger.Join(1, [(Begin + 100, 1)]));
-    }
-
-    [Theory]
-    [InlineData("a", false)]
-    [InlineData("b", true)]
-    public void Of_two_disks_that_took_a_place_in_the_same_epoch_only_the_winner_is_a_member(string id, bool isMember)
-    {
-        using var test = new TestLedger();
-        test.Ledger.Learn([new Member { Copy = 1, Epoch = 3, Id = "b" }]);
-        var answer = new SegmentState { Joined = true, Place = 3, Members = { new Member { Copy = 1, Epoch = 3, Id = id } } };
-        Assert.Equal(isMember, test.Ledger.IsMember(1, answer));
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -166,8 +166,7 @@ public sealed class LedgerTests
     [Fact]
     public void A_copy_that_starts_as_others_have_opened_a_new_volume_takes_its_writer()
     {
-        using var test = new TestLedger(isNew: false);
-        test.Ledger.BeginVolume(1);
+        using var test = new TestLedger();
         test.Ledger.Truncate(new TruncationPoint(1, 0, 0), []);
         test.Append(null, test.Frame(1, 0, Begin + 100));
         Assert.Equal(Begin + 100, test.Ledger.Scl);
@@ -177,11 +176,11 @@ public sealed class LedgerTests
     public void A_copy_that_joins_need_not_reach_log_that_a_truncation_has_cut_since()
     {
         using var test = new TestLedger(isNew: false);
-        test.Ledger.LearnedPins();
-        Assert.False(test.Ledger.Join(2, [(Begin + 300, 1)]));
+        test.Ledger.LearnedPins(2);
+        Assert.False(test.Ledger.Join(2, 2, [(Begin + 300, 1)]));
         Assert.Null(test.Ledger.IsJoined()); // it does not know yet which log of epoch 1 counts
         test.Ledger.Learn([new() { Epoch = 1 }], "a peer");
-        Assert.False(test.Ledger.Join(2, [(Begin + 300, 1), (Begin + 100, 1)]));
+        Assert.False(test.Ledger.Join(2, 2, [(Begin + 300, 1), (Begin + 100, 1)]));
         Assert.False(test.Ledger.IsJoined());
         test.Ledger.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 200, GroupEnd = Begin + 100 }], "a peer");
         test.Append(null, test.Frame(1, 0, Begin + 100));
@@ -194,9 +193,9 @@ public sealed class LedgerTests
     public void A_copy_that_joins_need_not_reach_log_of_a_peer_that_has_not_heard_of_its_truncation()
     {
         using var test = new TestLedger(isNew: false);
-        test.Ledger.LearnedPins();
+        test.Ledger.LearnedPins(2);
         test.Ledger.Learn([new() { Epoch = 1 }, new() { Epoch = 2, Above = Begin + 200, GroupEnd = Begin + 100 }], "a peer");
-        Assert.False(test.Ledger.Join(2, [(Begin + 300, 1), (Begin + 100, 2)]));
+        Assert.False(test.Ledger.Join(2, 2, [(Begin + 300, 1), (Begin + 100, 2)]));
         test.Append(null, test.Frame(1, 0, Begin + 100));
         Assert.True(test.Ledger.IsJoined());
     }

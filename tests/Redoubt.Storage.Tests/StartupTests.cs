@@ -215,6 +215,7 @@ public sealed class StartupTests
             ["REDOUBT_VOLUME"] = Guid.NewGuid().ToString(),
             ["REDOUBT_DATA_DIR"] = folder,
             ["REDOUBT_INDEX"] = "0",
+            ["REDOUBT_ISSUER_FILE"] = Path.Combine(folder, "membership"),
             ["REDOUBT_COPIES"] = "1",
             ["REDOUBT_TLS"] = "off",
             ["REDOUBT_PG_VERSION"] = "17",

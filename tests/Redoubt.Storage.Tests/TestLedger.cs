@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -28,11 +29,13 @@ internal sealed class TestLedger : IDisposable
         _disk = disk ?? RealDisk.Instance;
         Directory.CreateDirectory(_folder);
         Ledger = Open();
-        if (isNew)
-        {
-            Ledger.BeginVolume(0);
-        }
+        var joint = TestConfigurations.First(VolumeShape.ForCopies(copies)).Joint(_context.Options.Index, Ledger.DiskId);
+        Configuration = isNew ? joint.Finished() : joint;
+        Ledger.Configure(Configuration);
     }
+
+    /// <summary>What it was given at first: it is a member of a new volume, or else is to replace one.</summary>
+    public VolumeConfiguration Configuration { get; }
 
     public SegmentLedger Ledger { get; private set; }
 

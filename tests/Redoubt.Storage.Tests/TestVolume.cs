@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Grpc.Net.Client;
 using Redoubt.Cli.Local;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -16,6 +17,8 @@ internal sealed class TestVolume : IAsyncDisposable
     private readonly StorageServer?[] _servers;
     private readonly GrpcChannel?[] _channels;
     private readonly int[] _ports;
+    private readonly TestIssuer _issuer;
+    private bool _issues;
 
     private TestVolume(VolumeShape shape, Func<StorageOptions, StorageOptions> change, bool tls)
     {
@@ -26,6 +29,8 @@ internal sealed class TestVolume : IAsyncDisposable
         _servers = new StorageServer?[shape.Copies];
         _channels = new GrpcChannel?[shape.Copies];
         _ports = FreePorts.Take(shape.Copies);
+        _issuer = new TestIssuer(
+            Volume, shape, _root, () => [.. _channels.Index().Where(c => c.Item is not null).Select(c => new StorageTarget(c.Index, new(c.Item)))]);
     }
 
     public VolumeShape Shape { get; }
@@ -48,12 +53,11 @@ internal sealed class TestVolume : IAsyncDisposable
             await volume.StartAsync(i);
         }
 
-        for (int i = 0; i < copies && untilJoined; i++)
+        if (untilJoined)
         {
-            for (int g = 0; g < groups; g++)
-            {
-                await Until(async () => (await volume.StateAsync(i, g)).Joined, $"storage-{i} joins");
-            }
+            volume._issues = true;
+            volume._issuer.Wake();
+            await volume._issuer.Settled.WaitAsync(TimeSpan.FromSeconds(60));
         }
 
         return volume;
@@ -89,6 +93,10 @@ internal sealed class TestVolume : IAsyncDisposable
     {
         _servers[index] = await StorageServer.StartAsync(Options(index));
         _channels[index] = Channel(index, HasTls ? TlsIdentity.Open(Certificates.Compute, Volume) : null);
+        if (_issues)
+        {
+            _issuer.Wake();
+        }
     }
 
     /// <summary>A gRPC channel to a copy.</summary>
@@ -164,6 +172,7 @@ internal sealed class TestVolume : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await _issuer.DisposeAsync();
         for (int i = 0; i < _servers.Length; i++)
         {
             await StopAsync(i);

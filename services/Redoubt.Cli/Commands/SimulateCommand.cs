@@ -14,16 +14,22 @@ internal static class SimulateCommand
         var seed = new Option<int?>("--seed") { Description = "Of the first schedule; by chance when not given." };
         var schedules = new Option<int?>("--schedules") { Description = "How many, with consecutive seeds; 1 with --seed, else 500." };
         var trace = new Option<bool>("--trace") { Description = "Prints what happens in one schedule, line by line." };
+        var profile = new Option<string>("--profile")
+        {
+            Description = "full: long histories with trimming and the archive. light: short ones with many recoveries.",
+            DefaultValueFactory = _ => "full",
+        };
+        profile.AcceptOnlyFromAmong("full", "light");
         var command = new Command(
             "simulate", "Runs the storage protocol under the deterministic simulator; prints the seed of what fails.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {
-            seed, schedules, trace,
+            seed, schedules, profile, trace,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(trace), cancellation));
+        command.SetAction((parsed, cancellation) => RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(profile)!, parsed.GetValue(trace), cancellation));
         return command;
     }
 
-    private static async Task<int> RunAsync(int? seed, int? schedules, bool trace, CancellationToken cancellation)
+    private static async Task<int> RunAsync(int? seed, int? schedules, string profile, bool trace, CancellationToken cancellation)
     {
         string project = Path.Combine(RepositoryLayout.Root, "services", "Redoubt.Simulation");
         if (await RunProcessAsync(["build", project, "-c", "Release", "--nologo", "-v", "q", "-clp:NoSummary"], cancellation) != 0)
@@ -34,6 +40,8 @@ internal static class SimulateCommand
         return await RunProcessAsync(
             [
                 Path.Combine(project, "bin", "Release", "net10.0", "Redoubt.Simulation.dll"),
+                "--profile",
+                profile,
                 .. seed is { } s ? ["--seed", s.ToString(CultureInfo.InvariantCulture)] : Array.Empty<string>(),
                 .. schedules is { } n ? ["--schedules", n.ToString(CultureInfo.InvariantCulture)] : Array.Empty<string>(),
                 .. trace ? ["--trace"] : Array.Empty<string>(),

@@ -95,13 +95,13 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?)$")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|certificates|restore|supervisor)\.log(\.1)?$")]
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|certificates|membership|restore|supervisor)\.log(\.1)?$")]
     private static partial Regex LogFileName();
 
     [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|server|source)$")]
     private static partial Regex TlsEntry();
 
-    [GeneratedRegex(@"^(cluster\.json\.new|(restore\.json|declared\.json|parameters\.conf|cache-size)(\.new)?"
+    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|membership)\.json|parameters\.conf|cache-size)(\.new)?"
         + @"|supervisor\.lock|control\.sock|volume-created)$")]
     private static partial Regex ClusterFile();
 }

@@ -57,6 +57,9 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>Exists once the cluster has had a database: empty storage folders are lost disks from then on.</summary>
     public string VolumeMarker => Path.Combine(Folder, "volume-created");
 
+    /// <summary>The newest configuration of the volume that the supervisor has issued.</summary>
+    public string Membership => Path.Combine(Folder, "membership.json");
+
     /// <summary>Folder of the logs, one a process.</summary>
     public string Logs => Path.Combine(Folder, "logs");
 

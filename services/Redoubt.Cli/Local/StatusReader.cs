@@ -110,7 +110,7 @@ internal sealed class StatusReader : IDisposable
     }
 
     /// <summary>Whether anybody listens, without the cost of a failed request.</summary>
-    private static async Task<bool> IsListeningAsync(ManagedProcess process)
+    public static async Task<bool> IsListeningAsync(ManagedProcess process)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         using var attempt = new SocketAsyncEventArgs { RemoteEndPoint = IPEndPoint.Parse(process.Is.Http) };

@@ -1,15 +1,11 @@
-using Grpc.Core;
-using Redoubt.Cli.Verify;
-using Redoubt.Protocol;
-
 namespace Redoubt.Cli.Local;
 
-/// <content>A storage process gives its place to a new one at another address, with another folder (docs/decisions/0042).</content>
+/// <content>A storage process gives its place to a new one at another address, with another folder (docs/decisions/0115).</content>
 internal sealed partial class Supervisor
 {
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(300);
     private readonly SemaphoreSlim _replacing = new(1);
-    private ManagedProcess? _successor;
+    private volatile ManagedProcess? _successor;
 
     /// <summary>Starts a new process for a copy, waits until it has copied everything while the old one serves, and lets it take over.</summary>
     /// <param name="target">storage-N.</param>
@@ -39,7 +35,7 @@ internal sealed partial class Supervisor
             Change(_spec with { Replacing = target });
             var successor = _successor = new ManagedProcess(next, _spawner, log);
             await successor.StartAsync();
-            await TakePlaceAsync(successor);
+            await AwaitMemberAsync(successor);
 
             Change(_spec with { Folders = new Dictionary<string, string>(_spec.Folders ?? new Dictionary<string, string>()) { [target] = Path.GetFileName(next.DataDir) } });
             _processes = [.. _processes.Select(p => p == old ? successor : p)];
@@ -48,7 +44,7 @@ internal sealed partial class Supervisor
             {
                 process.Become(process.Is with
                 {
-                    Environment = new Dictionary<string, string>(process.Is.Environment) { ["REDOUBT_SEGMENTS"] = next.Environment["REDOUBT_SEGMENTS"], ["REDOUBT_SUCCESSOR"] = "0" },
+                    Environment = new Dictionary<string, string>(process.Is.Environment) { ["REDOUBT_SEGMENTS"] = next.Environment["REDOUBT_SEGMENTS"] },
                 });
             }
 
@@ -60,8 +56,9 @@ internal sealed partial class Supervisor
         {
             if (_successor is { } failed)
             {
-                _successor = null;
+                // In this order: the issuer takes the disk of a process that it is not told of for lost.
                 await failed.StopAsync(StoragePatience);
+                _successor = null;
             }
 
             _ = SettleAsync();
@@ -85,7 +82,7 @@ internal sealed partial class Supervisor
                 {
                     if (e.Message != said)
                     {
-                        holder.Note($"it does not hold its copy's place yet: {said = e.Message}");
+                        holder.Note($"it is not a member yet: {said = e.Message}");
                     }
 
                     await Task.Delay(AskAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -98,13 +95,10 @@ internal sealed partial class Supervisor
         }
     }
 
-    /// <summary>
-    /// The process that the cluster is made of takes the place once more when the other one has ended: that may have lost its disk meanwhile, begun anew, and taken the place
-    /// from whoever held it. Only then the other disk goes.
-    /// </summary>
+    /// <summary>The copy's other disks go once the process that the cluster is made of is the member.</summary>
     private async Task SettleAsync(ManagedProcess holder)
     {
-        await TakePlaceAsync(holder);
+        await AwaitMemberAsync(holder);
         foreach (string folder in Directory.GetDirectories(Path.GetDirectoryName(holder.Is.DataDir)!)
             .Where(f => f != holder.Is.DataDir && Path.GetFileName(f).Split('.')[0] == holder.Is.Name))
         {
@@ -130,41 +124,35 @@ internal sealed partial class Supervisor
                 ["REDOUBT_DATA_DIR"] = folder,
                 ["REDOUBT_HTTP_LISTEN"] = http,
                 ["REDOUBT_LISTEN"] = listen,
-                ["REDOUBT_SUCCESSOR"] = "1",
                 ["REDOUBT_SEGMENTS"] = old.Environment["REDOUBT_SEGMENTS"].Replace($"{old.Name}={old.Endpoint}", $"{old.Name}={endpoint}", StringComparison.Ordinal),
             },
         };
     }
 
-    private async Task TakePlaceAsync(ManagedProcess process)
+    private (IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor) StorageProcesses()
     {
-        var next = process.Is;
-        using var client = new StorageClient(next.Name, next.Endpoint!, _paths.Identity(_spec));
-        while (true)
+        // In this order: a successor is among the processes before it stops being one.
+        var successor = _successor;
+        return (_processes.FindAll(p => p.Is.Role == "storage"), successor);
+    }
+
+    private async Task AwaitMemberAsync(ManagedProcess process)
+    {
+        try
         {
-            try
+            while (!await _issuer.IsMemberAsync(process, _stop.Token))
             {
-                await client.TakePlaceAsync(_spec.Volume.ToString("D"), _stop.Token);
-                return;
-            }
-            catch (RpcException e) when (_stop.IsCancellationRequested)
-            {
-                throw new CliException($"The cluster stops, and {next.Name} stays as it was ({e.Status.Detail}).");
-            }
-            catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
-            {
-                // It starts, or copies.
                 if (process.State == "failed")
                 {
-                    throw new CliException($"The process that is to have the place does not start; see {_paths.LogOf(Path.GetFileName(next.DataDir))}");
+                    throw new CliException($"The process that is to have the place does not start; see {_paths.LogOf(Path.GetFileName(process.Is.DataDir))}");
                 }
-            }
-            catch (RpcException e)
-            {
-                throw new CliException($"{next.Name} cannot take the place: {e.Status.Detail}");
-            }
 
-            await Task.Delay(AskAgain, _stop.Token);
+                await Task.Delay(AskAgain, _stop.Token);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CliException($"The cluster stops, and {process.Is.Name} stays as it was.");
         }
     }
 }

@@ -29,6 +29,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private readonly Task _certificates;
     private readonly Task _hydration;
     private readonly ReadPort _reads;
+    private readonly LocalIssuer _issuer;
+    private readonly Task _issuing;
 
     private Supervisor(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess.Definition> definitions, int port, FileStream held)
     {
@@ -46,6 +48,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
         _reads = new ReadPort(spec.ReadPort, FreshReplicasAsync);
+        _logs.Add(new LogFile(paths.LogOf("membership")));
+        _issuer = new LocalIssuer(spec, paths, StorageProcesses, _logs[^1]);
+        _issuing = Task.Run(() => _issuer.RunAsync(_stop.Token));
         _hydration = Task.CompletedTask;
         if (spec.RestoredFrom is not null)
         {
@@ -191,6 +196,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await _stop.CancelAsync();
         await _certificates;
         await _hydration;
+        await _issuing;
         await _replacing.WaitAsync(); // whoever has it ends now
         _status.Dispose();
         _http.Dispose();

@@ -32,10 +32,6 @@ internal sealed class StorageClient : IDisposable
     public async Task<SegmentState> StateAsync(SegmentId segment, CancellationToken cancellation) =>
         await _client.GetStateAsync(segment, deadline: DateTime.UtcNow.AddSeconds(5), cancellationToken: cancellation);
 
-    /// <summary>Makes it the holder of its copy, instead of the process that was.</summary>
-    public async Task TakePlaceAsync(string volume, CancellationToken cancellation) =>
-        await _client.TakePlaceAsync(new TakePlaceRequest { Volume = volume }, deadline: DateTime.UtcNow.AddSeconds(30), cancellationToken: cancellation);
-
     /// <summary>Checksum of every page at <paramref name="at"/>, in key order.</summary>
     public async Task<List<(PageKey Key, uint Crc)>> ChecksumsAsync(SegmentId segment, ulong epoch, GroupPosition at, CancellationToken cancellation)
     {

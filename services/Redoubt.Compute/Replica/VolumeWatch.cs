@@ -3,6 +3,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -201,10 +202,13 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         var points = await Task.WhenAll(_copies.Select(async group =>
         {
             var replies = await Task.WhenAll(group.Where(c => c.IsHeard).Select(c => LocateAsync(c, at, control: false, cancellationToken))).ConfigureAwait(false);
-            ulong[] ends = [.. replies.OfType<LocateLsnReply>().Select(r => r.GroupEnd)];
+            LocateLsnReply[] answers = [.. replies.OfType<LocateLsnReply>()];
+            var configuration = ConfigurationRules.Newest(group.Select(c => c.State).OfType<SegmentState>());
 
             // The group's last entry there is on a write quorum, so a read quorum has a copy that knows it.
-            return ends.Length >= _options.Shape.ReadQuorum ? new GroupPosition(at, ends.Max()) : default;
+            return new Quorum(configuration, _options.Shape, group[0].Segment.Group).IsMet(QuorumKind.Read, answers.Select(r => r.Vote))
+                ? new GroupPosition(at, answers.Max(r => r.GroupEnd))
+                : default;
         })).ConfigureAwait(false);
         return points.Any(p => p.At == 0) ? null : points;
     }
@@ -252,9 +256,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         {
             var reply = await copy.Segment.Process.Client.AttendAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
             copy.Heard(reply);
-            foreach (var member in reply.State.Members)
+            foreach (var each in _copies[copy.Segment.Group])
             {
-                _copies[copy.Segment.Group][member.Copy].Segment.Follow(member);
+                each.Segment.Follow(reply.State.Configuration);
             }
         }
         catch (RpcException)

@@ -1,16 +1,20 @@
 using System.Numerics;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Shipping;
 
 /// <summary>
 /// Turns the copies' SCLs into the VDL: the highest record end such that every record up to it is on a write quorum of every group it belongs to.
-/// Pure; not thread-safe.
+/// Turns their confirmations of the epoch into the start of the lease. Counts under one configuration at a time. Pure; not thread-safe.
 /// </summary>
 public sealed class QuorumTracker
 {
     private readonly VolumeShape _shape;
     private readonly ulong[][] _positions;
+    private readonly ulong[][] _confirmed;
+    private readonly Seat[][] _seats;
     private readonly ulong[] _durable;
     private readonly ulong[] _groupVdl;
     private readonly ulong _all;
@@ -18,11 +22,13 @@ public sealed class QuorumTracker
     // Records not yet durable, oldest first: a ring that grows.
     private (ulong End, ulong Mask)[] _pending = new (ulong, ulong)[1024];
     private int _first;
+    private Quorum[] _quorums;
 
     /// <param name="shape">Copies, quorums, groups.</param>
+    /// <param name="configuration">Under which the volume was opened.</param>
     /// <param name="vdl">Everything up to here is durable.</param>
     /// <param name="groupEnds">Per group: end of its last entry at or below that.</param>
-    public QuorumTracker(VolumeShape shape, ulong vdl, IReadOnlyList<ulong> groupEnds)
+    public QuorumTracker(VolumeShape shape, VolumeConfiguration? configuration, ulong vdl, IReadOnlyList<ulong> groupEnds)
     {
         _shape = shape;
         _all = new GroupRouter(shape.Groups).All;
@@ -31,7 +37,14 @@ public sealed class QuorumTracker
         _groupVdl = [.. groupEnds];
         _durable = [.. groupEnds];
         _positions = [.. groupEnds.Select(_ => new ulong[shape.Copies])];
+        _confirmed = [.. groupEnds.Select(_ => new ulong[shape.Copies])];
+        _seats = [.. groupEnds.Select(_ => new Seat[shape.Copies])];
+        Configuration = configuration;
+        _quorums = [.. groupEnds.Select((_, g) => new Quorum(configuration, shape, g))];
     }
+
+    /// <summary>The newest that was heard.</summary>
+    public VolumeConfiguration? Configuration { get; private set; }
 
     /// <summary>The volume durable LSN. Never goes back.</summary>
     public ulong Vdl { get; private set; }
@@ -76,11 +89,66 @@ public sealed class QuorumTracker
         _pending[(_first + PendingRecords++) & (_pending.Length - 1)] = (end, mask);
     }
 
-    /// <summary>A copy's SCL is <paramref name="scl"/>; may be lower than before (a copy that lost its disk). True when the VDL moved.</summary>
-    public bool Acknowledge(int group, int copy, ulong scl)
+    /// <summary>Takes a newer configuration, and forgets what copies said under the older one. What is durable stays so.</summary>
+    /// <returns>True when it was newer: every copy has to be greeted again.</returns>
+    public bool Learn(VolumeConfiguration? configuration)
     {
+        if (!configuration.IsNewerThan(Configuration))
+        {
+            return false;
+        }
+
+        Configuration = configuration;
+        _quorums = [.. _quorums.Select((_, g) => new Quorum(configuration, _shape, g))];
+        Array.ForEach(_positions, Array.Clear);
+        return true;
+    }
+
+    /// <summary>Where the answer to a greeting counts: nowhere if the copy lacks log that it acknowledged, or is another copy's disk.</summary>
+    public Seat SeatOf(int group, int copy, SegmentState state) =>
+        state.Joined && _quorums[group].SeatOf(state.Vote) is var seat && seat.Copy == copy ? seat : default;
+
+    /// <summary>False when the seat counts nowhere, or is of an older configuration.</summary>
+    public bool IsCurrent(Seat seat) => seat.Counts && seat.Generation == Configuration?.Generation;
+
+    /// <summary>True when the copies of a group that are marked with 1 are a write quorum.</summary>
+    public bool IsWriteQuorum(int group, ReadOnlySpan<ulong> marks) => _quorums[group].Reached(QuorumKind.Write, _seats[group], marks) > 0;
+
+    /// <summary>When a blocking set of every group last confirmed the epoch, ms; 0: not yet under this configuration.</summary>
+    /// <param name="weakest">The group that did so longest ago.</param>
+    public ulong Confirmed(out int weakest)
+    {
+        ulong oldest = ulong.MaxValue;
+        weakest = 0;
+        for (int g = 0; g < _quorums.Length; g++)
+        {
+            ulong at = _quorums[g].Reached(QuorumKind.Blocking, _seats[g], _confirmed[g]);
+            (oldest, weakest) = at < oldest ? (at, g) : (oldest, weakest);
+        }
+
+        return oldest;
+    }
+
+    /// <summary>When a copy last confirmed the epoch, ms; 0: never.</summary>
+    public ulong Confirmed(int group, int copy) => _confirmed[group][copy];
+
+    /// <summary>A copy's SCL is <paramref name="scl"/>; may be lower than before (a copy whose log is damaged). True when the VDL moved.</summary>
+    /// <param name="group">Its group.</param>
+    /// <param name="seat">From its greeting. One that is not current changes nothing.</param>
+    /// <param name="scl">Its gap-free log.</param>
+    /// <param name="confirmedMs">The writer's clock at a time when the copy still obeyed the epoch.</param>
+    public bool Acknowledge(int group, Seat seat, ulong scl, ulong confirmedMs = 0)
+    {
+        if (!IsCurrent(seat))
+        {
+            return false;
+        }
+
+        int copy = seat.Copy;
+        _confirmed[group][copy] = _seats[group][copy] == seat ? Math.Max(_confirmed[group][copy], confirmedMs) : confirmedMs;
+        _seats[group][copy] = seat;
         _positions[group][copy] = scl;
-        ulong durable = _shape.QuorumPosition(_positions[group]);
+        ulong durable = _quorums[group].Reached(QuorumKind.Write, _seats[group], _positions[group]);
         if (durable <= _durable[group])
         {
             return false;

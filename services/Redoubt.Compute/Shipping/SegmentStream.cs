@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
-using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -31,8 +31,8 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     private int _ackBytes;
     private StreamChannel? _channel;
     private volatile Greeted? _greeted;     // the open stream, and who it is to
-    private Member? _place;
-    private ulong _membership;
+    private Seat _seat;                     // as of the last greeting
+    private Vote? _vote;
     private TaskCompletionSource<string> _broken = new();
     private Shipment? _sending;     // what did not fit the socket: the rest of it goes first
     private int _sent;
@@ -51,9 +51,6 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
     /// <summary>True while its stream is open.</summary>
     public bool IsConnected { get; private set; }
-
-    /// <summary>When it was still of this writer's epoch: ms of <see cref="BootClock"/>, as of the newest batch that it had; 0: never.</summary>
-    public ulong ConfirmedMs { get; private set; }
 
     /// <summary>True when it has not acknowledged all that was sent to it.</summary>
     internal bool OwesAcknowledgement => _acknowledged < Volatile.Read(ref _sentEnd);
@@ -247,7 +244,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         (IsTight, IsLow) = ((room & LogStream.TightBit) != 0, room != 0);
         var requests = ReplicaRequests.Of(BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]));
         IsFollowed = (BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]) & LogStream.FollowedBit) != 0;
-        ulong membership = BinaryPrimitives.ReadUInt64LittleEndian(ack[40..]);
+        ulong generation = BinaryPrimitives.ReadUInt64LittleEndian(ack[40..]);
         _acks.AsSpan(whole, _ackBytes - whole).CopyTo(_acks);
         _ackBytes -= whole;
         _heardAt = Environment.TickCount64;
@@ -257,10 +254,9 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             return;
         }
 
-        if (membership != greeted.Membership)
+        if (generation != greeted.Seat.Generation)
         {
-            // Another process holds some copy's place. What that copy acknowledged must be forgotten before this counts.
-            Break(greeted.Channel, "it has learned of another process: it is asked which");
+            Break(greeted.Channel, "it has another configuration now");
             return;
         }
 
@@ -277,7 +273,6 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
         _requests = requests;
         Applied = applied;
-        ConfirmedMs = Math.Max(ConfirmedMs, clock);
         _acknowledged = scl;
         if (_probedEnd != 0 && scl >= _probedEnd)
         {
@@ -289,7 +284,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             }
         }
 
-        writer.Acknowledge(this, greeted.Place, new Lsn(scl));
+        writer.Acknowledge(this, greeted.Seat, new Lsn(scl), clock);
     }
 
     private void PumpLocked()
@@ -395,43 +390,23 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(CallTimeout);
         ulong asked = BootClock.NowMs;
-        var state = await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
+        var state = await Greeting.RunAsync(segment, writer.Volume, writer.Configuration, timeout.Token).ConfigureAwait(false);
         _delay = state.State == "repairing" ? RebuildDelay : _delay;
-        ulong epoch = writer.Volume.Epoch;
-        if (state.Epoch < epoch)
-        {
-            state = await segment.OpenEpochAsync(epoch, timeout.Token).ConfigureAwait(false);
-        }
-
-        if (state.Epoch > epoch)
+        if (state.Epoch > writer.Volume.Epoch)
         {
             writer.Fence(state.Epoch, segment.Name);
             return false;
         }
 
-        var history = writer.Volume.Histories[segment.Group];
-        if (!state.Truncations.Any(t => t.Epoch == epoch))
-        {
-            state = await segment.TruncateAsync(history[^1], [.. history.SkipLast(1)], timeout.Token).ConfigureAwait(false);
-        }
-
-        writer.Learn(segment.Group, state.Members);
-        if (!state.Joined)
-        {
-            // An emptied disk may have this epoch from a copy that is as cut off as this writer. It fetches log from its peers until it counts.
-            throw new SegmentUnavailableException(segment.Name, $"it does not count in quorums yet: {state.Message}");
-        }
-
-        (_place, _membership) = (state.HolderOf(segment.Copy), state.Membership);
+        var (seat, cursor) = writer.Resume(this, state, log);
         lock (_sendLock)
         {
-            _cursor = writer.Resume(this, _place, log, state.Scl);
+            (_seat, _vote, _cursor) = (seat, state.Vote, cursor);
         }
 
         // A copy whose disk is full answers no batch, and still says whom it obeys.
-        ConfirmedMs = Math.Max(ConfirmedMs, asked);
         Applied = state.Applied;
-        writer.Acknowledge(this, _place, new Lsn(state.Scl));
+        writer.Acknowledge(this, seat, new Lsn(state.Scl), asked);
         return true;
     }
 
@@ -446,9 +421,8 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
 
     /// <summary>An open stream.</summary>
     /// <param name="Channel">Its socket.</param>
-    /// <param name="Place">As which member the process at its end holds the copy's place; null: as the first.</param>
-    /// <param name="Membership">What that process had learned of its group's members when it was greeted.</param>
-    private sealed record Greeted(StreamChannel Channel, Member? Place, ulong Membership);
+    /// <param name="Seat">Where its acknowledgements count.</param>
+    private sealed record Greeted(StreamChannel Channel, Seat Seat);
 
     /// <summary>Opens the stream and waits until it breaks; the result says why.</summary>
     private async Task<string> StreamAsync(CancellationToken cancellationToken)
@@ -457,10 +431,10 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         var broken = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_sendLock)
         {
-            if (!writer.IsMember(this, _place))
+            if (!writer.IsCurrent(_seat))
             {
                 channel.Dispose();
-                return "another process holds this copy now";
+                return "the configuration has changed";
             }
 
             _broken = broken;
@@ -468,7 +442,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
             _sentEnd = _probedEnd = 0;
             _heardAt = Environment.TickCount64;
             _channel = channel;
-            _greeted = new Greeted(channel, _place, _membership);
+            _greeted = new Greeted(channel, _seat);
             IsConnected = true;
         }
 
@@ -480,5 +454,5 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     }
 
     /// <summary>Blocking: every acknowledgement that <see cref="AckThread"/> reads would wake the threads of the asynchronous engine too.</summary>
-    private StreamChannel Connect() => segment.OpenStream(LogStream.Magic, writer.Volume.Epoch, (int)CallTimeout.TotalMilliseconds);
+    private StreamChannel Connect() => segment.OpenStream(LogStream.Magic, writer.Volume.Epoch, (int)CallTimeout.TotalMilliseconds, _vote);
 }

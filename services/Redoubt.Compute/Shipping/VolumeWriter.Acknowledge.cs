@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Redoubt.Compute.Volume;
-using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -10,69 +9,77 @@ namespace Redoubt.Compute.Shipping;
 /// <content>What the copies say: moves the quorum and the VDL, reports it, drops what nobody needs any more, sends what was gathered meanwhile.</content>
 public sealed partial class VolumeWriter
 {
-    /// <summary>A copy connects with this SCL: where its sending continues.</summary>
-    /// <exception cref="SegmentUnavailableException">Another process holds its place.</exception>
-    internal long Resume(SegmentStream stream, Member? place, GroupLog log, ulong scl)
+    /// <summary>The newest configuration that a copy has told.</summary>
+    internal VolumeConfiguration? Configuration
     {
-        lock (_gate)
+        get
         {
-            if (!IsMemberLocked(stream, place))
-            {
-                throw new SegmentUnavailableException(stream.Segment.Name, "another process holds this copy now");
-            }
-
-            _quorum.Acknowledge(stream.Segment.Group, stream.Segment.Copy, scl);
-            return log.SequenceAfter(scl);
-        }
-    }
-
-    /// <summary>A copy says who holds which place of its group. What a process acknowledged that was replaced counts no more: whoever follows may lack it.</summary>
-    internal void Learn(int group, IEnumerable<Member> members)
-    {
-        foreach (var member in members)
-        {
-            var stream = _streams[group][member.Copy];
-            stream.Segment.Follow(member);
             lock (_gate)
             {
-                if (!member.IsNewer(_members[group][member.Copy]))
-                {
-                    continue;
-                }
-
-                _members[group][member.Copy] = member;
-                _quorum.Acknowledge(group, (int)member.Copy, 0);
+                return _quorum.Configuration;
             }
-
-            stream.Leave($"{stream.Segment.Name} is another process now");
         }
     }
 
-    /// <summary>False when another process holds the copy than the one that was greeted.</summary>
-    internal bool IsMember(SegmentStream stream, Member? place)
+    /// <summary>A copy has answered a greeting: where its votes count, and where its sending continues.</summary>
+    /// <exception cref="SegmentUnavailableException">They count nowhere.</exception>
+    internal (Seat Seat, long Sequence) Resume(SegmentStream stream, SegmentState state, GroupLog log)
+    {
+        Learn(state.Configuration);
+        lock (_gate)
+        {
+            var seat = _quorum.SeatOf(stream.Segment.Group, stream.Segment.Copy, state);
+            if (!seat.Counts)
+            {
+                throw new SegmentUnavailableException(stream.Segment.Name, $"it does not count in quorums yet: {state.Message}");
+            }
+
+            _quorum.Acknowledge(stream.Segment.Group, seat, state.Scl);
+            return (seat, log.SequenceAfter(state.Scl));
+        }
+    }
+
+    /// <summary>False when the configuration has changed since the greeting.</summary>
+    internal bool IsCurrent(Seat seat)
     {
         lock (_gate)
         {
-            return IsMemberLocked(stream, place);
+            return _quorum.IsCurrent(seat);
         }
     }
 
-    private bool IsMemberLocked(SegmentStream stream, Member? place) => Membership.IsCurrent(place, _members[stream.Segment.Group][stream.Segment.Copy]);
+    private void Learn(VolumeConfiguration? configuration)
+    {
+        bool isNewer;
+        lock (_gate)
+        {
+            isNewer = _quorum.Learn(configuration);
+        }
 
-    internal void Acknowledge(SegmentStream stream, Member? place, Lsn scl)
+        foreach (var stream in _streams.SelectMany(g => g))
+        {
+            stream.Segment.Follow(configuration);
+            if (isNewer)
+            {
+                stream.Leave($"the volume has configuration {configuration!.Generation} now");
+            }
+        }
+    }
+
+    internal void Acknowledge(SegmentStream stream, Seat seat, Lsn scl, ulong confirmedMs)
     {
         int g = stream.Segment.Group;
         ulong moved = 0;
         bool shipped = false;
         lock (_gate)
         {
-            if (_fenced is not null || !IsMemberLocked(stream, place))
+            if (_fenced is not null)
             {
                 return;
             }
 
             // A connecting copy moves the quorum without reporting it; so compare with what was reported, not with what was.
-            _quorum.Acknowledge(g, stream.Segment.Copy, scl.Value);
+            _quorum.Acknowledge(g, seat, scl.Value, confirmedMs);
             TrimLocked(g);
             if (_groups[g].HasGathered && MayShip(g))
             {

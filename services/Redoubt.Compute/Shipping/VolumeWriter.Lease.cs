@@ -8,8 +8,7 @@ namespace Redoubt.Compute.Shipping;
 /// </summary>
 public sealed partial class VolumeWriter
 {
-    private ulong _leaseUntilMs;
-    private bool _leaseLost;
+    private readonly Lease _lease = new();
 
     /// <summary>How long after a confirmation this writer may be believed, ms.</summary>
     public required int LeaseMs { get; init; }
@@ -21,51 +20,34 @@ public sealed partial class VolumeWriter
     public Action<string>? LeaseLost { get; set; }
 
     /// <summary>End of the lease, ms of <see cref="BootClock"/>; 0: it was never held.</summary>
-    public ulong LeaseUntilMs => Volatile.Read(ref _leaseUntilMs);
-
-    /// <summary>When the epoch was last confirmed by enough copies of a group, ms; 0: not yet.</summary>
-    /// <param name="confirmed">When each copy confirmed it last; 0: never. Is sorted.</param>
-    /// <param name="copies">How many must have.</param>
-    internal static ulong ConfirmedByEnough(Span<ulong> confirmed, int copies)
-    {
-        confirmed.Sort();
-        return confirmed[^copies];
-    }
+    public ulong LeaseUntilMs => _lease.UntilMs;
 
     private void KeepLease()
     {
-        int enough = _shape.Copies - _shape.WriteQuorum + 1;
-        ulong oldest = ulong.MaxValue;
-        int weakest = 0;
-        Span<ulong> confirmed = stackalloc ulong[_shape.Copies];
-        for (int g = 0; g < _streams.Length; g++)
+        int weakest, answer;
+        ulong confirmed, now = BootClock.NowMs;
+        lock (_gate)
         {
-            for (int copy = 0; copy < confirmed.Length; copy++)
-            {
-                confirmed[copy] = _streams[g][copy].ConfirmedMs;
-            }
-
-            ulong at = ConfirmedByEnough(confirmed, enough);
-            (oldest, weakest) = at < oldest ? (at, g) : (oldest, weakest);
+            confirmed = _quorum.Confirmed(out weakest);
         }
 
-        if (oldest == 0 || _leaseLost)
+        if (!_lease.Update(confirmed, (ulong)LeaseMs, now))
         {
             return;
         }
 
-        ulong until = oldest + (ulong)LeaseMs;
-        if (until > _leaseUntilMs)
+        if (!_lease.IsLost)
         {
-            Volatile.Write(ref _leaseUntilMs, until);
-            LeaseMoved?.Invoke(until);
+            LeaseMoved?.Invoke(_lease.UntilMs);
+            return;
         }
-        else if (BootClock.NowMs > _leaseUntilMs)
+
+        lock (_gate)
         {
-            _leaseLost = true;
-            int answer = _streams[weakest].Count(s => s.IsConnected && s.ConfirmedMs + (ulong)LeaseMs > BootClock.NowMs);
-            LeaseLost?.Invoke(
-                $"fewer than {enough} copies of group {weakest} have confirmed epoch {Volume.Epoch} for {LeaseMs} ms ({answer} of {_shape.Copies} do), so another primary may have the volume");
+            answer = _streams[weakest].Count(s => s.IsConnected && _quorum.Confirmed(weakest, s.Segment.Copy) + (ulong)LeaseMs > now);
         }
+
+        LeaseLost?.Invoke(
+            $"fewer than {_shape.Copies - _shape.WriteQuorum + 1} copies of group {weakest} have confirmed epoch {Volume.Epoch} for {LeaseMs} ms ({answer} of {_shape.Copies} do), so another primary may have the volume");
     }
 }

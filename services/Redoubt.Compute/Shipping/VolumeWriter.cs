@@ -4,7 +4,6 @@ using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 using Redoubt.Protocol;
-using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Shipping;
@@ -29,7 +28,6 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     private readonly QuorumTracker _quorum;
     private readonly GroupLog[] _groups;
     private readonly SegmentStream[][] _streams;
-    private readonly Member?[][] _members;      // holders of places that were given to other processes
     private readonly long[] _quorumSequence;
     private readonly GroupPosition[] _pagePoints;
     private readonly long _window;
@@ -63,9 +61,8 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         _inFlight = inFlight;
         _timings = timings;
         _logger = logger;
-        _quorum = new QuorumTracker(shape, volume.End.Vdl, volume.End.GroupEnds);
+        _quorum = new QuorumTracker(shape, volume.Configuration, volume.End.Vdl, volume.End.GroupEnds);
         _quorumSequence = new long[shape.Groups];
-        _members = [.. Enumerable.Range(0, shape.Groups).Select(_ => new Member?[shape.Copies])];
         _pagePoints = new GroupPosition[shape.Groups];
         _prompt = new ulong[shape.Groups];
         _prompt.AsSpan().Fill((1UL << shape.WriteQuorum) - 1);
@@ -97,7 +94,16 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     public IReadOnlyList<IReadOnlyList<SegmentStream>> Streams => _streams;
 
     /// <summary>True when commits can reach a write quorum of every group.</summary>
-    public bool HasWriteQuorum => _streams.All(g => g.Count(s => s.IsConnected) >= _shape.WriteQuorum);
+    public bool HasWriteQuorum
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _streams.Index().All(g => _quorum.IsWriteQuorum(g.Index, [.. g.Item.Select(s => s.IsConnected ? 1UL : 0)]));
+            }
+        }
+    }
 
     /// <summary>The volume durable LSN.</summary>
     public ulong Vdl

@@ -27,10 +27,11 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>
     /// <param name="epoch">The caller's.</param>
     /// <param name="timeoutMs">For finding the process, for connecting, and for each send.</param>
+    /// <param name="vote">See <see cref="StreamHello.Vote"/>.</param>
     /// <exception cref="SocketException">The process does not answer.</exception>
-    public StreamChannel OpenStream(uint magic, ulong epoch, int timeoutMs)
+    public StreamChannel OpenStream(uint magic, ulong epoch, int timeoutMs, Vote? vote = null)
     {
-        using var dial = Dial(magic, epoch, timeoutMs);
+        using var dial = Dial(magic, epoch, timeoutMs, vote);
         return dial.Finish(timeoutMs);
     }
 
@@ -38,22 +39,37 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>
     /// <param name="epoch">The caller's.</param>
     /// <param name="timeoutMs">For finding the process, and for each send.</param>
+    /// <param name="vote">See <see cref="StreamHello.Vote"/>.</param>
     /// <exception cref="SocketException">The process cannot be found or reached.</exception>
-    public StreamDial Dial(uint magic, ulong epoch, int timeoutMs) =>
-        new(process.FindAddresses(timeoutMs), new StreamHello(magic, volume, group, epoch), timeoutMs, process.Identity);
+    public StreamDial Dial(uint magic, ulong epoch, int timeoutMs, Vote? vote = null) =>
+        new(process.FindAddresses(timeoutMs), new StreamHello(magic, volume, group, epoch) { Vote = vote }, timeoutMs, process.Identity);
 
-    public void Follow(Member member) => process.Follow(member);
+    public void Follow(VolumeConfiguration? configuration) => process.Follow(configuration);
+
+    public async Task<SegmentState> ConfigureAsync(VolumeConfiguration configuration, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new ConfigureRequest { Volume = volume, Configuration = configuration };
+            return (await process.Client.ConfigureAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false)).Segments[group];
+        }
+        catch (RpcException e)
+        {
+            throw Translate(e, 0, cancellationToken);
+        }
+    }
 
     public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) =>
         Call(0, process.Client.GetStateAsync(Id, cancellationToken: cancellationToken), cancellationToken);
 
-    public Task<SegmentState> OpenEpochAsync(ulong epoch, CancellationToken cancellationToken) => Call(
+    public Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken) => Call(
         epoch,
         process.Client.OpenEpochAsync(
             new OpenEpochRequest
             {
                 Segment = Id,
                 Epoch = epoch,
+                Generation = generation,
                 Writer = writer,
                 PgVersion = (uint)version,
                 Copies = (uint)shape.Copies,
@@ -64,9 +80,9 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
             cancellationToken: cancellationToken),
         cancellationToken);
 
-    public async Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken)
+    public async Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, ulong generation, CancellationToken cancellationToken)
     {
-        var request = new TruncateRequest { Segment = Id, Epoch = truncation.Epoch, Above = truncation.Above, GroupEnd = truncation.GroupEnd };
+        var request = new TruncateRequest { Segment = Id, Epoch = truncation.Epoch, Above = truncation.Above, GroupEnd = truncation.GroupEnd, Generation = generation };
         request.History.AddRange(history);
         try
         {

@@ -16,14 +16,16 @@ public interface ISegment
     /// <summary>Which protection group, from 0.</summary>
     int Group { get; }
 
-    /// <summary>Another process may hold the copy now: it is asked from now on.</summary>
-    void Follow(Member member);
+    /// <summary>The copy's member is asked from now on.</summary>
+    void Follow(VolumeConfiguration? configuration);
+
+    Task<SegmentState> ConfigureAsync(VolumeConfiguration configuration, CancellationToken cancellationToken);
 
     Task<SegmentState> GetStateAsync(CancellationToken cancellationToken);
 
-    Task<SegmentState> OpenEpochAsync(ulong epoch, CancellationToken cancellationToken);
+    Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken);
 
-    Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken);
+    Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, ulong generation, CancellationToken cancellationToken);
 
     Task<SegmentState> CatchUpAsync(ulong epoch, ulong target, CancellationToken cancellationToken);
 

@@ -13,6 +13,9 @@ public sealed record OpenedVolume(ulong Epoch, RecoveredEnd End, IReadOnlyList<I
     /// <summary>The highest epoch that there was before this one was asked for: of the writer before, if nobody else has tried since.</summary>
     public ulong EpochBefore { get; init; }
 
+    /// <summary>Under which it was opened.</summary>
+    public VolumeConfiguration? Configuration { get; init; }
+
     /// <summary>True when nothing was ever finished here: an import must come first.</summary>
     public bool IsNew => End.Vdl < VdlRecovery.FirstRecord;
 }

@@ -3,6 +3,7 @@ using System.Net.Http;
 using System.Net.Sockets;
 using Grpc.Net.Client;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
@@ -13,7 +14,7 @@ public sealed class StorageProcess : IDisposable
 {
     private readonly List<GrpcChannel> _channels = [];
     private readonly Lock _gate = new();
-    private Member _holder;
+    private readonly MemberAddress _address;
     private volatile Place _place;
 
     public StorageProcess(SegmentEndpoint endpoint, int copy, TlsIdentity? identity)
@@ -21,7 +22,7 @@ public sealed class StorageProcess : IDisposable
         Name = endpoint.Name;
         Copy = copy;
         Identity = identity;
-        _holder = new Member { Copy = (uint)copy, Address = Membership.AddressOf(endpoint.Address) };
+        _address = new MemberAddress(copy, Membership.AddressOf(endpoint.Address));
         _place = Connect(endpoint.Address);
     }
 
@@ -44,15 +45,14 @@ public sealed class StorageProcess : IDisposable
     /// <summary>By which the processes know each other; null: no TLS.</summary>
     public TlsIdentity? Identity { get; }
 
-    /// <summary>Another process holds the copy's place: calls and streams go there from now on. Those on their way end as they will.</summary>
-    public void Follow(Member member)
+    /// <summary>Calls and streams go to the copy's member from now on. Those on their way end as they will.</summary>
+    public void Follow(VolumeConfiguration? configuration)
     {
         lock (_gate)
         {
-            if (member.IsElsewhere(_holder))
+            if (_address.Follow(configuration))
             {
-                _holder = member;
-                _place = Connect(new Uri(member.Address));
+                _place = Connect(new Uri(_address.Current));
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
@@ -24,8 +25,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     private static readonly TimeSpan CatchUpRound = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan WaitDelay = TimeSpan.FromMilliseconds(60);
-    private readonly Dictionary<(int Group, uint Copy), Member> _members = [];   // of places that were given to other processes
     private readonly HashSet<ISegment> _cutOff = [];   // have log that the others cannot get from them: left out while there is a quorum without them
+    private VolumeConfiguration? _configuration;  // the newest that was heard
     private ulong? _found;      // the highest epoch at the first look
     private string? _silence;   // why the last segment that did not answer did not
 
@@ -37,6 +38,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
 
     /// <summary>The highest epoch that was asked for.</summary>
     public ulong HighestAsked { get; private set; }
+
+    private ulong Generation => _configuration?.Generation ?? 0;
 
     /// <summary>Opens the volume; returns when it may be served.</summary>
     /// <param name="mine">The highest epoch that this writer asked for in an earlier life; 0: it had none. Who had the volume does not take it back from
@@ -58,7 +61,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
                 var granted = await GainEpochAsync(mine, cancellationToken).ConfigureAwait(false);
                 if (await RecoverAsync(granted.Epoch, granted.Views, cancellationToken).ConfigureAwait(false) is { } opened)
                 {
-                    return opened with { EpochBefore = _found ?? 0 };
+                    return opened with { EpochBefore = _found ?? 0, Configuration = _configuration };
                 }
 
                 delay = WaitDelay * (1 + Random.NextDouble());
@@ -78,7 +81,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         while (true)
         {
             _silence = null;
-            var states = await AskAllAsync(segments, (s, ct) => s.GetStateAsync(ct), CallTimeout, cancellationToken).ConfigureAwait(false);
+            var states = await AskAllAsync(segments, (s, ct) => s.GetStateAsync(_configuration, ct), CallTimeout, cancellationToken).ConfigureAwait(false);
             if (mine != 0 && states.FirstOrDefault(s => s.State.Epoch > HighestAsked) is { Segment: not null } newer)
             {
                 throw new FencedException(mine, newer.State.Epoch, newer.Segment.Name);
@@ -86,7 +89,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
 
             RequireQuorumShape(states.Select(s => (s.Segment, s.State)));
             bool isQuorum = IsQuorum(states, out string missing);
-            if (isQuorum && MustExist && states.TrueForAll(s => Math.Max(s.State.Scl, s.State.Held) < VdlRecovery.FirstRecord))
+            if ((isQuorum || states.Count == segments.Count) && MustExist && states.TrueForAll(s => Math.Max(s.State.Scl, s.State.Held) < VdlRecovery.FirstRecord))
             {
                 // Before any grant, so that no epoch of an empty volume meets the disks when they are put back.
                 missing = states.Count < segments.Count ? "the copies that answer are empty; start the others" : throw new VolumeLostException();
@@ -97,7 +100,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
                 ulong epoch = Math.Max(HighestAsked, states.Max(s => s.State.Epoch)) + 1;
                 HighestAsked = epoch;
                 var grants = await AskAllAsync(
-                    [.. states.Select(s => s.Segment)], (s, ct) => s.OpenEpochAsync(epoch, ct), CallTimeout, cancellationToken).ConfigureAwait(false);
+                    [.. states.Where(IsMember).Select(s => s.Segment)], (s, ct) => s.OpenEpochAsync(epoch, Generation, ct), CallTimeout, cancellationToken).ConfigureAwait(false);
                 if (IsQuorum(grants, out missing))
                 {
                     return (epoch, [.. Enumerable.Range(0, shape.Groups).Select(g => GroupView.Of(g, grants.Where(x => x.Segment.Group == g && IsMember(x))))]);
@@ -137,15 +140,16 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
 
         events.Recovered(epoch, new Lsn(end.Vdl));
+        ulong generation = Generation;
         var histories = new IReadOnlyList<Truncation>[shape.Groups];
         var cut = await AskAllAsync(
             [.. views.SelectMany(v => v.Members).Select(m => m.Segment)],
-            (s, ct) => s.TruncateAsync(Cut(s.Group), views[s.Group].History, ct),
+            (s, ct) => s.TruncateAsync(Cut(s.Group), views[s.Group].History, generation, ct),
             CallTimeout,
             cancellationToken).ConfigureAwait(false);
-        if (!IsQuorum(cut, out string missing))
+        if (!IsQuorum(cut, out string missing) || Generation != generation)
         {
-            events.WaitingForQuorum(missing);
+            events.WaitingForQuorum(missing.Length > 0 ? missing : "the configuration has changed");
             return null;
         }
 
@@ -162,8 +166,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
         while (isComplete is null && await IsMovingAsync(end, cut, scls, cancellationToken).ConfigureAwait(false));
 
-        // A copy that was replaced since may be all that had some of this log.
-        return isComplete == true && cut.TrueForAll(IsMember) ? new OpenedVolume(epoch, end, histories) : null;
+        // A disk that was replaced since may be all that had some of this log.
+        return isComplete == true && Generation == generation ? new OpenedVolume(epoch, end, histories) : null;
 
         Truncation Cut(int group) => new() { Epoch = epoch, Above = end.Vdl, GroupEnd = end.GroupEnds[group] };
     }
@@ -205,17 +209,12 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     {
         using var enough = new CancellationTokenSource(CatchUpRound, time);
         using var caller = cancellationToken.UnsafeRegister(static e => ((CancellationTokenSource)e!).Cancel(), enough);
-        var complete = new int[shape.Groups];
-        foreach (var (segment, state) in cut)
-        {
-            complete[segment.Group] += state.Scl >= end.GroupEnds[segment.Group] ? 1 : 0;
-        }
-
+        var complete = cut.Where(c => c.State.Scl >= end.GroupEnds[c.Segment.Group]).Select(c => c.State).ToList();
         var pending = new List<Task<SegmentState>>();
         foreach (var (segment, state) in cut)
         {
             ulong target = end.GroupEnds[segment.Group];
-            if (state.Scl >= target || complete[segment.Group] >= shape.WriteQuorum)
+            if (state.Scl >= target || IsComplete(segment.Group))
             {
                 continue;
             }
@@ -224,7 +223,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             pending.Add(segment.CatchUpAsync(epoch, target, enough.Token));
         }
 
-        while (complete.Any(c => c < shape.WriteQuorum))
+        while (!Enumerable.Range(0, shape.Groups).All(IsComplete))
         {
             if (pending.Count == 0)
             {
@@ -237,9 +236,11 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             try
             {
                 var state = await done.ConfigureAwait(false);
-                int group = (int)state.Segment.Group;
-                Learn(group, state);
-                complete[group] += state.Scl >= end.GroupEnds[group] ? 1 : 0;
+                Learn(state);
+                if (state.Scl >= end.GroupEnds[(int)state.Segment.Group])
+                {
+                    complete.Add(state);
+                }
             }
             catch (Exception e) when (e is SegmentUnavailableException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
             {
@@ -257,6 +258,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
 
         return true;
+
+        bool IsComplete(int group) => QuorumOf(group).IsMet(QuorumKind.Write, complete.Where(s => s.Segment.Group == group).Select(s => s.Vote));
     }
 
     /// <summary>Whether a write quorum is on its way to being complete.</summary>
@@ -272,7 +275,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         RecoveredEnd end, List<(ISegment Segment, SegmentState State)> cut, Dictionary<ISegment, ulong> scls, CancellationToken cancellationToken)
     {
         var now = await AskAllAsync([.. cut.Select(c => c.Segment)], (s, ct) => s.GetStateAsync(ct), CallTimeout, cancellationToken).ConfigureAwait(false);
-        if (!cut.TrueForAll(IsMember))
+        if (!IsQuorum(cut, out _))
         {
             return false;
         }
@@ -305,7 +308,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             try
             {
                 var answer = await done.ConfigureAwait(false);
-                Learn(answer.Segment.Group, answer.State);
+                Learn(answer.State);
                 answers.Add(answer);
                 if (IsQuorum(answers, out _))
                 {
@@ -327,36 +330,34 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         return stale is null || IsQuorum(answers, out _) ? answers : throw stale;
     }
 
-    private void Learn(int group, SegmentState state)
+    private void Learn(SegmentState state)
     {
-        foreach (var member in state.Members)
+        _configuration = state.Configuration.IsNewerThan(_configuration) ? state.Configuration : _configuration;
+        foreach (var segment in segments)
         {
-            if (member.IsNewer(_members.GetValueOrDefault((group, member.Copy))))
-            {
-                _members[(group, member.Copy)] = member;
-            }
-
-            segments.FirstOrDefault(s => s.Group == group && s.Copy == member.Copy)?.Follow(member);
+            segment.Follow(state.Configuration);
         }
     }
 
-    /// <summary>False: another process holds that copy's place, and this one may not know it; or the others must do without it.</summary>
-    private bool IsMember((ISegment Segment, SegmentState State) answer) => !_cutOff.Contains(answer.Segment) && IsHolder(answer);
+    private Quorum QuorumOf(int group) => new(_configuration, shape, group);
 
-    private bool IsHolder((ISegment Segment, SegmentState State) answer) =>
-        Membership.IsCurrent(answer.State.HolderOf(answer.Segment.Copy), _members.GetValueOrDefault((answer.Segment.Group, (uint)answer.Segment.Copy)));
+    /// <summary>False: its vote does not count, or the others must do without it.</summary>
+    private bool IsMember((ISegment Segment, SegmentState State) answer) =>
+        !_cutOff.Contains(answer.Segment) && QuorumOf(answer.Segment.Group).SeatOf(answer.State.Vote).Counts;
 
     private bool IsQuorum(IReadOnlyList<(ISegment Segment, SegmentState State)> answers, out string missing)
     {
-        int need = Math.Max(shape.WriteQuorum, shape.ReadQuorum);
         for (int g = 0; g < shape.Groups; g++)
         {
-            int have = answers.Count(a => a.Segment.Group == g && IsMember(a));
+            var quorum = QuorumOf(g);
+            var ofGroup = answers.Where(a => a.Segment.Group == g).ToList();
+            int have = quorum.Count(ofGroup.Where(IsMember).Select(a => a.State.Vote)), need = quorum.Needed(QuorumKind.Recovery);
             if (have < need)
             {
-                var silent = segments.Where(s => s.Group == g && !answers.Any(a => a.Segment == s)).Select(s => s.Name);
-                missing = string.Create(CultureInfo.InvariantCulture,
-                    $"group {g}: {have} of {shape.Copies} segments answer, {need} are needed; silent: {string.Join(", ", silent)}{(_silence is null ? string.Empty : $" ({_silence})")}");
+                string silent = string.Join(", ", segments.Where(s => s.Group == g && !answers.Any(a => a.Segment == s)).Select(s => s.Name));
+                var learners = ofGroup.Where(a => a.State.Vote is null).Select(a => $"; {a.Segment.Name}: {WhyNoVote(a.State)}");
+                missing = string.Create(CultureInfo.InvariantCulture, $"group {g}: {have} of {shape.Copies} segments answer, {need} are needed")
+                    + (silent.Length == 0 ? "" : $"; silent: {silent}{(_silence is null ? "" : $" ({_silence})")}") + string.Concat(learners);
                 return false;
             }
         }
@@ -364,6 +365,11 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         missing = string.Empty;
         return true;
     }
+
+    private static string WhyNoVote(SegmentState state) =>
+        state.Disk.Length == 0 ? "its program is older than this one; upgrade storage first"
+        : state.Configuration is null ? "no configuration yet"
+        : "not a member yet";
 
     private void RequireQuorumShape(IEnumerable<(ISegment Segment, SegmentState State)> states)
     {

@@ -5,7 +5,6 @@ namespace Redoubt.Simulation.Machine;
 /// <summary>What is between processes: time, loss, partitions. Processes are numbers; a call that is lost ends by its deadline.</summary>
 internal sealed class SimulatedNetwork(SimulatedTime time, Random random)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private const int FirstCompute = 100;
     private readonly HashSet<int> _cutOff = [];
     private readonly HashSet<int> _otherSide = [];
@@ -17,6 +16,12 @@ internal sealed class SimulatedNetwork(SimulatedTime time, Random random)
 
     /// <summary>The longest that a message usually takes, ms.</summary>
     public int DelayMs { get; set; } = 5;
+
+    /// <summary>The longest that one message in a hundred takes, ms.</summary>
+    public int LongestDelayMs { get; init; } = 2000;
+
+    /// <summary>A call that is lost fails after this time.</summary>
+    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Cuts a process off from all others, or connects it again.</summary>
     public void CutOff(int process, bool isCut)
@@ -44,8 +49,14 @@ internal sealed class SimulatedNetwork(SimulatedTime time, Random random)
         _otherSide.UnionWith(side);
     }
 
-    /// <summary>Breaks the link between two processes for good.</summary>
+    /// <summary>Breaks the link between two processes, until <see cref="Mend"/>.</summary>
     public void Sever(int one, int other) => _severed.UnionWith([(one, other), (other, one)]);
+
+    /// <summary>Breaks a link in one direction, until <see cref="Mend"/>.</summary>
+    public void Block(int from, int to) => _severed.Add((from, to));
+
+    /// <summary>Mends every broken link.</summary>
+    public void Mend() => _severed.Clear();
 
     /// <summary>True when a message arrives now.</summary>
     public bool Carries(int from, int to) => !_severed.Contains((from, to)) && !_cutOff.Contains(from) && !_cutOff.Contains(to)
@@ -53,7 +64,7 @@ internal sealed class SimulatedNetwork(SimulatedTime time, Random random)
         && _otherSide.Contains(from) == _otherSide.Contains(to) && random.Next(1000) >= LossPerMille;
 
     /// <summary>How long a message takes: now and then very long.</summary>
-    public TimeSpan Delay() => TimeSpan.FromMilliseconds(random.Next(100) == 0 ? random.Next(2000) : random.NextDouble() * DelayMs);
+    public TimeSpan Delay() => TimeSpan.FromMilliseconds(random.Next(100) == 0 ? random.Next(LongestDelayMs) : random.NextDouble() * DelayMs);
 
     /// <summary>Of a stream that may break off, so many messages come.</summary>
     public int Reach(int messages) => LossPerMille > 0 && random.Next(50) == 0 ? random.Next(messages) : messages;

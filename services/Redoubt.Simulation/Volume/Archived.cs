@@ -116,7 +116,7 @@ internal sealed class Archived
                         end = entry.End.Value;
                         if (entry.Kind.EndsRecord())
                         {
-                            var row = ModelPages.RowOf(entry);
+                            var row = Cells.RowOf(entry);
                             values[row.Page] = row.Value;
                         }
                     }
@@ -220,9 +220,9 @@ internal sealed class Archived
                         }
 
                         end = entry.End.Value;
-                        if (entry.Kind.EndsRecord() && end >= FirstRecord && (!expected.MoveNext() || expected.Current.Row != ModelPages.RowOf(entry)))
+                        if (entry.Kind.EndsRecord() && end >= FirstRecord && (!expected.MoveNext() || expected.Current.Row != Cells.RowOf(entry)))
                         {
-                            return $"the archive of group {g} has the record {ModelPages.RowOf(entry)}, it is {expected.Current}";
+                            return $"the archive of group {g} has the record {Cells.RowOf(entry)}, it is {expected.Current}";
                         }
 
                         records += entry.Kind.EndsRecord() ? 1 : 0;

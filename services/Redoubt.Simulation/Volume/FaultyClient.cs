@@ -22,7 +22,7 @@ internal static class FaultyClient
         // No record ends at an odd position.
         var frame = new LogFrameWriter();
         frame.Begin(copy.Ledger.Epoch, new Lsn(scl - 1));
-        frame.Add(LogEntryKind.WalRecord, new Lsn(scl), new Lsn(scl + 41), 1UL << copy.Group, new byte[ModelPages.BodyLength]);
+        frame.Add(LogEntryKind.WalRecord, new Lsn(scl), new Lsn(scl + 41), 1UL << copy.Group, new byte[WalRecord.HeaderLength + 9]);
         copy.Ledger.Log.Append([PendingAppend.Parse(frame.Finish(), writer: null)]);
         if (copy.Ledger.Scl != scl)
         {

@@ -16,13 +16,12 @@ using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>One copy of one group in one life of its process: the production's ledger, joining, gossip and log for peers, over a simulated disk; pages are a
-/// model.</summary>
+/// <summary>One copy of one group in one life of its process: the production's ledger, joining, gossip, log for peers and pages, over a
+/// simulated disk.</summary>
 internal sealed class GroupCopy
 {
     private static readonly StorageMetrics Metrics = new();
     private readonly Joining _joining;
-    private readonly Placing _placing;
     private readonly PeerSync _sync;
     private readonly PinSync _pinSync;
     private readonly LogForPeers _logForPeers;
@@ -51,12 +50,9 @@ internal sealed class GroupCopy
         _logger = logger;
         Group = group;
         Ledger = new SegmentLedger(context, () => { });
-        Pages = new ModelPages(context, Ledger, disk, copyOf);
-        Pages.Follow();
+        Pages = new SimulatedPages(context, Ledger, disk, copyOf);
         _logForPeers = new LogForPeers(Ledger);
-        _placing = new Placing(context, Ledger, set);
-        _joining = new Joining(context, Ledger, set, _placing);
-        set.Follow(Ledger.State().Members);
+        _joining = new Joining(context, Ledger, set);
         _sync = new PeerSync(context, Ledger, set, _joining, Pages);
         _pinSync = new PinSync(context, Ledger, set);
         if (archive is not null)
@@ -73,7 +69,7 @@ internal sealed class GroupCopy
 
     public SegmentLedger Ledger { get; }
 
-    public ModelPages Pages { get; }
+    public SimulatedPages Pages { get; }
 
     /// <summary>Gossips until the process ends.</summary>
     public Task RunGossipAsync(CancellationToken cancellation) => _sync.RunAsync(cancellation);
@@ -124,30 +120,17 @@ internal sealed class GroupCopy
     public async Task<SegmentState> OpenEpochAsync(OpenEpochRequest request, CancellationToken cancellation)
     {
         await _joining.RequireAsync(cancellation).ConfigureAwait(false);
-        return Ledger.Grant(request.Epoch, request.Writer);
+        return Ledger.Grant(request.Epoch, request.Writer, request.Generation);
     }
 
-    /// <summary>As <c>Segment.RequireCopied</c>.</summary>
-    public void RequireCopied() => _placing.RequireCopied();
-
-    /// <summary>As <c>Segment.TakePlaceAsync</c>.</summary>
-    public async Task TakePlaceAsync(CancellationToken cancellation)
-    {
-        await _placing.TakePlaceAsync(cancellation).ConfigureAwait(false);
-        await _joining.RequireAsync(cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>As <c>Segment.TellMembers</c>.</summary>
-    public SegmentState TellMembers(TellMembersRequest request)
-    {
-        _placing.Learn(request);
-        return Ledger.State();
-    }
+    /// <summary>As <c>Segment.Configure</c>.</summary>
+    public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
 
     /// <summary>As <c>Segment.Truncate</c>.</summary>
     public SegmentState Truncate(TruncateRequest request) => Ledger.Truncate(
         new TruncationPoint(request.Epoch, request.Above, request.GroupEnd),
-        request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)));
+        request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)),
+        request.Generation);
 
     public Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) => _sync.CatchUpAsync(request, cancellation);
 
@@ -235,7 +218,7 @@ internal sealed class GroupCopy
             {
                 if (entry.Kind.EndsRecord() && entry.End.Value > after && entry.PrevEnd.Value >= run.From && entry.End.Value <= run.To)
                 {
-                    records.Add((entry.Start.Value, entry.GroupMask, ModelPages.RowOf(entry)));
+                    records.Add((entry.Start.Value, entry.GroupMask, Cells.RowOf(entry)));
                 }
             }
         }

@@ -23,7 +23,7 @@ internal sealed class LogConnection(
 
     public bool IsFenced { get; set; }
 
-    /// <summary>Gets the copy's epoch and SCL, the writer's clock as the copy heard it last, and how often the copy had learned of members.</summary>
+    /// <summary>Gets the copy's epoch and SCL, the writer's clock as the copy heard it last, and the generation of the copy's configuration.</summary>
     public Action<ulong, ulong, ulong, ulong>? Acknowledged { get; set; }
 
     /// <summary>Completes when the stream is broken.</summary>
@@ -144,8 +144,8 @@ internal sealed class LogConnection(
 
         // Before the epoch is looked at, as LogStreamAcks does.
         ulong clock = _clock;
-        var (current, scl, _, membership) = copy.Ledger.Position(this);
-        Carry(toNode: false, () => Acknowledged?.Invoke(current, scl, clock, membership));
+        var (current, scl, _, generation) = copy.Ledger.Position(this);
+        Carry(toNode: false, () => Acknowledged?.Invoke(current, scl, clock, generation));
     }
 
     private void Carry(bool toNode, Action arrive)

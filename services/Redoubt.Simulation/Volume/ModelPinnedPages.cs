@@ -11,7 +11,7 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>Gives the model's pages to production's bases, as pages of PostgreSQL's size that begin with their value.</summary>
-internal sealed class ModelPinnedPages(SegmentLedger ledger, ModelPages pages) : IPinnedPages
+internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages pages) : IPinnedPages
 {
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 

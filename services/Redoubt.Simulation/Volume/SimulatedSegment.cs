@@ -9,7 +9,8 @@ using Redoubt.Simulation.Machine;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>A copy as the production's recovery sees it; what <c>GrpcSegment</c> does, over the simulated network.</summary>
-internal sealed class SimulatedSegment(int writer, FollowedProcess process, int group, VolumeShape shape, SimulatedNetwork network, Action<string> broken) : ISegment
+internal sealed class SimulatedSegment(
+    int writer, FollowedProcess process, int group, VolumeShape shape, SimulatedNetwork network, StorageNodes processes, Action<string> broken) : ISegment
 {
     /// <summary>The process that holds the copy, as the writer knows.</summary>
     public StorageNode Node => process.Node;
@@ -20,27 +21,34 @@ internal sealed class SimulatedSegment(int writer, FollowedProcess process, int 
 
     public int Group => group;
 
-    public void Follow(Member member) => process.Follow(member);
+    public void Follow(VolumeConfiguration? configuration) => process.Follow(configuration);
+
+    public Task<SegmentState> ConfigureAsync(VolumeConfiguration configuration, CancellationToken cancellationToken)
+    {
+        var node = Node;
+        return CallAsync(0, (_, _) => Task.FromResult(node.Configure(configuration).Segments[group]), cancellationToken);
+    }
 
     public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) =>
-        CallAsync(0, (g, _) => Task.FromResult(g.Ledger.State()), cancellationToken);
+        CallAsync(0, (g, _) => Task.FromResult(Watched(g.Ledger.State())), cancellationToken);
 
-    public Task<SegmentState> OpenEpochAsync(ulong epoch, CancellationToken cancellationToken) => CallAsync(
+    public Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken) => CallAsync(
         epoch,
         (g, ct) => g.OpenEpochAsync(
             new OpenEpochRequest
             {
-                Epoch = epoch, Writer = $"compute-{writer}", PgVersion = 17, Copies = (uint)shape.Copies,
+                Epoch = epoch, Generation = generation, Writer = $"compute-{writer}", PgVersion = 17, Copies = (uint)shape.Copies,
                 WriteQuorum = (uint)shape.WriteQuorum, ReadQuorum = (uint)shape.ReadQuorum, Groups = (uint)shape.Groups,
             },
             ct),
-        cancellationToken);
+        cancellationToken,
+        Goal.FaultAfterGrant);
 
-    public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, CancellationToken cancellationToken)
+    public Task<SegmentState> TruncateAsync(Truncation truncation, IReadOnlyList<Truncation> history, ulong generation, CancellationToken cancellationToken)
     {
-        var request = new TruncateRequest { Epoch = truncation.Epoch, Above = truncation.Above, GroupEnd = truncation.GroupEnd };
+        var request = new TruncateRequest { Epoch = truncation.Epoch, Above = truncation.Above, GroupEnd = truncation.GroupEnd, Generation = generation };
         request.History.AddRange(history);
-        return CallAsync(truncation.Epoch, (g, _) => Task.FromResult(g.Truncate(request)), cancellationToken);
+        return CallAsync(truncation.Epoch, (g, _) => Task.FromResult(g.Truncate(request)), cancellationToken, Goal.FaultAfterTruncation);
     }
 
     public Task<SegmentState> CatchUpAsync(ulong epoch, ulong target, CancellationToken cancellationToken) =>
@@ -60,11 +68,22 @@ internal sealed class SimulatedSegment(int writer, FollowedProcess process, int 
         }
     }
 
-    private async Task<T> CallAsync<T>(ulong epoch, Func<GroupCopy, CancellationToken, Task<T>> work, CancellationToken cancellation)
+    private SegmentState Watched(SegmentState state)
     {
+        bool isOutdated = processes.Configured[Copy].Groups is [var holder, ..] && holder.Ledger is { Vote: not null, Configuration: { Next.Count: 0 } now }
+            && now.Members[Copy].Disks[group] != state.Disk;
+        processes.Probes.Reach(Goal.ReplacedDiskVoted, state.Vote is not null && isOutdated);
+        processes.Probes.Reach(Goal.LearnerAnswered, state is { Vote: null, Configuration: not null });
+        processes.Probes.Reach(Goal.DamagedCopyAnswered, state is { Vote: not null, Joined: false });
+        return state;
+    }
+
+    private async Task<T> CallAsync<T>(ulong epoch, Func<GroupCopy, CancellationToken, Task<T>> work, CancellationToken cancellation, Goal? point = null)
+    {
+        var node = Node;
         try
         {
-            return await network.Call(writer, Node.Number, () => Node.Handler(group, work), null, cancellation).ConfigureAwait(false);
+            return await network.Call(writer, node.Number, () => node.Handler(group, work, point), null, cancellation).ConfigureAwait(false);
         }
         catch (RpcException e) when (e.Refusal() == Refusal.Epoch)
         {

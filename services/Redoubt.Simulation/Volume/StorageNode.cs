@@ -30,7 +30,8 @@ internal sealed class StorageNode(
     private readonly DiskImage _image = new();
     private readonly string _name = number == index ? $"storage-{index}" : $"storage-{index} at {number}";
     private SimulatedDisk? _disk;
-    private bool _hasJoined;
+    private readonly string[] _diskIds = new string[shape.Groups];
+    private readonly (ulong Scl, ulong TruncationEpoch)[] _held = new (ulong, ulong)[shape.Groups];
     private CancellationTokenSource _life = new();
 
     public int Index => index;
@@ -41,9 +42,6 @@ internal sealed class StorageNode(
 
     /// <summary>Another process holds its place, and it will not be started again.</summary>
     public bool IsRetired { get; set; }
-
-    /// <summary>It is started as another process's successor, until whoever ordered that has seen it take the place.</summary>
-    public bool IsSuccessor { get; set; } = number != index;
 
     /// <summary>The machine's.</summary>
     public NodeClock Clock { get; } = new(time);
@@ -59,8 +57,8 @@ internal sealed class StorageNode(
     /// <summary>Its disk lied, or was lost, and it is not known to be whole again.</summary>
     public bool IsDamaged { get; set; }
 
-    /// <summary>All its groups have joined the volume, on this disk.</summary>
-    public bool HasJoined => _hasJoined |= IsUp && _disk is { IsDead: false } && Groups.All(g => g.Ledger.State().Joined);
+    /// <summary>By group, also while it is down; null: the disk is empty.</summary>
+    public IReadOnlyList<string> DiskIds => _diskIds;
 
     /// <summary>Counts lost disks.</summary>
     public int Disks => 1000 * number + _lost;
@@ -87,7 +85,6 @@ internal sealed class StorageNode(
             Volume = "volume",
             DataDir = "/data",
             Index = index,
-            IsSuccessor = IsSuccessor,
             Listen = new IPEndPoint(IPAddress.Loopback, 1),
             HttpListen = new IPEndPoint(IPAddress.Loopback, 2),
             Shape = shape,
@@ -105,7 +102,8 @@ internal sealed class StorageNode(
             options, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOfAsync,
             archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace)))];
         Groups = groups;
-        Say("has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
+        Array.ForEach(groups, g => _diskIds[g.Group] = g.Ledger.DiskId);
+        trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
         foreach (var group in groups)
         {
             _ = group.RunGossipAsync(_life.Token);
@@ -121,13 +119,28 @@ internal sealed class StorageNode(
         get
         {
             var peers = Enumerable.Range(0, shape.Copies).Select(PeerOf).ToArray();
-            foreach (var member in Groups.SelectMany(g => g.Ledger.State().Members))
-            {
-                peers[member.Copy].Follow(member);
-            }
-
+            Array.ForEach(peers, peer => peer.Follow(Groups[0].Ledger.Configuration));
             return new SnapshotMaker("volume", shape, peers, time);
         }
+    }
+
+    /// <summary>What its disk holds of a group: as of now, or of the process's end.</summary>
+    public (ulong Scl, ulong TruncationEpoch) Holding(int group) => IsUp ? (Groups[group].Ledger.Scl, Groups[group].Ledger.TruncationEpoch) : _held[group];
+
+    /// <summary>As <c>SegmentGrpcService.Configure</c>.</summary>
+    public ProcessState Configure(VolumeConfiguration configuration)
+    {
+        foreach (var group in Groups)
+        {
+            if (group.Group > 0)
+            {
+                processes.Probes.Pass(Goal.FaultBetweenGroups, number);
+            }
+
+            group.Configure(configuration);
+        }
+
+        return State();
     }
 
     /// <summary>The process dies.</summary>
@@ -135,6 +148,11 @@ internal sealed class StorageNode(
     public void Crash(bool power)
     {
         Say($"dies, power: {power}");
+        for (int group = 0; group < Groups.Count; group++)
+        {
+            _held[group] = Holding(group);
+        }
+
         _disk?.IsDead = true;
         Groups = [];
         _life.Cancel();
@@ -150,6 +168,7 @@ internal sealed class StorageNode(
         foreach (var group in Groups)
         {
             group.Ledger.Dispose();
+            group.Pages.Dispose();
         }
 
         Crash(power: false);
@@ -162,7 +181,7 @@ internal sealed class StorageNode(
         _image.Wipe();
         Say("lost its disk");
         IsDamaged = true;
-        _hasJoined = false;
+        Array.Clear(_diskIds);
         _lost++;
     }
 
@@ -209,7 +228,7 @@ internal sealed class StorageNode(
     /// <summary>Does something of the process; it may die of it.</summary>
     public void Do(Action<GroupCopy> action)
     {
-        foreach (var group in Groups)
+        foreach (var group in Groups.TakeWhile(_ => !_disk!.IsDead))
         {
             try
             {
@@ -227,7 +246,7 @@ internal sealed class StorageNode(
     }
 
     /// <summary>What this process answers to a call; null: it is down.</summary>
-    public Func<CancellationToken, Task<T>>? Handler<T>(int group, Func<GroupCopy, CancellationToken, Task<T>> work)
+    public Func<CancellationToken, Task<T>>? Handler<T>(int group, Func<GroupCopy, CancellationToken, Task<T>> work, Goal? point = null)
     {
         if (!IsUp)
         {
@@ -242,10 +261,16 @@ internal sealed class StorageNode(
             try
             {
                 var result = await work(copy, either.Token).ConfigureAwait(false);
+                if (point is { } named)
+                {
+                    processes.Probes.Pass(named, number);
+                }
+
                 return life.IsCancellationRequested ? throw new CrashException("dead") : result;
             }
             catch (Exception e) when (Refused(e) is { } refusal)
             {
+                processes.Probes.Reach(Goal.GenerationRefused, e is GenerationRefusedException);
                 throw refusal;
             }
         };
@@ -262,6 +287,7 @@ internal sealed class StorageNode(
             NotReadyReason.Incomplete => Refusal.Incomplete,
             _ => Refusal.Unsettled,
         }).ToException(e.Message),
+        GenerationRefusedException => Refusal.Generation.ToException(e.Message),
         HorizonException => Refusal.Horizon.ToException(e.Message),
         SnapshotException s => s.Refusal.ToException(e.Message),
         ChainException => Refusal.Contradiction.ToException(e.Message),
@@ -271,9 +297,12 @@ internal sealed class StorageNode(
 
     private Pin Put(GroupCopy group, PutPinRequest request)
     {
-        truth.Pinned.Add(request.Pin.At);
-        return group.Ledger.Put(request.Epoch, SnapshotPin.Of(request.Pin)).ToMessage();
+        truth.Pin(group.Group, request.Pin.At, request.Pin.GroupEnd);
+        processes.Probes.Pass(Goal.FaultBeforePin, number);
+        return PinMessages.Answer(group.Ledger, request);
     }
+
+    private ProcessState State() => new() { Index = (uint)index, Segments = { Groups.Select(g => g.State()) } };
 
     private void Say(string what) => trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: {what}");
 
@@ -291,10 +320,12 @@ internal sealed class StorageNode(
         return network.Call(number, source.Number, () => source.Handler(group, (g, _) => Task.FromResult(g.Pages.Copy())), null, cancellation);
     }
 
-    private Func<CancellationToken, Task<IReadOnlyList<object>>>? Answer(string method, object request) => (method, request) switch
+    /// <summary>What this process answers to a gRPC call; null: it is down.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<object>>>? Answer(string method, object request) => (method, request) switch
     {
         ("GetState", SegmentId id) => Handler((int)id.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([g.State()])),
-        ("TellMembers", TellMembersRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([g.TellMembers(r)])),
+        ("GetProcessState", _) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([State()])),
+        ("Configure", ConfigureRequest r) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([Configure(r.Configuration)])),
         ("FetchLog", FetchLogRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>(g.FetchLog(r))),
         ("LocateLsn", LocateLsnRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([PinMessages.Answer(g.Ledger, r, (_, _) => [])])),
         ("PutPin", PutPinRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([Put(g, r)])),

@@ -6,6 +6,9 @@ internal sealed class StorageNodes(StorageNode[] configured)
 {
     private readonly List<StorageNode> _all = [];
 
+    /// <summary>Of the schedule.</summary>
+    public Probes Probes { get; } = new();
+
     public IReadOnlyList<StorageNode> All => _all;
 
     public IReadOnlyList<StorageNode> Configured => configured;

@@ -1,3 +1,4 @@
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume;
@@ -7,15 +8,14 @@ internal sealed class Truth(int groups)
 {
     private readonly SortedDictionary<ulong, Record> _log = [];
     private readonly Dictionary<(int Group, int Page), List<Row>> _pages = [];
+    private readonly List<Record> _made = [];     // by any writer, and not known to be durable
+    private readonly (ulong End, ulong Epoch)[] _durable = new (ulong, ulong)[groups];
     private ulong _newestEpoch;
     private ulong _recovered;
     private TimeSpan _newestOpened;
 
     /// <summary>Everything up to here is acknowledged, or was recovered, and may never be lost.</summary>
     public ulong End { get; private set; }
-
-    /// <summary>No copy that could be read had all records that a writer recovered: what is right cannot be said any more.</summary>
-    public bool IsUnknown { get; private set; }
 
     /// <summary>Records acknowledged.</summary>
     public int Acknowledged { get; private set; }
@@ -27,12 +27,25 @@ internal sealed class Truth(int groups)
 
     private readonly ulong[] _groupEnds = new ulong[groups];
 
+    /// <summary>The end of a group's log that anybody has called durable, and the epoch of the last record that was acknowledged.</summary>
+    public (ulong End, ulong Epoch) Durable(int group) => _durable[group];
+
+    /// <summary>A writer has made a record.</summary>
+    public void Make(Record record) => _made.Add(record);
+
+    /// <summary>A snapshot is asked to be at an LSN, where a group's log ends at <paramref name="groupEnd"/>.</summary>
+    public void Pin(int group, ulong at, ulong groupEnd)
+    {
+        Pinned.Add(at);
+        _durable[group].End = Math.Max(_durable[group].End, groupEnd);
+    }
+
     /// <summary>A writer has recovered the volume.</summary>
     /// <param name="epoch">Its epoch.</param>
     /// <param name="now">When.</param>
     /// <param name="vdl">Where its log ends.</param>
-    /// <param name="records">Finds the records that it recovered above a position, of all groups.</param>
-    public void Open(ulong epoch, TimeSpan now, ulong vdl, Func<ulong, IEnumerable<Record>> records)
+    /// <param name="histories">By group: the truncations in force, which say whose records those are.</param>
+    public void Open(ulong epoch, TimeSpan now, ulong vdl, IReadOnlyList<IReadOnlyList<Truncation>> histories)
     {
         if (epoch <= _newestEpoch)
         {
@@ -47,13 +60,22 @@ internal sealed class Truth(int groups)
         Opened++;
         _newestEpoch = epoch;
         _newestOpened = now;
-        foreach (var record in records(End).Where(r => r.End <= vdl).DistinctBy(r => r.End).OrderBy(r => r.End))
+        _made.RemoveAll(r => r.End <= End);
+        foreach (var record in _made.Where(r => r.End <= vdl && !IsCut(r, histories)).OrderBy(r => r.End))
         {
-            IsUnknown |= End >= 0x1000000 && record.Start != WalAddress.NextRecordStart(new Lsn(End)).Value;
+            if (End >= 0x1000000 && record.Start != WalAddress.NextRecordStart(new Lsn(End)).Value)
+            {
+                throw new SimulationException($"epoch {epoch} recovered the record from {record.Start:X} to {record.End:X}, which does not follow {End:X}");
+            }
+
             Keep(record);
         }
 
-        IsUnknown |= vdl >= 0x1000000 && End != vdl;
+        if (vdl >= 0x1000000 && End != vdl)
+        {
+            throw new SimulationException($"epoch {epoch} recovered the log up to {vdl:X}; the records that its truncations keep end at {End:X}");
+        }
+
         End = _recovered = vdl;
         if (vdl == 0)
         {
@@ -114,6 +136,11 @@ internal sealed class Truth(int groups)
     /// <summary>Records of a group.</summary>
     public IEnumerable<Record> Records(int group) => _log.Values.Where(r => (r.Mask & (1UL << group)) != 0);
 
+    private static ulong EpochOf(Record record) => (ulong)record.Row.Value >> 32;
+
+    private static bool IsCut(Record record, IReadOnlyList<IReadOnlyList<Truncation>> histories) =>
+        histories.Where((_, g) => (record.Mask & (1UL << g)) != 0).Any(h => h.Any(t => t.Epoch > EpochOf(record) && t.Above < record.End));
+
     private void Keep(Record record)
     {
         if (record.End <= End && _log.Count > 0)
@@ -128,6 +155,7 @@ internal sealed class Truth(int groups)
             if ((record.Mask & (1UL << g)) != 0)
             {
                 _groupEnds[g] = record.End;
+                _durable[g] = (Math.Max(_durable[g].End, record.End), EpochOf(record));
                 if (!_pages.TryGetValue((g, record.Row.Page), out var rows))
                 {
                     _pages[(g, record.Row.Page)] = rows = [];

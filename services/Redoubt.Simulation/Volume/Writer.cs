@@ -2,6 +2,7 @@ using Grpc.Core;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
@@ -9,8 +10,8 @@ using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>A compute: opens the volume with the production's opener, gathers with its <see cref="GroupLog"/>, counts with its
-/// <see cref="QuorumTracker"/>. Its streams do what <c>SegmentStream</c> does.</summary>
+/// <summary>A compute: opens the volume with the production's opener, gathers with its <see cref="GroupLog"/>, greets with its
+/// <see cref="Greeting"/>, and counts with its <see cref="QuorumTracker"/> and <see cref="Lease"/>. Only sockets and threads are modelled.</summary>
 internal sealed class Writer : IVolumeOpenerEvents
 {
     public const int Pages = 8;
@@ -18,6 +19,7 @@ internal sealed class Writer : IVolumeOpenerEvents
     private const long Window = 4 << 10;
     private const ulong LeaseMs = 5000;
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(1);
+    private static readonly byte[] Imported = new ImportItemWriter().File("global/imported", "contents"u8).ToArray();
     private readonly int _number;
     private readonly VolumeShape _shape;
     private readonly SimulatedTime _time;
@@ -32,15 +34,11 @@ internal sealed class Writer : IVolumeOpenerEvents
     private readonly ulong _busy;   // groups that it writes to: the others are quiet as long as it lives
     private readonly List<Record> _made = [];
     private readonly Queue<(TimeSpan At, ulong Vdl)> _readPoints = new();
-    private readonly byte[] _body = new byte[ModelPages.BodyLength];
+    private readonly Lease _lease = new();
     private OpenedVolume? _volume;
     private QuorumTracker? _quorum;
     private GroupLog[] _logs = [];
     private (LogConnection? Connection, long Next)[][] _streams = [];
-    private ulong[][] _confirmed = [];
-    private Member?[][] _members = [];
-    private (Member? Place, ulong Membership)[][] _greeted = [];
-    private bool _leaseLost;
     private bool _writes = true;
     private ulong _reported;
     private ulong _end;
@@ -63,7 +61,7 @@ internal sealed class Writer : IVolumeOpenerEvents
         ulong all = new GroupRouter(shape.Groups).All;
         _busy = shape.Groups > 1 && random.Next(3) == 0 ? 1UL << random.Next(shape.Groups) : all;
         _segments = [.. processes.Configured.Select(n => new FollowedProcess(n, processes))
-            .SelectMany(p => Enumerable.Range(0, shape.Groups).Select(g => new SimulatedSegment(number, p, g, shape, network, violated)))];
+            .SelectMany(p => Enumerable.Range(0, shape.Groups).Select(g => new SimulatedSegment(number, p, g, shape, network, processes, violated)))];
     }
 
     /// <summary>The process's number on the network.</summary>
@@ -81,25 +79,13 @@ internal sealed class Writer : IVolumeOpenerEvents
     }
 
     /// <summary>It may be believed now: enough copies have confirmed its epoch lately.</summary>
-    public bool HasLease
-    {
-        get
-        {
-            if (!Serves || _leaseLost)
-            {
-                return false;
-            }
+    public bool HasLease => Serves && !_lease.IsLost && ClockMs <= _lease.UntilMs;
 
-            int enough = _shape.Copies - _shape.WriteQuorum + 1;
-            ulong oldest = _confirmed.Min(c => VolumeWriter.ConfirmedByEnough([.. c], enough));
-            if (oldest != 0 && ClockMs > oldest + LeaseMs)
-            {
-                _leaseLost = true;
-            }
+    /// <summary>It works seldom, for schedules that are about recoveries.</summary>
+    public bool IsSlow { get; init; }
 
-            return oldest != 0 && !_leaseLost;
-        }
-    }
+    /// <summary>A newer writer has been started.</summary>
+    public bool IsOvertaken { get; set; }
 
     private ulong ClockMs => 1 + (ulong)_time.Now.TotalMilliseconds;
 
@@ -110,7 +96,7 @@ internal sealed class Writer : IVolumeOpenerEvents
     public int Believed { get; private set; }
 
     /// <summary>It lost its lease while it lived.</summary>
-    public bool HasLostLease => _leaseLost;
+    public bool HasLostLease => _lease.IsLost;
 
     /// <summary>Pages read and found right.</summary>
     public int Reads { get; private set; }
@@ -164,22 +150,20 @@ internal sealed class Writer : IVolumeOpenerEvents
 
     private void Serve(OpenedVolume volume)
     {
-        _truth.Open(volume.Epoch, _time.Now, volume.End.Vdl, after => RecoveredAbove(volume, after));
+        _truth.Open(volume.Epoch, _time.Now, volume.End.Vdl, volume.Histories);
+        _processes.Probes.Reach(Goal.JointRecovery, volume.Configuration!.Next.Count > 0);
         _volume = volume;
         Say($"serves epoch {volume.Epoch} from {volume.End.Vdl:X}");
-        _quorum = new QuorumTracker(_shape, volume.End.Vdl, volume.End.GroupEnds);
+        _quorum = new QuorumTracker(_shape, volume.Configuration, volume.End.Vdl, volume.End.GroupEnds);
         _logs = [.. volume.End.GroupEnds.Select(e => new GroupLog(volume.Epoch, e))];
         _streams = [.. _logs.Select(_ => new (LogConnection?, long)[_shape.Copies])];
-        _confirmed = [.. _logs.Select(_ => new ulong[_shape.Copies])];
-        _members = [.. _logs.Select(_ => new Member?[_shape.Copies])];
-        _greeted = [.. _logs.Select(_ => new (Member?, ulong)[_shape.Copies])];
         _reported = _end = volume.End.Vdl;
         if (volume.IsNew)
         {
             _end = 0;
             for (ulong at = 0; at < ImportEntries; at++)
             {
-                Add(LogEntryKind.Import, at, at + 1, RandomMask(), page: 255);
+                Add(LogEntryKind.Import, at, at + 1, RandomMask(), Imported);
             }
         }
 
@@ -192,22 +176,6 @@ internal sealed class Writer : IVolumeOpenerEvents
         }
 
         Work();
-    }
-
-    /// <summary>What the copies hold that recovery completed.</summary>
-    private IEnumerable<Record> RecoveredAbove(OpenedVolume volume, ulong after)
-    {
-        foreach (var group in _processes.All.Where(n => n.Disk is { IsDead: false }).SelectMany(n => n.Groups))
-        {
-            var state = group.Ledger.State();
-            if (state.Truncations.Any(t => t.Epoch == volume.Epoch) && state.Scl >= volume.End.GroupEnds[group.Group])
-            {
-                foreach (var (start, mask, row) in group.Records(after))
-                {
-                    yield return new Record(start, mask, row);
-                }
-            }
-        }
     }
 
     private void Work()
@@ -248,11 +216,13 @@ internal sealed class Writer : IVolumeOpenerEvents
             _horizon = _readPoints.Dequeue().Vdl;
         }
 
-        if (_random.Next(8) == 0)
+        if (_random.Next(IsSlow ? 3 : 8) == 0)
         {
             Beat();
         }
 
+        bool hasChanged = _lease.Update(_quorum.Confirmed(out _), LeaseMs, ClockMs);
+        _processes.Probes.Reach(Goal.LeaseLost, hasChanged && _lease.IsLost);
         if (HasLease)
         {
             Believed++;
@@ -267,7 +237,7 @@ internal sealed class Writer : IVolumeOpenerEvents
         }
 
         _ = ReadAsync();
-        _time.After(TimeSpan.FromMilliseconds(_random.Next(5, 60)), Work);
+        _time.After(TimeSpan.FromMilliseconds(_random.Next(5, IsSlow ? 200 : 60)), Work);
     }
 
     private void AddRecord()
@@ -283,34 +253,36 @@ internal sealed class Writer : IVolumeOpenerEvents
 
         ulong start = WalAddress.NextRecordStart(new Lsn(before)).Value;
         ulong end = start + (8 * (ulong)_random.Next(3, _random.Next(60) == 0 ? 4 << 20 : 900));
-        int page = _random.Next(Pages);
-        ulong all = new GroupRouter(_shape.Groups).All;
-        if (_busy != all || _random.Next(8) != 0)
+        var router = new GroupRouter(_shape.Groups);
+        bool hasParts = _busy == router.All && _random.Next(8) == 0;
+        mask = hasParts ? router.All : mask;
+        var parts = new List<ulong>();
+        for (int i = hasParts ? _random.Next(3) : 0; i > 0; i--)
         {
-            Add(LogEntryKind.WalRecord, start, end, mask, page);
-            return;
-        }
-
-        mask = all;
-        int parts = _random.Next(1, 4);
-        for (int i = 1; i < parts; i++)
-        {
-            Add(LogEntryKind.RecordPart, start, end, mask, page, parts);
+            parts.Add(end);
             end += 8 * (ulong)_random.Next(3, 900);
         }
 
-        Add(LogEntryKind.RecordEnd, start, end, mask, page, parts);
+        var record = new Record(start, mask, new Row(end, _random.Next(Pages), (long)(Epoch << 32) | ++_values));
+        ReadOnlySpan<byte> body = Cells.Record(router, mask, record.Row);
+        foreach (ulong reached in parts)
+        {
+            Add(LogEntryKind.RecordPart, start, reached, mask, body[..WalRecord.HeaderLength]);
+            body = body[WalRecord.HeaderLength..];
+        }
+
+        Add(hasParts ? LogEntryKind.RecordEnd : LogEntryKind.WalRecord, start, end, mask, body);
+        _made.Add(record);
+        _truth.Make(record);
     }
 
-    private void Add(LogEntryKind kind, ulong start, ulong end, ulong mask, int page, int parts = 1)
+    private void Add(LogEntryKind kind, ulong start, ulong end, ulong mask, ReadOnlySpan<byte> body)
     {
-        long value = (long)(Epoch << 32) | ++_values;
-        ModelPages.WriteBody(_body, page, value, parts);
         for (int g = 0; g < _logs.Length; g++)
         {
             if ((mask & (1UL << g)) != 0)
             {
-                _logs[g].Add(kind, new Lsn(start), new Lsn(end), mask, _body, 0);
+                _logs[g].Add(kind, new Lsn(start), new Lsn(end), mask, body, 0);
             }
         }
 
@@ -318,10 +290,6 @@ internal sealed class Writer : IVolumeOpenerEvents
         if (kind.EndsRecord())
         {
             _quorum!.Add(end, mask);
-            if (kind != LogEntryKind.Import)
-            {
-                _made.Add(new Record(start, mask, new Row(end, page, value)));
-            }
         }
     }
 
@@ -357,34 +325,39 @@ internal sealed class Writer : IVolumeOpenerEvents
         {
             try
             {
-                if (!await PrepareAsync(g, c).ConfigureAwait(false))
+                ulong asked = ClockMs;
+                var state = await Greeting.RunAsync(Segment(g, c), _volume!, _quorum!.Configuration, _stop.Token).ConfigureAwait(false);
+                if (state.Epoch > Epoch)
                 {
+                    Die();
                     return;
                 }
 
-                var (node, place, membership) = (Segment(g, c).Node, _greeted[g][c].Place, _greeted[g][c].Membership);
-                var connection = await _network.Call(_number, node.Number, () => node.Handler(g, (copy, _) => Connect(node, copy)), null, _stop.Token).ConfigureAwait(false);
-                if (!IsMember(g, c, place))
+                var seat = Resume(g, c, state);
+                Acknowledge(g, seat, state.Scl, asked);
+                var node = Segment(g, c).Node;
+                var connection = await _network.Call(
+                    _number, node.Number, () => node.Handler(g, (copy, _) => Connect(node, copy, state.Vote)), null, _stop.Token).ConfigureAwait(false);
+                if (!_quorum.IsCurrent(seat))
                 {
                     connection.Break();
                     continue;
                 }
 
-                connection.Acknowledged = (epoch, scl, clock, known) =>
+                connection.Acknowledged = (epoch, scl, clock, generation) =>
                 {
-                    if (epoch == Epoch && known != membership)
+                    if (epoch > Epoch)
                     {
-                        // As SegmentStream: another process holds some place, and that must be known before this counts.
+                        Die();
+                    }
+                    else if (generation != seat.Generation)
+                    {
                         connection.Break();
-                        return;
                     }
-
-                    if (epoch == Epoch)
+                    else
                     {
-                        _confirmed[g][c] = Math.Max(_confirmed[g][c], clock);
+                        Acknowledge(g, seat, scl, clock);
                     }
-
-                    Acknowledge(g, c, place, epoch, scl);
                 };
                 _streams[g][c].Connection = connection;
                 Pump(g, c);
@@ -406,89 +379,44 @@ internal sealed class Writer : IVolumeOpenerEvents
             }
         }
 
-        Task<LogConnection> Connect(StorageNode node, GroupCopy copy)
+        Task<LogConnection> Connect(StorageNode node, GroupCopy copy, Vote greeted)
         {
             var connection = new LogConnection(_number, Epoch, node, copy, _time, _network, _random, _violated);
-            copy.Ledger.Enter(connection);
+            copy.Ledger.Enter(connection, greeted);
             return Task.FromResult(connection);
         }
     }
 
-    private async Task<bool> PrepareAsync(int g, int c)
+    private SimulatedSegment Segment(int g, int c) => _segments[(c * _shape.Groups) + g];
+
+    /// <summary>As <c>VolumeWriter.Resume</c>.</summary>
+    private Seat Resume(int g, int c, SegmentState state)
     {
-        var segment = Segment(g, c);
-        var state = await segment.GetStateAsync(_stop.Token).ConfigureAwait(false);
-        if (state.Epoch < Epoch)
+        Array.ForEach(_segments, segment => segment.Follow(state.Configuration));
+        if (_quorum!.Learn(state.Configuration))
         {
-            state = await segment.OpenEpochAsync(Epoch, _stop.Token).ConfigureAwait(false);
+            _streams.SelectMany(s => s).ToList().ForEach(s => s.Connection?.Break());
         }
 
-        if (state.Epoch > Epoch)
-        {
-            Die();
-            return false;
-        }
-
-        var history = _volume!.Histories[g];
-        if (!state.Truncations.Any(t => t.Epoch == Epoch))
-        {
-            state = await segment.TruncateAsync(history[^1], [.. history.SkipLast(1)], _stop.Token).ConfigureAwait(false);
-        }
-
-        Learn(g, state.Members);
-        var place = state.HolderOf(c);
-        if (!state.Joined || !IsMember(g, c, place))
-        {
-            throw new SegmentUnavailableException(segment.Name, "it does not count in quorums");
-        }
-
-        _greeted[g][c] = (place, state.Membership);
-        _quorum!.Acknowledge(g, c, state.Scl);
         _streams[g][c].Next = _logs[g].SequenceAfter(state.Scl);
-        Acknowledge(g, c, place, Epoch, state.Scl);
-        return true;
+        return _quorum.SeatOf(g, c, state) is { Counts: true } seat ? seat : throw new SegmentUnavailableException($"storage-{c}", "it does not count");
     }
 
-    private SimulatedSegment Segment(int g, int c) => _segments.Single(s => s.Copy == c && s.Group == g);
-
-    /// <summary>As <c>VolumeWriter.Learn</c>.</summary>
-    private void Learn(int g, IEnumerable<Member> members)
+    private void Acknowledge(int g, Seat seat, ulong scl, ulong confirmedMs)
     {
-        foreach (var member in members)
-        {
-            Segment(g, (int)member.Copy).Follow(member);
-            if (!member.IsNewer(_members[g][member.Copy]))
-            {
-                continue;
-            }
-
-            _members[g][member.Copy] = member;
-            _quorum!.Acknowledge(g, (int)member.Copy, 0);
-            _streams[g][member.Copy].Connection?.Break();
-        }
-    }
-
-    private bool IsMember(int g, int c, Member? place) => Membership.IsCurrent(place, _members[g][c]);
-
-    private void Acknowledge(int g, int c, Member? place, ulong epoch, ulong scl)
-    {
-        if (IsDead || !IsMember(g, c, place))
+        if (IsDead)
         {
             return;
         }
 
-        if (epoch > Epoch)
-        {
-            Die();
-            return;
-        }
-
-        _quorum!.Acknowledge(g, c, scl);
+        _quorum!.Acknowledge(g, seat, scl, confirmedMs);
         ulong everyone = Enumerable.Range(0, _shape.Copies).Min(copy => _quorum.Position(g, copy));
         _logs[g].Trim(everyone, _quorum.GroupDurable(g), Window);
         if (_quorum.Vdl > _reported)
         {
             _reported = _quorum.Vdl;
+            _processes.Probes.Reach(Goal.JointCommit, _quorum.Configuration!.Next.Count > 0);
+            _processes.Probes.Reach(Goal.TwoWriters, IsOvertaken);
             int first = _acknowledged;
             while (_acknowledged < _made.Count && _made[_acknowledged].End <= _reported)
             {

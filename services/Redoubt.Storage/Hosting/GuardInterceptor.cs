@@ -53,6 +53,8 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
                 return Refusal.Epoch.ToException(e.Message);
             case SegmentNotReadyException notReady:
                 return Of(notReady.Reason).ToException(e.Message);
+            case GenerationRefusedException:
+                return Refusal.Generation.ToException(e.Message);
             case HorizonException:
                 return Refusal.Horizon.ToException(e.Message);
             case SnapshotException snapshot:

@@ -48,7 +48,7 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
     {
         // Before the epoch is looked at: the epoch held at that time of the writer's or later.
         ulong clock = Volatile.Read(ref _clock);
-        var (epoch, scl, applied, membership) = segment.Position(session);
+        var (epoch, scl, applied, generation) = segment.Position(session);
         lock (_lock)
         {
             if (_closed)
@@ -67,7 +67,7 @@ internal sealed class LogStreamAcks(Segment segment, AppendSession session, Stre
                 DiskState.Low => LogStream.LowBit,
                 _ => 0,
             };
-            LogStream.WriteAck(_ack, scl, applied, epoch, clock, room, segment.Requests, segment.IsFollowed, membership);
+            LogStream.WriteAck(_ack, scl, applied, epoch, clock, room, segment.Requests, segment.IsFollowed, generation);
             try
             {
                 if (channel.TrySend(_ack) > 0)

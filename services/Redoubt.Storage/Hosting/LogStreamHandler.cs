@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Segments;
@@ -18,10 +19,10 @@ internal static class LogStreamHandler
     private const int LongestWaitForApply = 1_000;
 
     /// <summary>Serves the stream until it ends.</summary>
-    public static void Run(StreamChannel channel, Segment segment, ulong epoch, DrillState drills)
+    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills)
     {
         var reader = new LogStreamReader(channel);
-        var session = segment.OpenAppend(epoch);
+        var session = segment.OpenAppend(hello.Epoch, hello.Vote);
         using var acks = new LogStreamAcks(segment, session, channel, drills);
         try
         {

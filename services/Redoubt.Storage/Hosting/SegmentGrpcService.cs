@@ -72,25 +72,24 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
 
     public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) => Task.FromResult(host.Find(request).State());
 
+    public override Task<ProcessState> Configure(ConfigureRequest request, ServerCallContext context)
+    {
+        host.RequireVolume(request.Volume);
+        var configuration = request.Configuration ?? throw new ArgumentException("the request has no configuration");
+        host.Segments.ForEach(s => s.Configure(configuration));
+        return GetProcessState(new ProcessStateRequest(), context);
+    }
+
     public override Task<SegmentState> TellMembers(TellMembersRequest request, ServerCallContext context) =>
-        Task.FromResult(host.Find(request.Segment).TellMembers(request));
+        throw Refusal.Generation.ToException("only the operator or the supervisor makes a disk a member; upgrade the calling process");
 
     public override async Task<ProcessState> TakePlace(TakePlaceRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);
         foreach (var segment in host.Segments)
         {
-            segment.RequireCopied();
+            await segment.RequireMemberAsync(context.CancellationToken).ConfigureAwait(false);
         }
-
-        do
-        {
-            foreach (var segment in host.Segments)
-            {
-                await segment.TakePlaceAsync(context.CancellationToken).ConfigureAwait(false);
-            }
-        }
-        while (!host.Segments.All(s => s.HoldsPlace)); // the process before lost its disk meanwhile, and began anew
 
         return await GetProcessState(new ProcessStateRequest(), context).ConfigureAwait(false);
     }

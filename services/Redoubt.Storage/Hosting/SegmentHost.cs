@@ -118,6 +118,11 @@ internal sealed class SegmentHost : IDisposable
             }
         }
 
+        if (_options.IssuerFile is { } file)
+        {
+            _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), _logger, _stopping.Token)));
+        }
+
         _tasks.Add(Task.Run(RehearseSnapshotAsync));
         _upkeep.Start();
     }

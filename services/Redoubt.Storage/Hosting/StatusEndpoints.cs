@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Mvc;
 using Prometheus;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Wal;
 
@@ -94,20 +95,30 @@ internal static class StatusEndpoints
             host.Segments[(int)s.Segment.Group].IsQuarantined,
             s.Hydrating ? new HydrationStatus(s.HydratedPages, s.PagesToHydrate, host.Segments[(int)s.Segment.Group].HydrationProblem) : null,
             host.Segments[(int)s.Segment.Group].Archive is { State: var a }
-                ? new ArchiveStatus(new Lsn(a.End).ToString(), new Lsn(a.At).ToString(), a.LastCommit, a.IsWriter, a.LagMs, a.Bytes, new Lsn(a.Base).ToString(), a.Problem) : null)).ToArray();
+                ? new ArchiveStatus(new Lsn(a.End).ToString(), new Lsn(a.At).ToString(), a.LastCommit, a.IsWriter, a.LagMs, a.Bytes, new Lsn(a.Base).ToString(), a.Problem) : null,
+            s.Disk, s.Membership, StandingOf(s))).ToArray();
         string state = segments.Any(s => s.State == "failed") ? "failed"
             : segments.FirstOrDefault(s => s.State != "complete")?.State ?? "ready";
         var room = host.Disk.Room;
         return new ProcessStatus(
             host.Name, host.Zone, host.Index, state, segments, new DiskStatus(room.Total, room.Free, room.State.ToString().ToLowerInvariant(), room.Message));
     }
+
+    private static string StandingOf(SegmentState state) => state switch
+    {
+        { Configuration: null } => "unconfigured",
+        { Configuration.Next.Count: > 0 } => "changing",
+        { Vote: null } => "learner",
+        _ => "member",
+    };
 }
 
 /// <summary>The JSON of <c>/status</c>.</summary>
 internal sealed record ProcessStatus(string Name, string Zone, int Index, string State, SegmentStatus[] Segments, DiskStatus Disk);
 
 /// <summary>One segment in it.</summary>
-internal sealed record SegmentStatus(int Group, ulong Epoch, string Scl, string AppliedLsn, string Vdl, string State, string Message, bool Quarantined, HydrationStatus? Hydrating, ArchiveStatus? Archive);
+internal sealed record SegmentStatus(int Group, ulong Epoch, string Scl, string AppliedLsn, string Vdl, string State, string Message, bool Quarantined, HydrationStatus? Hydrating, ArchiveStatus? Archive,
+    string Disk, ulong Generation, string Membership);
 
 /// <summary>How many pages of what a volume is made from are copied, how many there are, about, and why it does not get on; null: it does.</summary>
 internal sealed record HydrationStatus(ulong Pages, ulong Of, string? Problem);

@@ -75,7 +75,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
             if (hello.Magic == LogStream.Magic)
             {
                 channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
-                LogStreamHandler.Run(channel, segment, hello.Epoch, drills);
+                LogStreamHandler.Run(channel, segment, hello, drills);
             }
             else if (hello.Magic == TailStream.Magic)
             {
@@ -94,7 +94,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
         {
             // the other side or this process went away
         }
-        catch (Exception e) when (e is LogFrameException or ChainException or EpochRefusedException or SegmentNotReadyException or UnknownSegmentException)
+        catch (Exception e) when (e is LogFrameException or ChainException or EpochRefusedException or GenerationRefusedException or SegmentNotReadyException or UnknownSegmentException)
         {
             logger.StreamRefused(e.Message);
         }

@@ -77,10 +77,14 @@ internal sealed unsafe class DirectWriter(IDisk disk) : IDisposable
         _file = null;
     }
 
+    /// <summary>A simulated process that is killed disposes of nothing.</summary>
+    ~DirectWriter() => NativeMemory.AlignedFree(_buffer);
+
     public void Dispose()
     {
         Forget();
         NativeMemory.AlignedFree(_buffer);
+        GC.SuppressFinalize(this);
         _buffer = null;
     }
 

@@ -16,17 +16,19 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>Stands in the folder while the pages of a restored volume come as files.</summary>
     private const string FillingFile = "filling";
-    private readonly RocksDb _db;
+    private readonly IRowStore _rows;
     private CutTable _cuts = CutTable.Empty;
     private (ulong Hits, ulong Misses) _cacheCounts;
     private int _users = 1;
     private Action? _closed;
 
     private PageStore(string folder, RocksCache cache, long writeBufferBytes, bool isFilled)
+        : this(folder, new RocksDb(folder, cache, writeBufferBytes, isFilled)) => IsFilled = isFilled;
+
+    private PageStore(string folder, IRowStore rows)
     {
-        (Folder, IsFilled) = (folder, isFilled);
+        (Folder, _rows) = (folder, rows);
         FreeSpace = new FreeSpaceTable(this);
-        _db = new RocksDb(folder, cache, writeBufferBytes, isFilled);
     }
 
     public string Folder { get; }
@@ -47,15 +49,18 @@ internal sealed class PageStore : IDisposable
     public long Opening { get; } = Random.Shared.NextInt64();
 
     /// <summary>Bytes on disk.</summary>
-    public long Bytes => (_db.GetNumber("rocksdb.total-sst-files-size") ?? 0) + (_db.GetNumber("rocksdb.total-blob-file-size") ?? 0);
+    public long Bytes => (Files.GetNumber("rocksdb.total-sst-files-size") ?? 0) + (Files.GetNumber("rocksdb.total-blob-file-size") ?? 0);
 
     /// <summary>True while it flushes or merges.</summary>
-    public bool IsWritingFiles => _db.GetNumber("rocksdb.num-running-compactions") > 0 || _db.GetNumber("rocksdb.num-running-flushes") > 0;
+    public bool IsWritingFiles => Files.GetNumber("rocksdb.num-running-compactions") > 0 || Files.GetNumber("rocksdb.num-running-flushes") > 0;
+
+    /// <summary>For what is about files, which only RocksDB has.</summary>
+    private RocksDb Files => (RocksDb)_rows;
 
     /// <summary>Blocks that were found in the cache, and that were not, since this was asked last.</summary>
     public (ulong Hits, ulong Misses) TakeCacheCounts()
     {
-        var (hits, misses) = _db.CacheCounts;
+        var (hits, misses) = Files.CacheCounts;
         var (hitsBefore, missesBefore) = _cacheCounts;
         _cacheCounts = (hits, misses);
         return (hits - hitsBefore, misses - missesBefore);
@@ -89,9 +94,7 @@ internal sealed class PageStore : IDisposable
                 store = new PageStore(folder, cache, writeBufferBytes, isFilled: false);
             }
 
-            store.LoadCuts();
-            store.FlushedApplied = store.ReadApplied();
-            return store;
+            return store.Load();
         }
         catch (Exception e) when (e is RocksDbException or StoreCorruptException)
         {
@@ -101,14 +104,17 @@ internal sealed class PageStore : IDisposable
         }
     }
 
+    /// <summary>Opens a store on rows that are not RocksDB's.</summary>
+    public static PageStore Open(string folder, IRowStore rows) => new PageStore(folder, rows).Load();
+
     /// <summary>The applied LSN as of the last write.</summary>
     public ulong ReadApplied() => Get(StoreKeys.Applied) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;
 
-    public byte[]? Get(byte[] key) => _db.Get(key);
+    public byte[]? Get(byte[] key) => _rows.Get(key);
 
-    public void Write(WriteBatch batch) => _db.Write(batch);
+    public void Write(WriteBatch batch) => _rows.Write(batch);
 
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => _db.Put(key, value);
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => _rows.Put(key, value);
 
     /// <summary>Stores an image of a page beside the rows of its changes.</summary>
     /// <param name="key">The page.</param>
@@ -122,13 +128,13 @@ internal sealed class PageStore : IDisposable
     }
 
     /// <inheritdoc cref="RocksDb.Take"/>
-    public void Take(SortedFile file) => _db.Take(file);
+    public void Take(SortedFile file) => Files.Take(file);
 
     /// <summary>A consistent view; dispose it soon.</summary>
-    public Iterator NewIterator(bool scan = false) => _db.NewIterator(fillCache: !scan);
+    public Iterator NewIterator(bool scan = false) => _rows.NewIterator(fillCache: !scan);
 
     /// <summary>A consistent view in which large values are empty.</summary>
-    public Iterator NewWalk() => _db.NewWalk();
+    public Iterator NewWalk() => _rows.NewWalk();
 
     /// <summary>Throws when the iterator stopped for another reason than having reached the end.</summary>
     /// <exception cref="StoreCorruptException">A block fails its checksum, or cannot be read.</exception>
@@ -150,7 +156,7 @@ internal sealed class PageStore : IDisposable
     {
         try
         {
-            _db.CheckFiles(CheckCacheBytes);
+            Files.CheckFiles(CheckCacheBytes);
         }
         catch (RocksDbException e)
         {
@@ -162,7 +168,7 @@ internal sealed class PageStore : IDisposable
     public void Flush()
     {
         ulong applied = ReadApplied();
-        _db.Flush();
+        _rows.Flush();
         FlushedApplied = applied;
     }
 
@@ -179,20 +185,20 @@ internal sealed class PageStore : IDisposable
             // The log has the rest.
         }
 
-        _db.Checkpoint(folder);
+        Files.Checkpoint(folder);
     }
 
     /// <inheritdoc cref="RocksDb.VerifyTables"/>
-    public void VerifyTables() => _db.VerifyTables();
+    public void VerifyTables() => Files.VerifyTables();
 
     /// <inheritdoc cref="RocksDb.EndIdleReads"/>
-    public void EndIdleReads() => _db.EndIdleReads();
+    public void EndIdleReads() => Files.EndIdleReads();
 
     /// <inheritdoc cref="RocksDb.FitMerges"/>
-    public void FitMerges(long freeBytes) => _db.FitMerges(freeBytes);
+    public void FitMerges(long freeBytes) => Files.FitMerges(freeBytes);
 
     /// <inheritdoc cref="RocksDb.CollectBlobs"/>
-    public void CollectBlobs(long freeBytes) => _db.CollectBlobs(freeBytes);
+    public void CollectBlobs(long freeBytes) => Files.CollectBlobs(freeBytes);
 
     /// <summary>Newest version at or below an LSN of something that is not a page; null when there is none.</summary>
     public byte[]? Newest(byte kind, ReadOnlySpan<byte> name, ulong readPoint, out ulong lsn)
@@ -307,7 +313,7 @@ internal sealed class PageStore : IDisposable
     {
         if (Interlocked.Decrement(ref _users) == 0)
         {
-            _db.Dispose();
+            _rows.Dispose();
             _closed?.Invoke();
         }
     }
@@ -320,6 +326,13 @@ internal sealed class PageStore : IDisposable
     }
 
     public void Dispose() => Release();
+
+    private PageStore Load()
+    {
+        LoadCuts();
+        FlushedApplied = ReadApplied();
+        return this;
+    }
 
     private void LoadCuts()
     {

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Segments;
@@ -14,14 +15,14 @@ internal sealed class Peer : IDisposable
     private readonly Func<string, CallInvoker> _connect;
     private readonly List<GrpcChannel> _channels = [];
     private readonly Lock _gate = new();
-    private Member _holder;
+    private readonly MemberAddress _address;
     private volatile Clients _clients;
 
     public Peer(int index, Uri endpoint, TlsIdentity? identity, DrillState drills)
         : this(index, Membership.AddressOf(endpoint))
     {
         _connect = address => Connect(address, identity, drills);
-        _clients = new Clients(_connect(_holder.Address));
+        _clients = new Clients(_connect(_address.Current));
     }
 
     /// <summary>One that is called otherwise than over the network.</summary>
@@ -38,31 +39,30 @@ internal sealed class Peer : IDisposable
     private Peer(int index, string address)
     {
         Index = index;
-        _holder = new Member { Copy = (uint)index, Address = address };
+        _address = new MemberAddress(index, address);
         (_connect, _clients) = (null!, null!);
     }
 
     public int Index { get; }
 
     /// <summary>Where it is.</summary>
-    public string Address => _holder.Address;
+    public string Address => _address.Current;
 
-    public string Name => $"storage-{Index} ({_holder.Address})";
+    public string Name => $"storage-{Index} ({_address.Current})";
 
     public SegmentService.SegmentServiceClient Client => _clients.Segments;
 
     /// <summary>For pins of snapshots.</summary>
     public SnapshotService.SnapshotServiceClient Snapshots => _clients.Snapshots;
 
-    /// <summary>Another process holds the place: calls go there from now on. Those on their way end as they will.</summary>
-    public void Follow(Member member)
+    /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
+    public void Follow(VolumeConfiguration? configuration)
     {
         lock (_gate)
         {
-            if (member.IsElsewhere(_holder))
+            if (_address.Follow(configuration))
             {
-                _holder = member;
-                _clients = new Clients(_connect(member.Address));
+                _clients = new Clients(_connect(_address.Current));
             }
         }
     }

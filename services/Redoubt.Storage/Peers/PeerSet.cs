@@ -31,17 +31,8 @@ internal sealed class PeerSet : IDisposable
     /// <summary>The id under which peers know a group.</summary>
     public SegmentId Id(int group) => new() { Volume = _volume, Group = (uint)group };
 
-    /// <summary>Where another copy is known to be.</summary>
-    public string? AddressOf(int copy) => _peers.Find(p => p.Index == copy)?.Address;
-
-    /// <summary>Who holds the other copies' places now.</summary>
-    public void Follow(IEnumerable<Member> members)
-    {
-        foreach (var member in members)
-        {
-            _peers.Find(p => p.Index == member.Copy)?.Follow(member);
-        }
-    }
+    /// <inheritdoc cref="Peer.Follow"/>
+    public void Follow(VolumeConfiguration? configuration) => _peers.ForEach(p => p.Follow(configuration));
 
     /// <summary>What all copies that answer soon say about a group.</summary>
     public async Task<List<(Peer Peer, SegmentState State)>> StatesAsync(int group, CancellationToken cancellation)
@@ -59,7 +50,7 @@ internal sealed class PeerSet : IDisposable
             var state = await peer.Client.GetStateAsync(Id(group), deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation)
                 .ConfigureAwait(false);
             _known[(peer.Index, group)] = state.Scl;
-            Follow(state.Members);
+            Follow(state.Configuration);
             return state;
         }
         catch (RpcException)

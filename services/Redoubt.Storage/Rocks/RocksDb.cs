@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Rocks;
 /// <summary>
 /// One database with a single column family and no write-ahead log. Safe for many threads; close it when nobody uses it any more.
 /// </summary>
-internal sealed unsafe class RocksDb : IDisposable
+internal sealed unsafe class RocksDb : IRowStore
 {
     /// <summary>Of tables.</summary>
     public const int FormatVersion = 5;
@@ -276,18 +276,18 @@ internal sealed unsafe class RocksDb : IDisposable
         // A file that is taken over moves no sequence number.
         if (!fillCache || _hasTakenFiles)
         {
-            return new Iterator(RocksNative.rocksdb_create_iterator(Handle, fillCache ? _reads : _scans));
+            return new RocksIterator(RocksNative.rocksdb_create_iterator(Handle, fillCache ? _reads : _scans));
         }
 
         nint used = _idle.Take(RocksNative.rocksdb_get_latest_sequence_number(Handle), out var made);
-        return new Iterator(used != 0 ? used : RocksNative.rocksdb_create_iterator(Handle, _reads), _idle, made);
+        return new RocksIterator(used != 0 ? used : RocksNative.rocksdb_create_iterator(Handle, _reads), _idle, made);
     }
 
     /// <summary>Lets go of the memory and files that finished reads still hold (<see cref="IdleIterators"/>).</summary>
     public void EndIdleReads() => _idle.Clear();
 
     /// <summary>A consistent view for a pass over much, in which values that stand in blob files are empty.</summary>
-    public Iterator NewWalk() => new(RocksNative.rocksdb_create_iterator(Handle, _walks));
+    public Iterator NewWalk() => new RocksIterator(RocksNative.rocksdb_create_iterator(Handle, _walks));
 
     public void Dispose()
     {

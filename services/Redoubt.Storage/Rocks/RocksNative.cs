@@ -266,6 +266,9 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_writebatch_clear(nint batch);
 
     [LibraryImport(Library)]
+    public static partial byte* rocksdb_writebatch_data(nint batch, nuint* size);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_writebatch_put(nint batch, byte* key, nuint keyLength, byte* value, nuint valueLength);
 
     [LibraryImport(Library)]

@@ -10,6 +10,17 @@ internal sealed unsafe class WriteBatch : IDisposable
     /// <summary>For <see cref="RocksDb.Write"/>.</summary>
     public nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(WriteBatch));
 
+    /// <summary>Its changes as RocksDB encodes them; valid until the next one.</summary>
+    public ReadOnlySpan<byte> Encoded
+    {
+        get
+        {
+            nuint length;
+            byte* bytes = RocksNative.rocksdb_writebatch_data(Handle, &length);
+            return new ReadOnlySpan<byte>(bytes, checked((int)length));
+        }
+    }
+
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         fixed (byte* k = key, v = value)

@@ -24,7 +24,7 @@ internal sealed class Applier : IDisposable
     private readonly StoreFailure _failure;
     private readonly Repeated _repeated = new();
     private long _retryAt;
-    private byte[] _buffer = new byte[256 << 10];
+    private byte[] _buffer = [];
     private bool _isOpen = true;
     private bool _disposed;
 

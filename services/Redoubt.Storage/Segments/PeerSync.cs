@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.LogFiles;
@@ -74,12 +75,12 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <exception cref="SegmentNotReadyException">A copy was replaced meanwhile, which may have been the only one with that log.</exception>
     public async Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation)
     {
-        ulong membership = ledger.MembershipLearned;
+        ulong generation = ledger.Generation;
         while (true)
         {
-            if (ledger.MembershipLearned != membership)
+            if (ledger.Generation != generation)
             {
-                throw new SegmentNotReadyException(NotReadyReason.Incomplete, "another process holds some copy now: where the log ends has to be found again");
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, "the configuration has changed: where the log ends has to be found again");
             }
 
             if (ledger.StateAt(request.Epoch, request.Target) is { } state)
@@ -107,7 +108,15 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         // A process that stops hears nobody, which says nothing of the others.
         cancellation.ThrowIfCancellationRequested();
-        bool canLeave = states.Count(s => s.State.Joined && s.State.State != "failed") >= context.Options.Shape.WriteQuorum;
+        states.ForEach(s => ledger.Configure(s.State.Configuration));
+        var quorum = ledger.Quorum;
+        if (quorum.Generation == 0 || states.Exists(s => s.State.Joined && s.State.Membership != quorum.Generation))
+        {
+            // Votes cannot be counted until the configuration has reached everybody.
+            return ledger.IsQuarantined;
+        }
+
+        bool canLeave = quorum.IsMet(QuorumKind.Write, states.Where(s => s.State.Joined && s.State.State != "failed").Select(s => s.State.Vote));
         if (canLeave != ledger.IsQuarantined)
         {
             ledger.Quarantine(canLeave ? context.Trust.Message : null);
@@ -141,7 +150,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             return;
         }
 
-        ledger.Learn(state.Members);
+        ledger.Configure(state.Configuration);
         if (state.Epoch == 0)
         {
             ledger.HearFromPeer(null);
@@ -178,7 +187,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
             foreach (var (peer, state) in states.OrderBy(s => s.State.Truncations.Count))
             {
-                ledger.Learn(state.Members);
+                ledger.Configure(state.Configuration);
                 if (state.Joined)
                 {
                     ledger.Learn(state.Truncations, peer.Name);

@@ -11,7 +11,7 @@ internal sealed partial class Segment
     public Task RunPinSyncAsync(CancellationToken cancellation) => _pinSync.RunAsync(cancellation);
 
     /// <inheritdoc cref="SegmentLedger.Put"/>
-    public Pin PutPin(PutPinRequest request) => _ledger.Put(request.Epoch, SnapshotPin.Of(request.Pin)).ToMessage();
+    public Pin PutPin(PutPinRequest request) => PinMessages.Answer(_ledger, request);
 
     /// <inheritdoc cref="SegmentLedger.Merge"/>
     public SyncPinsReply SyncPins(SyncPinsRequest request) => PinMessages.Answer(_ledger, request);

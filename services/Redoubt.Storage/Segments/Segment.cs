@@ -44,7 +44,6 @@ internal sealed partial class Segment : IDisposable
     private readonly LogForPeers _logForPeers;
     private readonly StoreForPeers _storeForPeers;
     private readonly Joining _joining;
-    private readonly Placing _placing;
     private readonly PeerSync _peerSync;
     private readonly PinSync _pinSync;
     private readonly PinnedPages _pinned;
@@ -92,9 +91,7 @@ internal sealed partial class Segment : IDisposable
         _logForPeers = new LogForPeers(_ledger);
         _pinned = new PinnedPages(_context, _ledger, _reads);
         _storeForPeers = new StoreForPeers(_context, _slot, retention);
-        _placing = new Placing(_context, _ledger, peers);
-        _joining = new Joining(_context, _ledger, peers, _placing);
-        peers.Follow(_ledger.State().Members);
+        _joining = new Joining(_context, _ledger, peers);
         _peerSync = new PeerSync(_context, _ledger, peers, _joining, new StoreRebuild(_context, _ledger, _slot, peers));
         _pinSync = new PinSync(_context, _ledger, peers);
         _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
@@ -138,10 +135,10 @@ internal sealed partial class Segment : IDisposable
     /// <summary>Opens a writer's stream.</summary>
     /// <exception cref="EpochRefusedException">The writer is fenced.</exception>
     /// <exception cref="SegmentNotReadyException">It has not sent its truncation.</exception>
-    public AppendSession OpenAppend(ulong epoch)
+    public AppendSession OpenAppend(ulong epoch, Vote? greeted = null)
     {
         var session = new AppendSession(epoch);
-        _ledger.Enter(session);
+        _ledger.Enter(session, greeted);
         return session;
     }
 
@@ -159,7 +156,7 @@ internal sealed partial class Segment : IDisposable
     public void Hear(AppendSession session, ulong vdl, ulong groupVdl, ulong gcHorizon) => _ledger.Hear(session, vdl, groupVdl, gcHorizon);
 
     /// <inheritdoc cref="SegmentLedger.Position"/>
-    public (ulong Epoch, ulong Scl, ulong Applied, ulong Membership) Position(AppendSession session) => _ledger.Position(session);
+    public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(AppendSession session) => _ledger.Position(session);
 
     /// <inheritdoc cref="Applier.AwaitLag"/>
     public void AwaitApply(AppendSession session, ulong lag, int atMostMs) => _applier.AwaitLag(session, lag, atMostMs);
@@ -205,7 +202,7 @@ internal sealed partial class Segment : IDisposable
         }
 
         await _joining.RequireAsync(cancellation).ConfigureAwait(false);
-        var state = _ledger.Grant(request.Epoch, request.Writer);
+        var state = _ledger.Grant(request.Epoch, request.Writer, request.Generation);
         ExpectWriter();
         return WithStore(state);
     }
@@ -213,28 +210,14 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="SegmentLedger.Truncate"/>
     public SegmentState Truncate(TruncateRequest request) => WithStore(_ledger.Truncate(
         new TruncationPoint(request.Epoch, request.Above, request.GroupEnd),
-        request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd))));
+        request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)),
+        request.Generation));
 
-    /// <summary>Makes this disk the holder of its copy's place; answers when it counts.</summary>
-    /// <exception cref="SegmentNotReadyException">Not yet: ask again.</exception>
-    public async Task TakePlaceAsync(CancellationToken cancellation)
-    {
-        await _placing.TakePlaceAsync(cancellation).ConfigureAwait(false);
-        await _joining.RequireAsync(cancellation).ConfigureAwait(false);
-    }
+    /// <inheritdoc cref="Joining.Configure"/>
+    public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
 
-    /// <inheritdoc cref="Placing.RequireCopied"/>
-    public void RequireCopied() => _placing.RequireCopied();
-
-    /// <inheritdoc cref="SegmentLedger.HoldsPlace"/>
-    public bool HoldsPlace => _ledger.HoldsPlace;
-
-    /// <summary>Learns who holds which place.</summary>
-    public SegmentState TellMembers(TellMembersRequest request)
-    {
-        _placing.Learn(request);
-        return State();
-    }
+    /// <inheritdoc cref="Joining.RequireAsync"/>
+    public Task RequireMemberAsync(CancellationToken cancellation) => _joining.RequireAsync(cancellation);
 
     /// <inheritdoc cref="PeerSync.CatchUpAsync"/>
     public async Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) =>

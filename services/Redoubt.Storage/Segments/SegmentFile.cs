@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Redoubt.Processes;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -17,7 +18,7 @@ namespace Redoubt.Storage.Segments;
 internal sealed record SegmentFile
 {
     public const string FileName = "segment";
-    public const int Format = 5;
+    public const int Format = 6;
 
     /// <summary>The oldest format that is read: it knows no pins and no members.</summary>
     private const int OldestFormat = 3;
@@ -52,7 +53,7 @@ internal sealed record SegmentFile
     /// <summary>Start of the record that ends there.</summary>
     public ulong BaseStart { get; init; }
 
-    /// <summary>True once this copy holds everything that an earlier copy in its place may have promised.</summary>
+    /// <summary>This disk votes: it is a member, or is in the next set and holds everything that the disk before may have promised.</summary>
     public bool Joined { get; init; }
 
     /// <summary>While not joined: what must be reached first.</summary>
@@ -76,14 +77,17 @@ internal sealed record SegmentFile
     /// <summary>Which folder <c>pages-N</c> is the page store.</summary>
     public int StoreGeneration { get; init; }
 
-    /// <summary>Who holds places that were given to other disks since the volume was made.</summary>
+    /// <summary>By which configurations name this disk. Made with the file, and never changed.</summary>
+    public string DiskId { get; init; } = "";
+
+    /// <summary>The newest that was heard; null: none.</summary>
+    public StoredConfiguration? Configuration { get; init; }
+
+    /// <summary>Of format 5, until there is a configuration: the disks that replaced the first ones.</summary>
     public List<PlaceHolder> Members { get; init; } = [];
 
-    /// <summary>By which id this disk holds its copy's place, if it was given that.</summary>
+    /// <summary>Of format 5: the id of this disk in <see cref="Members"/>.</summary>
     public string PlaceId { get; init; } = "";
-
-    /// <summary>This disk took the place from a process that may live still.</summary>
-    public bool TookOver { get; init; }
 
     /// <summary>Pins of snapshots, deleted ones among them.</summary>
     public List<SnapshotPin> Pins { get; init; } = [];
@@ -122,7 +126,7 @@ internal sealed record SegmentFile
     /// <summary>The file of a segment's folder; where the folder is empty, it is made.</summary>
     /// <exception cref="LogFormatException">It is another volume's, or what it promised is lost.</exception>
     /// <exception cref="ConfigurationException">The configured shape is not the volume's.</exception>
-    public static SegmentFile Open(IDisk disk, string folder, StorageOptions options, int group)
+    public static SegmentFile Open(IDisk disk, string folder, StorageOptions options, int group, Random random)
     {
         var file = Read(disk, folder) ?? Make(disk, folder, options.Volume, group);
 
@@ -136,12 +140,23 @@ internal sealed record SegmentFile
 
         try
         {
-            return file.HasShape ? file.Fix((int)options.PgVersion, options.Shape) : file;
+            file = file.HasShape ? file.Fix((int)options.PgVersion, options.Shape) : file;
         }
         catch (ShapeMismatchException e)
         {
             throw new ConfigurationException(e.Message + "; these are fixed when a volume is made.");
         }
+
+        if (string.IsNullOrEmpty(file.DiskId))
+        {
+            // A new file, or one of an older format: a member of then stays one, and any other disk begins as a learner.
+            file = file with { Members = file.Members ?? [], PlaceId = file.PlaceId ?? "" };
+            string? member = ReleasedMembers.DiskIdOf(file, options.Index);
+            file = file with { DiskId = member ?? random.GetHexString(16, lowercase: true), Joined = member is not null, JoinTarget = 0 };
+            file.Write(disk, folder);
+        }
+
+        return file;
     }
 
     /// <exception cref="LogFormatException">The file is damaged or of another format.</exception>
@@ -213,9 +228,7 @@ internal sealed record SegmentFile
                 $"{folder} has log files but no file '{FileName}': what it promised is lost; delete the whole folder to rebuild this copy from its peers.");
         }
 
-        var file = new SegmentFile { Volume = volume, Group = group };
-        file.Write(disk, folder);
-        return file;
+        return new SegmentFile { Volume = volume, Group = group };
     }
 }
 

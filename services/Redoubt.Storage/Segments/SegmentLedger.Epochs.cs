@@ -7,10 +7,10 @@ namespace Redoubt.Storage.Segments;
 /// <content>Epochs, truncations, and when a copy counts.</content>
 internal sealed partial class SegmentLedger
 {
-    private string JoiningMessage => _file.JoinTarget == 0
-        ? "new copy: asking the others whether the volume is new"
-        : HasReachedTarget && !MayJoin ? "has copied everything, and waits to take its copy's place"
-        : $"new copy of an existing volume: complete to {new Lsn(_core.Chain.Scl)} of {new Lsn(_file.JoinTarget)}";
+    private string JoiningMessage => _configuration is null ? "new disk: waits for a configuration from the operator or the supervisor"
+        : !IsNamed ? $"learner: copies the volume until the operator or the supervisor makes it a member; complete to {new Lsn(_core.Chain.Scl)}"
+        : _file.JoinTarget == 0 ? $"joining: asks the members that have configuration {Generation}"
+        : $"joining: complete to {new Lsn(_core.Chain.Scl)} of {new Lsn(_file.JoinTarget)}";
 
     private string LackingMessage =>
         $"log up to {new Lsn(_core.Promised)} that may have been acknowledged is damaged from {new Lsn(_core.Chain.Scl)} on: "
@@ -19,11 +19,19 @@ internal sealed partial class SegmentLedger
     /// <summary>Grants an epoch, durably, or refuses it.</summary>
     /// <exception cref="EpochRefusedException">Not higher than every epoch before.</exception>
     /// <exception cref="ShapeMismatchException">The volume was made otherwise.</exception>
-    public SegmentState Grant(ulong epoch, string writer)
+    /// <exception cref="SegmentNotReadyException">This disk is a learner.</exception>
+    /// <exception cref="GenerationRefusedException">The writer has another configuration.</exception>
+    public SegmentState Grant(ulong epoch, string writer, ulong generation = 0)
     {
         using var change = _changes.EnterScope();
         lock (_gate)
         {
+            RequireGeneration(generation);
+            if (!_file.Joined)
+            {
+                throw DoesNotCount();
+            }
+
             EpochState next;
             try
             {
@@ -47,11 +55,13 @@ internal sealed partial class SegmentLedger
     /// <summary>Records a truncation, durably.</summary>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
     /// <exception cref="ChainException">It would lose what is durable, or the epoch truncated elsewhere before.</exception>
-    public SegmentState Truncate(TruncationPoint point, IEnumerable<TruncationPoint> earlier)
+    /// <exception cref="GenerationRefusedException">The writer has another configuration.</exception>
+    public SegmentState Truncate(TruncationPoint point, IEnumerable<TruncationPoint> earlier, ulong generation = 0)
     {
         using var change = _changes.EnterScope();
         lock (_gate)
         {
+            RequireGeneration(generation);
             if (!_file.HasShape)
             {
                 throw new SegmentNotReadyException(NotReadyReason.Joining, $"no epoch was opened here yet, truncation of {point.Epoch} comes too early");
@@ -97,42 +107,32 @@ internal sealed partial class SegmentLedger
         using var change = _changes.EnterScope();
         lock (_gate)
         {
-            if (!_file.Joined && HasReachedTarget && MayJoin)
+            if (!_file.Joined && HasReachedTarget)
             {
                 Persist(_file with { Joined = true });
                 _context.Logger.Joined(_context.Group, new Lsn(_core.Chain.Scl));
             }
 
-            return _file.Joined || _file.JoinTarget != 0 ? _file.Joined : null;
-        }
-    }
-
-    /// <summary>Nobody has anything: this copy counts from the beginning.</summary>
-    /// <param name="epoch">The newest that any peer obeys.</param>
-    public void BeginVolume(ulong epoch)
-    {
-        using var change = _changes.EnterScope();
-        lock (_gate)
-        {
-            var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
-            var file = _file.With(next) with { Joined = true };
-
-            // A writer that finds its epoch obeyed here does not open it once more.
-            Persist(next.Epoch > 0 ? file.Fix((int)_context.Options.PgVersion, _context.Options.Shape) : file);
-            _core.Adopt(next);
+            return _file.Joined || _file.JoinTarget != 0 || !IsNamed ? _file.Joined : null;
         }
     }
 
     /// <summary>Enough joined peers were heard, whose truncations were learned: this copy counts once it has all log that any of them holds.</summary>
+    /// <param name="generation">Of the configuration that they had stored.</param>
     /// <param name="epoch">The newest that any peer obeys.</param>
     /// <param name="joined">The highest end of what each of them holds, beyond gaps too, with the epoch of the newest truncation that it knows: a newer one has cut it, here or
     /// soon there.</param>
     /// <returns>True when it counts now.</returns>
-    public bool Join(ulong epoch, IReadOnlyList<(ulong Held, ulong Epoch)> joined)
+    public bool Join(ulong generation, ulong epoch, IReadOnlyList<(ulong Held, ulong Epoch)> joined)
     {
         using var change = _changes.EnterScope();
         lock (_gate)
         {
+            if (generation != Generation || _file.Joined || !IsNamed)
+            {
+                return _file.Joined;
+            }
+
             if (joined.Any(p => p.Epoch > _core.Epochs.History.LastEpoch))
             {
                 // What of that epoch's log counts is not known here; a truncation before it, heard of later, would say too little.
@@ -141,11 +141,10 @@ internal sealed partial class SegmentLedger
 
             ulong target = joined.Max(p => Math.Min(p.Held, _core.Epochs.History.Cut(p.Epoch)));
             var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
-            var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned && MayJoin };
-            Persist(file.Fix((int)_context.Options.PgVersion, _context.Options.Shape));
+            var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned };
+            Persist(file);
             _core.Adopt(next);
-            _isGroupEmpty = target == 0 && _file.PinsLearned;
-            if (!_file.Joined && !_isGroupEmpty)
+            if (!_file.Joined)
             {
                 _context.Logger.Rejoining(_context.Group, new Lsn(target));
             }
@@ -189,8 +188,7 @@ internal sealed partial class SegmentLedger
 
     private bool CountsLocked => _file.Joined && !_core.LacksLog && OutOfService is null;
 
-    private string? OutOfService =>
-        !HoldsPlaceLocked ? "another process holds this copy: this one serves nobody" : _file.Quarantine.Length > 0 ? _file.Quarantine : null;
+    private string? OutOfService => _file.Quarantine.Length > 0 ? _file.Quarantine : null;
 
     private void RequireInService()
     {

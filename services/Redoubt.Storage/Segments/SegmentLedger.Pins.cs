@@ -32,24 +32,26 @@ internal sealed partial class SegmentLedger
     public void RehearsePut()
     {
         var durable = Durable();
-        _ = Put(Epoch, new SnapshotPin { Id = "", Name = "", At = durable.At, GroupEnd = durable.GroupEnd, CreatedUnixMs = 0 }, isRehearsal: true).ToMessage().ToByteArray();
+        _ = Put(Epoch, new SnapshotPin { Id = "", Name = "", At = durable.At, GroupEnd = durable.GroupEnd, CreatedUnixMs = 0 }, 0, isRehearsal: true).ToMessage().ToByteArray();
     }
 
     /// <summary>Persists a pin. What is at or below it is durable on a write quorum of every group: who asks for it has seen to that.</summary>
     /// <param name="epoch">In which that was seen: a recovery since then may not have known of it.</param>
     /// <param name="pin">Without <see cref="SnapshotPin.IsHeld"/> and <see cref="SnapshotPin.RecordStart"/>.</param>
+    /// <param name="generation">Of the caller's configuration.</param>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
     /// <exception cref="SegmentNotReadyException">The segment is not complete up to it, or counts in no quorum.</exception>
     /// <exception cref="HorizonException">Versions that old may be gone here or on another copy.</exception>
     /// <exception cref="SnapshotException">The name is taken.</exception>
-    public SnapshotPin Put(ulong epoch, SnapshotPin pin) => Put(epoch, pin, isRehearsal: false);
+    public SnapshotPin Put(ulong epoch, SnapshotPin pin, ulong generation = 0) => Put(epoch, pin, generation, isRehearsal: false);
 
-    private SnapshotPin Put(ulong epoch, SnapshotPin pin, bool isRehearsal)
+    private SnapshotPin Put(ulong epoch, SnapshotPin pin, ulong generation, bool isRehearsal)
     {
         using var change = _changes.EnterScope();
         var taken = pin with { IsHeld = true, RecordStart = StartOfRecord(pin.GroupEnd) };
         lock (_gate)
         {
+            RequireGeneration(generation);
             _core.RequireReadable(epoch, pin.GroupEnd);
             if (!_file.Joined || _core.LacksLog)
             {
@@ -150,19 +152,17 @@ internal sealed partial class SegmentLedger
 
     /// <summary>A copy without memory has heard of the pins that an earlier one in its place may have taken: so many copies that count have told theirs as
     /// are in any write quorum of the past.</summary>
-    public void LearnedPins()
+    /// <param name="generation">Of the configuration that they had stored.</param>
+    public void LearnedPins(ulong generation)
     {
         lock (_changes)
         {
-            if (!_file.PinsLearned)
+            if (!_file.PinsLearned && generation == Generation)
             {
                 Persist(_file with { PinsLearned = true });
             }
         }
     }
-
-    /// <summary>Where the log of a volume begins that nobody has opened: behind the snapshot that it is made from, or at 0.</summary>
-    public ulong Origin => Locked(() => _core.Epochs.Epoch == 0 ? _core.Chain.Base : 0);
 
     /// <summary>True when this copy has joined the volume: its silence about a pin means that it never took it.</summary>
     public bool HasJoined => Locked(() => _file.Joined);

@@ -57,7 +57,8 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         _pins = new ReadPins(context.Time);
         PeersWanted = new WakeUp(context.Time);
         PinsWanted = new WakeUp(context.Time);
-        _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group);
+        _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group, context.Random);
+        _configuration = _file.Configuration?.ToMessage();
 
         // Below which horizon it said that it would take no pin is forgotten; that was not far above the VDL that went to the disk with its own.
         _pinFloor = _file.Vdl;
@@ -86,6 +87,9 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
     /// <summary>Epoch obeyed.</summary>
     public ulong Epoch => Locked(() => _core.Epochs.Epoch);
+
+    /// <summary>Epoch of the newest truncation that is known.</summary>
+    public ulong TruncationEpoch => Locked(() => _core.Epochs.History.LastEpoch);
 
     /// <summary>Which folder <c>pages-N</c> is the page store. Read without the lock, to be compared with what is open.</summary>
     public int StoreGeneration => Volatile.Read(ref _file).StoreGeneration;
@@ -163,7 +167,8 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     /// <summary>Takes a writer's stream in.</summary>
     /// <exception cref="EpochRefusedException">The writer is fenced.</exception>
     /// <exception cref="SegmentNotReadyException">It has not sent its truncation, or this copy has not joined: then the epoch that it obeys may be a fenced one.</exception>
-    public void Enter(ILogWriter writer)
+    /// <exception cref="GenerationRefusedException">This is not the vote that the writer has greeted.</exception>
+    public void Enter(ILogWriter writer, Vote? greeted = null)
     {
         lock (_gate)
         {
@@ -172,6 +177,11 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             if (!_file.Joined)
             {
                 throw DoesNotCount();
+            }
+
+            if (greeted is not null && !greeted.Equals(VoteLocked))
+            {
+                throw new GenerationRefusedException($"{_context.Name} votes as {VoteLocked}, the writer has greeted {greeted}");
             }
 
             _writers.ForEach(w => w.IsReplaced = true);
@@ -241,13 +251,13 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     }
 
     /// <summary>What to tell a writer now. A fenced one learns the newer epoch and nothing that it could take for an acknowledgement.</summary>
-    public (ulong Epoch, ulong Scl, ulong Applied, ulong Membership) Position(ILogWriter writer)
+    public (ulong Epoch, ulong Scl, ulong Applied, ulong Generation) Position(ILogWriter writer)
     {
         lock (_gate)
         {
             return _core.Epochs.Epoch > writer.Epoch
-                ? (_core.Epochs.Epoch, 0, 0, _membership)
-                : (_core.Epochs.Epoch, _core.Chain.Scl, _applied, _membership);
+                ? (_core.Epochs.Epoch, 0, 0, Generation)
+                : (_core.Epochs.Epoch, _core.Chain.Scl, _applied, Generation);
         }
     }
 
@@ -452,13 +462,13 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             Pins = (uint)_file.Pins.Count(p => p.IsInForce()),
             PinsHeld = (uint)_file.Pins.Count(p => p.Holds()),
             Archived = _archived,
-
-            // Not while it joins: two processes would count for one copy, this one with a writer that knows of it, the one before with a recovery that does not.
-            Place = HoldsPlaceLocked && _file.Joined ? MyPlace?.Epoch ?? 0 : 0,
-            Membership = _membership,
+            Disk = _file.DiskId,
+            Configuration = _configuration,
+            Vote = VoteLocked,
+            Membership = Generation,
             ReplicasXmin = _pins.ReplicasXmin,
         };
-        state.Members.AddRange(_file.Members.Select(ToMessage));
+        ReleasedMembers.Describe(state, _file, _context.Options.Index, Quorum.SeatOf(_file.DiskId));
         state.Truncations.AddRange(HistoryLocked());
         (state.State, state.Message) = (OutOfService ?? _logFailure ?? _applyFailure, _repairing, _file.Joined) switch
         {

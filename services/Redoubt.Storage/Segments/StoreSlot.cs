@@ -7,16 +7,22 @@ namespace Redoubt.Storage.Segments;
 /// <summary>The page store that counts. Which one that is says its owner; the slot follows: it opens the new one, and closes and deletes the old one once
 /// nobody uses it any more.</summary>
 /// <param name="folder">The segment's.</param>
-/// <param name="cache">Block cache shared by the process's stores.</param>
-/// <param name="writeBufferBytes">Of a store.</param>
+/// <param name="open">Opens the store in a folder.</param>
+/// <param name="remove">Deletes the folder of a closed store.</param>
 /// <param name="generation">The number of the store that counts; called without a lock.</param>
-internal sealed class StoreSlot(string folder, RocksCache cache, long writeBufferBytes, Func<int> generation) : IDisposable
+internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Action<string> remove, Func<int> generation) : IDisposable
 {
     private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(5);
     private readonly Lock _swapping = new();
     private Held? _held;
     private ManualResetEventSlim? _closing;
     private bool _disposed;
+
+    /// <summary>A slot for stores in RocksDB.</summary>
+    public StoreSlot(string folder, RocksCache cache, long writeBufferBytes, Func<int> generation)
+        : this(folder, path => PageStore.Open(path, cache, writeBufferBytes), path => Directory.Delete(path, recursive: true), generation)
+    {
+    }
 
     /// <summary>Bytes on disk of the store that is open; 0 when none is.</summary>
     public long Bytes
@@ -54,7 +60,7 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
 
     /// <summary>Opens the store that a peer's is copied into, of which this slot knows nothing.</summary>
     /// <exception cref="StoreCorruptException">It cannot be opened.</exception>
-    public PageStore OpenRebuild() => PageStore.Open(StoreFolders.Rebuild(folder), cache, writeBufferBytes);
+    public PageStore OpenRebuild() => open(StoreFolders.Rebuild(folder));
 
     /// <summary>Closes a store once nobody uses it any more; who acquires it next opens it again, with what it had made durable.</summary>
     /// <param name="store">Does nothing when it is not the one that is open.</param>
@@ -109,8 +115,8 @@ internal sealed class StoreSlot(string folder, RocksCache cache, long writeBuffe
             }
 
             var old = _held;
-            Volatile.Write(ref _held, new Held(wanted, PageStore.Open(StoreFolders.Of(folder, wanted), cache, writeBufferBytes)));
-            old?.Store.Retire(() => Directory.Delete(old.Store.Folder, recursive: true));
+            Volatile.Write(ref _held, new Held(wanted, open(StoreFolders.Of(folder, wanted))));
+            old?.Store.Retire(() => remove(old.Store.Folder));
         }
     }
 

@@ -11,8 +11,19 @@ internal static class PinMessages
 {
     public static SyncPinsReply Answer(SegmentLedger ledger, SyncPinsRequest request)
     {
-        var reply = new SyncPinsReply { Joined = ledger.HasJoined };
-        reply.Pins.AddRange(ledger.Merge(request.Pins.Select(SnapshotPin.Of), request.Horizon).Select(p => p.ToMessage()));
+        var (reply, vote) = ledger.Voting(() => new SyncPinsReply
+        {
+            Joined = ledger.HasJoined,
+            Pins = { ledger.Merge(request.Pins.Select(SnapshotPin.Of), request.Horizon).Select(p => p.ToMessage()) },
+        });
+        reply.Vote = vote;
+        return reply;
+    }
+
+    public static Pin Answer(SegmentLedger ledger, PutPinRequest request)
+    {
+        var (reply, vote) = ledger.Voting(() => ledger.Put(request.Epoch, SnapshotPin.Of(request.Pin), request.Generation).ToMessage());
+        reply.Vote = vote;
         return reply;
     }
 
@@ -22,11 +33,13 @@ internal static class PinMessages
     /// <exception cref="SegmentNotReadyException">The log up to there is not here any more, or not yet.</exception>
     public static LocateLsnReply Answer(SegmentLedger ledger, LocateLsnRequest request, Func<ulong, ulong, byte[]?> controlAt)
     {
-        ulong end = ledger.Locate(request.Epoch, request.Lsn)
+        var (located, vote) = ledger.Voting(() => ledger.Locate(request.Epoch, request.Lsn));
+        ulong end = located
             ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(request.Lsn)} is not kept any more");
         return new LocateLsnReply
         {
             GroupEnd = end,
+            Vote = vote,
             Control = request.Control ? UnsafeByteOperations.UnsafeWrap(controlAt(request.Lsn, end) ?? []) : ByteString.Empty,
         };
     }

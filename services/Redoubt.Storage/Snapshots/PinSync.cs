@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
@@ -43,7 +44,8 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
     /// <summary>One round.</summary>
     public async Task SyncAsync(CancellationToken cancellation)
     {
-        bool joined = ledger.HasJoined;
+        var quorum = ledger.Quorum;
+        var mine = ledger.Vote;
         ulong horizon = ledger.HorizonAsked;
         var request = new SyncPinsRequest { Segment = peers.Id(context.Group), Horizon = horizon };
         request.Pins.AddRange(ledger.Merge([], horizon).Select(p => p.ToMessage()));
@@ -60,18 +62,18 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         }
 
         ledger.Merge(theirs);
-        int others = context.Options.Shape.Copies - context.Options.Shape.WriteQuorum;
-        if (!joined)
+        bool isBlocking = quorum.IsMet(QuorumKind.Blocking, answers.Select(a => a?.Vote).Append(mine));
+        if (mine is null)
         {
-            if (count > others)
+            if (isBlocking)
             {
-                ledger.LearnedPins();
+                ledger.LearnedPins(quorum.Generation);
             }
 
             return;
         }
 
-        if (horizon > 0 && count >= others)
+        if (horizon > 0 && isBlocking)
         {
             ledger.GrantHorizon(horizon);
         }

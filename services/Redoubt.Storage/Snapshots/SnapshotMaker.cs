@@ -1,8 +1,8 @@
-using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
@@ -25,19 +25,13 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>A quorum decides. Who answers right behind it still counts as a copy that holds the snapshot; each round of a create waits for that.</summary>
-    private static readonly TimeSpan StragglerPatience = TimeSpan.FromMilliseconds(5);
-
     /// <summary>A writer that lives reports a new VDL within milliseconds. After this long the groups' logs are walked instead.</summary>
     private static readonly TimeSpan VdlTimeout = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ListPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LookAgainWhenFew = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Whose place another process holds, or held at the last look: what they take counts for nothing.</summary>
-    private readonly ConcurrentDictionary<(int Copy, int Group), bool> _replaced = [];
-
-    private int Quorum => Math.Max(shape.WriteQuorum, shape.ReadQuorum);
+    private readonly CopyPoll _poll = new(volume, shape, copies, time);
 
     /// <summary>Makes a snapshot of everything that was acknowledged before it was asked for.</summary>
     /// <param name="name">Its name.</param>
@@ -116,10 +110,10 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         return [.. named.Select(p => ToSnapshot(p, 0))];
     }
 
-    private Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation) => AskAsync(
-        (peer, id, ct) =>
-            CallAsync(() => peer.Snapshots.PutPinAsync(new PutPinRequest { Segment = id, Epoch = epoch, Pin = pins[id.Group] }, null, DateTime.UtcNow + CallTimeout, ct).ResponseAsync),
-        shape.WriteQuorum,
+    private Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation) => _poll.WriteAsync(
+        (peer, id, generation) => peer.Snapshots.PutPinAsync(
+            new PutPinRequest { Segment = id, Epoch = epoch, Pin = pins[id.Group], Generation = generation }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
+        pin => pin.Vote,
         failed,
         cancellation);
 
@@ -130,7 +124,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         RecoveredEnd? walked = null;
         while (true)
         {
-            var answers = await StatesAsync(Quorum, cancellation).ConfigureAwait(false);
+            var answers = await _poll.StatesAsync(QuorumKind.Recovery, cancellation).ConfigureAwait(false);
             var look = new VolumeLook(shape, answers.Values.Select(a => (a.Copy, (int)a.Group, a.Value)));
             if (look.IsQuorum && look.Epoch != epoch)
             {
@@ -179,7 +173,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         var ends = new ulong[] { at };
         if (shape.Groups > 1)
         {
-            var located = await AskAsync((peer, id, ct) => LocateAsync(peer, id, epoch, at, control: false, ct), shape.ReadQuorum, null, cancellation).ConfigureAwait(false);
+            var located = await _poll.AskAsync((peer, id, _) => LocateAsync(peer, id, epoch, at, control: false, cancellation), r => r.Vote, QuorumKind.Read, cancellation).ConfigureAwait(false);
             if (!located.IsQuorum)
             {
                 return null;
@@ -228,7 +222,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     {
         var known = await KnownAsync(cancellation).ConfigureAwait(false);
         var source = known.InForce(shape).FirstOrDefault(p => p.Name == of) ?? throw new SnapshotException(Refusal.NoSnapshot, $"there is no snapshot '{of}'");
-        var states = await StatesAsync(shape.WriteQuorum, cancellation).ConfigureAwait(false);
+        var states = await _poll.StatesAsync(QuorumKind.Write, cancellation).ConfigureAwait(false);
         var pins = new Pin[shape.Groups];
         for (int g = 0; g < shape.Groups; g++)
         {
@@ -244,16 +238,16 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     private async Task<KnownPins> KnownAsync(CancellationToken cancellation)
     {
         int needed = shape.Copies - shape.WriteQuorum + 1;
-        _ = await StatesAsync(needed, cancellation).ConfigureAwait(false);
         for (long begun = time.GetTimestamp(); ;)
         {
-            var answers = await AskAsync(
-                (peer, id, ct) => CallAsync(() => peer.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = id }, null, DateTime.UtcNow + CallTimeout, ct).ResponseAsync),
-                Quorum,
-                null,
+            _ = await _poll.StatesAsync(QuorumKind.Blocking, cancellation).ConfigureAwait(false);
+            var answers = await _poll.AskAsync(
+                (peer, id, _) => peer.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = id }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
+                reply => reply.Vote,
+                QuorumKind.Recovery,
                 cancellation,
                 ListPatience).ConfigureAwait(false);
-            if (Enumerable.Range(0, shape.Groups).All(g => answers.Values.Count(a => a.Group == g && a.Value.Joined) >= needed))
+            if (answers.Fewest >= needed)
             {
                 return new KnownPins(shape.Groups, answers.Values);
             }
@@ -270,30 +264,16 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     private async Task<Answers<SyncPinsReply>> DeleteIdsAsync(IReadOnlyCollection<Pin> pins, CancellationToken cancellation)
     {
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        return await AskAsync(
-            (peer, id, ct) =>
+        return await _poll.WriteAsync(
+            (peer, id, _) =>
             {
                 var request = new SyncPinsRequest { Segment = id };
                 request.Pins.AddRange(pins.Select(p => new Pin { Id = p.Id, Name = p.Name, At = p.At, GroupEnd = p.GroupEnd, CreatedUnixMs = p.CreatedUnixMs, DeletedUnixMs = now }));
-                return CallAsync(() => peer.Snapshots.SyncPinsAsync(request, null, DateTime.UtcNow + CallTimeout, ct).ResponseAsync);
+                return peer.Snapshots.SyncPinsAsync(request, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync;
             },
-            shape.WriteQuorum,
+            reply => reply.Vote,
             null,
             cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>What copies say of themselves, without those that were replaced: any so many that know the volume's newest epoch have one that knows it.</summary>
-    private async Task<Answers<SegmentState>> StatesAsync(int enough, CancellationToken cancellation)
-    {
-        var answers = await AskAsync(
-            (peer, id, ct) => CallAsync(() => peer.Client.GetStateAsync(id, null, DateTime.UtcNow + CallTimeout, ct).ResponseAsync), enough, null, cancellation, ofAll: true).ConfigureAwait(false);
-        var members = answers.Values.SelectMany(a => a.Value.Members.Select(m => (a.Group, Member: m))).ToLookup(m => ((int)m.Member.Copy, m.Group), m => m.Member);
-        foreach (var (copy, group, state) in answers.Values)
-        {
-            _replaced[(copy, (int)group)] = members[(copy, group)].Any(known => !Membership.IsCurrent(state.HolderOf(copy), known));
-        }
-
-        return answers with { Values = [.. answers.Values.Where(a => !_replaced[(a.Copy, (int)a.Group)])] };
     }
 
     private static async Task<T> CallAsync<T>(Func<Task<T>> call) => await call().ConfigureAwait(false);
@@ -307,63 +287,6 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         NeededBy = pin.NeededBy,
         Copies = (uint)holders,
     };
-
-    /// <summary>Asks all copies of all groups at once, without those that were replaced unless it is <paramref name="ofAll"/>. Waits for all; once so many of every group have answered, only briefly.</summary>
-    private async Task<Answers<T>> AskAsync<T>(
-        Func<Peer, SegmentId, CancellationToken, Task<T>> ask, int enough, Action<RpcException>? failed, CancellationToken cancellation, TimeSpan? patience = null, bool ofAll = false)
-    {
-        using var soon = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var calls = (from g in Enumerable.Range(0, shape.Groups) from peer in copies where ofAll || !_replaced.GetValueOrDefault((peer.Index, g)) select OneAsync(peer, g)).ToList();
-        var answers = new List<(int Copy, uint Group, T Value)>();
-        string? problem = null;
-        Task? over = null;
-        while (calls.Count > 0)
-        {
-            var done = await Task.WhenAny(over is null ? calls : calls.Append(over)).ConfigureAwait(false);
-            if (done == over)
-            {
-                break;
-            }
-
-            var call = (Task<(int Copy, int Group, T Value)>)done;
-            calls.Remove(call);
-            try
-            {
-                var (copy, group, value) = await call.ConfigureAwait(false);
-                answers.Add((copy, (uint)group, value));
-                if (over is null && Enumerable.Range(0, shape.Groups).All(g => answers.Count(a => a.Group == g) >= enough))
-                {
-                    over = Pause.ForAsync(patience ?? StragglerPatience, time, soon.Token);
-                }
-            }
-            catch (RpcException e)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                problem = e.Status.Detail;
-                failed?.Invoke(e);
-            }
-        }
-
-        foreach (var rest in calls)
-        {
-            // It goes on: a slow copy takes a pin all the same.
-            _ = rest.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-        }
-
-        int fewest = Enumerable.Range(0, shape.Groups).Min(g => answers.Count(a => a.Group == g));
-        soon.Cancel();
-        return new Answers<T>(answers, fewest >= enough, fewest, problem);
-
-        async Task<(int, int, T)> OneAsync(Peer peer, int group) =>
-            (peer.Index, group, await ask(peer, new SegmentId { Volume = volume, Group = (uint)group }, cancellation).ConfigureAwait(false));
-    }
-
-    /// <summary>What copies answered.</summary>
-    /// <param name="Values">Answers.</param>
-    /// <param name="IsQuorum">So many of every group as were asked for.</param>
-    /// <param name="Fewest">Answers of the group that has fewest.</param>
-    /// <param name="Problem">Why the last one that did not answer did not.</param>
-    internal sealed record Answers<T>(List<(int Copy, uint Group, T Value)> Values, bool IsQuorum, int Fewest, string? Problem);
 
     [GeneratedRegex("^[a-z0-9][a-z0-9-]{0,62}$")]
     private static partial Regex NamePattern();

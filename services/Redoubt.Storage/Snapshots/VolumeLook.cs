@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Snapshots;
@@ -8,6 +9,7 @@ namespace Redoubt.Storage.Snapshots;
 internal sealed class VolumeLook
 {
     private readonly VolumeShape _shape;
+    private readonly Quorum[] _quorums;
     private readonly (int Copy, int Group, SegmentState State)[] _counted;
 
     /// <param name="shape">Of the volume.</param>
@@ -16,10 +18,12 @@ internal sealed class VolumeLook
     {
         var all = states.ToArray();
         _shape = shape;
+        var configuration = ConfigurationRules.Newest(all.Select(s => s.State));
+        _quorums = [.. Enumerable.Range(0, shape.Groups).Select(g => new Quorum(configuration, shape, g))];
         Epoch = all.Length == 0 ? 0 : all.Max(s => s.State.Epoch);
-        _counted = [.. all.Where(s => s.State.Joined && s.State.Epoch == Epoch && s.State.Truncations.Any(t => t.Epoch == Epoch))];
-        int lacking = Array.FindIndex([.. Enumerable.Range(0, shape.Groups)], g => _counted.Count(c => c.Group == g) < Math.Max(shape.WriteQuorum, shape.ReadQuorum));
-        Problem = lacking < 0 ? null : $"group {lacking}: {_counted.Count(c => c.Group == lacking)} of {shape.Copies} know epoch {Epoch} and count";
+        _counted = [.. all.Where(s => s.State.Joined && _quorums[s.Group].SeatOf(s.State.Vote).Counts && s.State.Epoch == Epoch && s.State.Truncations.Any(t => t.Epoch == Epoch))];
+        int lacking = Array.FindIndex([.. Enumerable.Range(0, shape.Groups)], g => !_quorums[g].IsMet(QuorumKind.Recovery, Votes(g, 0)));
+        Problem = lacking < 0 ? null : $"group {lacking}: {_quorums[lacking].Count(Votes(lacking, 0))} of {shape.Copies} know epoch {Epoch} and count";
     }
 
     /// <summary>The newest epoch.</summary>
@@ -38,7 +42,7 @@ internal sealed class VolumeLook
     /// <summary>The copy whose last record bounds what was acknowledged in a group: all of that is in its log.</summary>
     public (int Copy, SegmentState State) Bound(int group)
     {
-        var copies = _counted.Where(c => c.Group == group).OrderByDescending(c => c.State.RecordEnd).ToArray();
+        var copies = _counted.Where(c => c.Group == group && _quorums[group].SeatOf(c.State.Vote).InMembers).OrderByDescending(c => c.State.RecordEnd).ToArray();
         var (copy, _, state) = copies[_shape.WriteQuorum - (_shape.Copies - copies.Length) - 1];
         return (copy, state);
     }
@@ -48,7 +52,7 @@ internal sealed class VolumeLook
 
     /// <summary>True when a write quorum of every group has its log up to the group's end.</summary>
     public bool IsOnWriteQuorum(IReadOnlyList<ulong> groupEnds) =>
-        Enumerable.Range(0, _shape.Groups).All(g => _counted.Count(c => c.Group == g && c.State.Scl >= groupEnds[g]) >= _shape.WriteQuorum);
+        Enumerable.Range(0, _shape.Groups).All(g => _quorums[g].IsMet(QuorumKind.Write, Votes(g, groupEnds[g])));
 
     /// <summary>The highest LSN known to be durable in every group: a VDL that was heard; with one group, what a write quorum has is durable too, and stays so
     /// through every recovery.</summary>
@@ -60,7 +64,9 @@ internal sealed class VolumeLook
             return heard;
         }
 
-        var ends = _counted.Select(c => c.State.RecordEnd).Where(end => _counted.Count(c => c.State.Scl >= end) >= _shape.WriteQuorum);
+        var ends = _counted.Select(c => c.State.RecordEnd).Where(end => IsOnWriteQuorum([end]));
         return Math.Max(heard, ends.DefaultIfEmpty().Max());
     }
+
+    private IEnumerable<Vote> Votes(int group, ulong completeTo) => _counted.Where(c => c.Group == group && c.State.Scl >= completeTo).Select(c => c.State.Vote);
 }

@@ -1,0 +1,64 @@
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Operator.Api;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Reconcile;
+
+/// <summary>
+/// The issuer's record of one volume, in a ConfigMap. It is read from the API server and never from a cache, and replaced only at the
+/// resource version that was read: of two operators that both believe they lead, one issues a generation.
+/// </summary>
+/// <param name="api">The API server.</param>
+/// <param name="cluster">Owns the ConfigMap.</param>
+/// <param name="storageGeneration">Which of the cluster's volumes.</param>
+/// <param name="volume">Its id.</param>
+public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int storageGeneration, string volume) : IConfigurationStore
+{
+    private const string Key = "membership.json";
+    private readonly ObjectKey _name = new(cluster.Metadata.NamespaceProperty, Names.Membership(cluster.Metadata.Name, storageGeneration));
+
+    public async Task<VolumeConfiguration?> ReadAsync(CancellationToken cancellation) =>
+        Decode(await api.GetAsync<V1ConfigMap>(_name, cancellation));
+
+    public async Task<bool> TryReplaceAsync(ulong generation, VolumeConfiguration configuration, CancellationToken cancellation)
+    {
+        var map = await api.GetAsync<V1ConfigMap>(_name, cancellation);
+        if ((Decode(map)?.Generation ?? 0) != generation)
+        {
+            return false;
+        }
+
+        string text = IssuerRecord.Encode(volume, configuration);
+        try
+        {
+            if (map is null)
+            {
+                var data = new Dictionary<string, string> { [Key] = text };
+                await api.CreateAsync(new V1ConfigMap { Metadata = Owners.Owned(cluster, _name.Name), Data = data }, cancellation);
+            }
+            else
+            {
+                var patch = new JsonObject
+                {
+                    ["metadata"] = new JsonObject { ["resourceVersion"] = map.Metadata.ResourceVersion },
+                    ["data"] = new JsonObject { [Key] = text },
+                };
+                await api.MergePatchAsync<V1ConfigMap>(_name, patch, cancellation);
+            }
+
+            return true;
+        }
+        catch (KubeApiException e) when (e.IsConflict)
+        {
+            return false;
+        }
+    }
+
+    private VolumeConfiguration? Decode(V1ConfigMap? map) =>
+        IssuerRecord.Decode(volume, map?.Data is { } data && data.TryGetValue(Key, out string? text) ? text : null);
+}

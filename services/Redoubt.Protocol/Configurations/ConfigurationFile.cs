@@ -1,0 +1,36 @@
+using System.Text;
+using Redoubt.Processes;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Protocol.Configurations;
+
+/// <summary>The issuer's record in a file. The caller makes sure that only one process writes it.</summary>
+/// <param name="path">The file.</param>
+/// <param name="volume">Volume id. A record of another volume counts as none.</param>
+public sealed class ConfigurationFile(string path, string volume) : IConfigurationStore
+{
+    /// <inheritdoc/>
+    public Task<VolumeConfiguration?> ReadAsync(CancellationToken cancellation) => Task.FromResult(Read());
+
+    /// <inheritdoc/>
+    public Task<bool> TryReplaceAsync(ulong generation, VolumeConfiguration configuration, CancellationToken cancellation)
+    {
+        if ((Read()?.Generation ?? 0) != generation)
+        {
+            return Task.FromResult(false);
+        }
+
+        string temporary = path + ".new";
+        using (var file = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
+        {
+            RandomAccess.Write(file, Encoding.UTF8.GetBytes(IssuerRecord.Encode(volume, configuration)), 0);
+            NativeIo.Sync(file);
+        }
+
+        File.Move(temporary, path, overwrite: true);
+        NativeIo.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        return Task.FromResult(true);
+    }
+
+    private VolumeConfiguration? Read() => IssuerRecord.Decode(volume, File.Exists(path) ? File.ReadAllText(path) : null);
+}

@@ -1,0 +1,65 @@
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Protocol.Configurations;
+
+/// <summary>What holds for every <see cref="VolumeConfiguration"/>. One that was issued is never changed in place.</summary>
+public static class ConfigurationRules
+{
+    /// <summary>The id that a disk of release 33c64ee or older has if it is the first one of its copy.</summary>
+    public static string FirstDisk(int copy) => $"first-{copy}";
+
+    /// <summary>True when a configuration has a higher generation than another; null is older than all.</summary>
+    public static bool IsNewerThan(this VolumeConfiguration? configuration, VolumeConfiguration? other) =>
+        (configuration?.Generation ?? 0) > (other?.Generation ?? 0);
+
+    /// <summary>The newest configuration that any of the copies has; null: none has one.</summary>
+    public static VolumeConfiguration? Newest(IEnumerable<SegmentState> states) =>
+        states.Select(s => s.Configuration).MaxBy(c => c?.Generation ?? 0);
+
+    /// <summary>The configuration as it is stored.</summary>
+    public static VolumeConfiguration WithoutAddresses(this VolumeConfiguration configuration) => configuration.WithAddresses(_ => "");
+
+    /// <summary>A copy of the configuration with other addresses.</summary>
+    public static VolumeConfiguration WithAddresses(this VolumeConfiguration configuration, Func<ConfigurationMember, string> addressOf)
+    {
+        var copy = configuration.Clone();
+        foreach (var member in copy.Members.Concat(copy.Next))
+        {
+            member.Address = addressOf(member);
+        }
+
+        return copy;
+    }
+
+    /// <summary>One line for logs and events.</summary>
+    public static string Describe(this VolumeConfiguration configuration)
+    {
+        var members = configuration.Members.Select(m => $"storage-{m.Copy} is disk {string.Join('+', m.Disks)}");
+        var changes = configuration.Next.Except(configuration.Members)
+            .Select(m => $"storage-{m.Copy} changes to disk {string.Join('+', m.Disks)}");
+        return $"configuration {configuration.Generation}: {string.Join(", ", configuration.Next.Count == 0 ? members : changes)}";
+    }
+
+    /// <summary>Checks a configuration that comes from outside.</summary>
+    /// <exception cref="ArgumentException">It does not fit the volume.</exception>
+    public static void Validate(this VolumeConfiguration configuration, VolumeShape shape)
+    {
+        string? fault = configuration.Generation == 0 ? "its generation is 0"
+            : FaultOf(configuration.Members, shape) ?? (configuration.Next.Count == 0 ? null : FaultOf(configuration.Next, shape));
+        if (fault is not null)
+        {
+            throw new ArgumentException($"configuration {configuration.Generation} does not fit a volume of {shape}: {fault}");
+        }
+    }
+
+    private static string? FaultOf(IList<ConfigurationMember> set, VolumeShape shape)
+    {
+        var disks = set.SelectMany(m => m.Disks.Select((disk, group) => (Disk: disk, Group: group))).ToList();
+        return !set.Select(m => (int)m.Copy).SequenceEqual(Enumerable.Range(0, shape.Copies)) ? "a set must name each copy once, in order"
+            : set.Any(m => m.Disks.Count != shape.Groups) ? "a member must name one disk for each group"
+            : disks.Exists(d => d.Disk.Length == 0) || disks.Distinct().Count() < disks.Count ? "a disk id is empty or named twice"
+            : set.Any(m => m.Role != MemberRole.Full) ? "this program knows only full copies"
+            : set.Any(m => m.Address.Length > 0 && !Uri.IsWellFormedUriString(m.Address, UriKind.Absolute)) ? "an address is no URL"
+            : null;
+    }
+}

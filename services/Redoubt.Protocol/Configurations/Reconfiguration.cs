@@ -1,0 +1,188 @@
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Protocol.Configurations;
+
+/// <summary>
+/// The issuer's decisions, without I/O (docs/decisions/0115): from its record and the answers of one round to the next configuration.
+/// It keeps nothing between rounds, so an issuer that was killed continues from any step.
+/// </summary>
+/// <param name="shape">Of the volume.</param>
+/// <param name="answers">Every process that was asked, with its answer; null: it is silent.</param>
+public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTarget Target, ProcessState? State)> answers)
+{
+    /// <summary>A learner that lacks more log (bytes) is still copying. The joint phase lasts until it has fetched the rest.</summary>
+    private const ulong MaxBehindBytes = 16 << 20;
+
+    private IEnumerable<int> Groups => Enumerable.Range(0, shape.Groups);
+
+    private IEnumerable<int> Copies => Enumerable.Range(0, shape.Copies);
+
+    private IEnumerable<SegmentState> Segments => answers.SelectMany(a => a.State?.Segments ?? []);
+
+    private bool AllAnswer => Copies.All(copy => Wanted(copy) is not null);
+
+    /// <summary>What to store next; null: nothing.</summary>
+    /// <param name="record">The issuer's record; null: there is none.</param>
+    /// <param name="mayCreate">The volume has never had a database, so empty disks are a new volume and not a lost one.</param>
+    public VolumeConfiguration? Next(VolumeConfiguration? record, bool mayCreate)
+    {
+        if (Segments.Any(s => s.Disk.Length == 0))
+        {
+            // A process of release 33c64ee neither stores a configuration nor votes.
+            return null;
+        }
+
+        if (ConfigurationRules.Newest(Segments) is { } heard && heard.IsNewerThan(record))
+        {
+            // The record was lost or restored from a backup. A minority of the copies may be as outdated as the record.
+            return AllAnswer || Groups.All(g => IsMet(heard, g, QuorumKind.Write)) ? heard.WithoutAddresses() : null;
+        }
+
+        if (record is null && Segments.Any(s => s.Joined))
+        {
+            return Adopt();
+        }
+
+        if (mayCreate && IsBlank() && (record is null || !Groups.All(g => NamedDisks(record, g) >= Needed(QuorumKind.Blocking))))
+        {
+            return Issue(record, Copies.Select(copy => MemberOf(Wanted(copy)!)));
+        }
+
+        return record is null ? null : record.Next.Count == 0 ? Begin(record) : Finish(record);
+    }
+
+    /// <summary>True when the members are the wanted processes, and a write quorum has stored that: other disks may be erased.</summary>
+    /// <param name="record">The issuer's record.</param>
+    /// <param name="copy">Of which copy.</param>
+    public bool IsMember(VolumeConfiguration? record, int copy) => record is { Next.Count: 0 }
+        && Wanted(copy) is { } wanted && Has(wanted, record.Members[copy]) && Groups.All(g => IsMet(record, g, QuorumKind.Write));
+
+    /// <summary>The configuration with the address of each member that has answered.</summary>
+    public VolumeConfiguration Locate(VolumeConfiguration record) =>
+        record.WithAddresses(member => answers.FirstOrDefault(a => a.State is { } state && Has(state, member)).Target?.Address ?? "");
+
+    private static bool Has(ProcessState process, ConfigurationMember member) => member.Disks.SequenceEqual(process.Segments.Select(s => s.Disk));
+
+    private static bool HasFailed(ProcessState process) => process.Segments.Any(s => s.State == "failed");
+
+    private static ConfigurationMember MemberOf(ProcessState process) =>
+        new() { Copy = process.Index, Disks = { process.Segments.Select(s => s.Disk) }, Role = MemberRole.Full, Zone = process.Zone };
+
+    private static VolumeConfiguration Issue(VolumeConfiguration? record, IEnumerable<ConfigurationMember> members) =>
+        new() { Generation = (record?.Generation ?? 0) + 1, Members = { members } };
+
+    private bool IsBlank() => AllAnswer && Segments.All(s => s.Epoch == 0) && Groups.All(g => Of(g).DistinctBy(s => s.Scl).Count() == 1);
+
+    /// <summary>
+    /// Generation 1 of a volume of an older release: the disks that its rules had made members. Before a disk counted there, a blocking
+    /// set of the others had stored its id, so any write quorum knows it.
+    /// </summary>
+    private VolumeConfiguration? Adopt()
+    {
+        if (!AllAnswer && Groups.Any(g => Of(g).Count(s => s.Joined) < shape.WriteQuorum))
+        {
+            return null;
+        }
+
+        return Issue(null, Copies.Select(copy => new ConfigurationMember
+        {
+            Copy = (uint)copy,
+            Zone = Wanted(copy)?.Zone ?? "",
+            Disks = { Groups.Select(g => NewestHolder(g, copy)?.Id ?? ConfigurationRules.FirstDisk(copy)) },
+        }));
+    }
+
+    private Member? NewestHolder(int group, int copy) => Of(group).SelectMany(s => s.Members).Where(m => m.Copy == copy)
+        .Aggregate((Member?)null, (newest, member) => member.IsNewer(newest) ? member : newest);
+
+    /// <summary>A joint configuration for the first learner that is ready. One copy changes at a time.</summary>
+    private VolumeConfiguration? Begin(VolumeConfiguration record)
+    {
+        if (Copies.FirstOrDefault(copy => IsReady(record, copy), -1) is >= 0 and int ready)
+        {
+            var joint = Issue(record, record.Members);
+            joint.Next.AddRange(record.Members.Select(m => m.Copy == ready ? MemberOf(Wanted(ready)!) : m));
+            return joint;
+        }
+
+        // A member that was silent when its volume was upgraded has no zone yet.
+        var zoned = record.Members.Select(m => Wanted((int)m.Copy) is { } process && Has(process, m) ? MemberOf(process) : m).ToList();
+        return zoned.SequenceEqual(record.Members) ? null : Issue(record, zoned);
+    }
+
+    /// <summary>
+    /// Callers reach one process for each copy, so a member that moves loses its vote for the joint phase: its successor copies first,
+    /// and the others must be able to commit alone. A lost disk has no vote to lose. Its successor learns at once what it has to catch
+    /// up with, and can then finish even if another member fails during the rebuild.
+    /// </summary>
+    private bool IsReady(VolumeConfiguration record, int copy)
+    {
+        var member = record.Members[copy];
+        var needed = HasLeaving(copy) ? QuorumKind.Write : QuorumKind.Blocking;
+        return Wanted(copy) is { } learner && !Has(learner, member) && !HasFailed(learner) && (!HasLeaving(copy) || HasCopied(learner))
+            && Groups.All(g => learner.Segments[g].Disk == member.Disks[g] || OthersMeet(record, g, copy, needed));
+    }
+
+    /// <summary>Ends a joint configuration with the next set, or with the old one when the change cannot finish or is in the way.</summary>
+    private VolumeConfiguration? Finish(VolumeConfiguration record)
+    {
+        int copy = Copies.FirstOrDefault(c => !record.Members[c].Equals(record.Next[c]));
+        var learner = Wanted(copy);
+        if (learner is not null && !Has(learner, record.Next[copy]))
+        {
+            return Issue(record, record.Members);
+        }
+
+        if (learner is not null && Groups.All(g => learner.Segments[g].Vote?.Generation == record.Generation && IsFenced(record, g)))
+        {
+            return Issue(record, record.Next);
+        }
+
+        bool isStuck = learner is null || HasFailed(learner);
+        bool isInTheWay = HasLeaving(copy)
+            ? isStuck || !Groups.All(g => OthersMeet(record, g, copy, QuorumKind.Write, orOlder: true))
+            : isStuck && Copies.Any(other => other != copy && IsReady(record, other));
+        return isInTheWay ? Issue(record, record.Members) : null;
+    }
+
+    /// <summary>
+    /// True when too few members are left on older generations to renew a fenced writer's lease: a write quorum of them has stored this
+    /// one, or is known to be lost because its copy's only process has another disk.
+    /// </summary>
+    private bool IsFenced(VolumeConfiguration record, int group) => shape.WriteQuorum <= Copies.Count(copy =>
+    {
+        string disk = record.Members[copy].Disks[group];
+        return Of(group).FirstOrDefault(s => s.Disk == disk) is { } member
+            ? member.Configuration?.Generation == record.Generation
+            : Wanted(copy) is not null && !HasLeaving(copy);
+    });
+
+    private bool HasCopied(ProcessState learner) => Groups.All(g =>
+        learner.Segments[g] is var mine && mine.Applied >= mine.LogStart
+        && Of(g).Where(s => s.Joined).All(s => s.Scl <= mine.Scl + MaxBehindBytes && s.LogStart <= mine.Scl));
+
+    /// <param name="record">The configuration.</param>
+    /// <param name="group">The protection group.</param>
+    /// <param name="copy">Its member is left out.</param>
+    /// <param name="kind">Of the quorum.</param>
+    /// <param name="orOlder">Members count that have not stored this generation yet.</param>
+    private bool OthersMeet(VolumeConfiguration record, int group, int copy, QuorumKind kind, bool orOlder = false)
+    {
+        var quorum = new Quorum(record, shape, group);
+        var others = Of(group).Where(s => s.Joined && quorum.SeatOf(s.Disk).Copy != copy);
+        return quorum.IsMet(kind, others.Select(s => orOlder ? new Vote { Disk = s.Disk, Generation = record.Generation } : s.Vote));
+    }
+
+    private bool IsMet(VolumeConfiguration record, int group, QuorumKind kind) =>
+        new Quorum(record, shape, group).IsMet(kind, Of(group).Select(s => s.Vote));
+
+    private int NamedDisks(VolumeConfiguration record, int group) => Of(group).Count(s => record.Members.Any(m => m.Disks[group] == s.Disk));
+
+    private int Needed(QuorumKind kind) => new Quorum(null, shape, 0).Needed(kind);
+
+    private IEnumerable<SegmentState> Of(int group) => Segments.Where(s => s.Segment.Group == group);
+
+    private ProcessState? Wanted(int copy) => answers.FirstOrDefault(a => a.Target.Copy == copy && !a.Target.IsLeaving).State;
+
+    private bool HasLeaving(int copy) => answers.Any(a => a.Target.Copy == copy && a.Target.IsLeaving);
+}

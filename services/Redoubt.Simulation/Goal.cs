@@ -1,0 +1,59 @@
+namespace Redoubt.Simulation;
+
+/// <summary>Coverage goals: situations that a campaign must reach. The last ones are also named points at which faults are injected.</summary>
+public enum Goal
+{
+    /// <summary>An emptied disk became a member.</summary>
+    DiskReplaced,
+
+    /// <summary>A process at another address became a member while the one before ran.</summary>
+    CopyMoved,
+
+    /// <summary>A joint configuration ended with the old set.</summary>
+    ChangeGivenUp,
+
+    /// <summary>The issuer rebuilt its lost record from the copies.</summary>
+    RecordRebuilt,
+
+    /// <summary>A writer opened the volume under a joint configuration.</summary>
+    JointRecovery,
+
+    /// <summary>A record became durable under a joint configuration.</summary>
+    JointCommit,
+
+    /// <summary>A copy refused a call for its generation.</summary>
+    GenerationRefused,
+
+    /// <summary>A learner answered a writer.</summary>
+    LearnerAnswered,
+
+    /// <summary>A replaced disk that did not know it gave a writer its vote.</summary>
+    ReplacedDiskVoted,
+
+    /// <summary>A writer acknowledged log after a newer one had been started.</summary>
+    TwoWriters,
+
+    /// <summary>A writer lost its lease.</summary>
+    LeaseLost,
+
+    /// <summary>A partition was drawn link by link.</summary>
+    Partition,
+
+    /// <summary>A copy knew that it lacked log that it had acknowledged.</summary>
+    DamagedCopyAnswered,
+
+    /// <summary>A fault right after a copy granted an epoch.</summary>
+    FaultAfterGrant,
+
+    /// <summary>A fault right after a copy stored a truncation.</summary>
+    FaultAfterTruncation,
+
+    /// <summary>A fault right after the issuer stored a configuration.</summary>
+    FaultAfterIssue,
+
+    /// <summary>A fault between two groups of a process that stores a configuration.</summary>
+    FaultBetweenGroups,
+
+    /// <summary>A fault between a snapshot's look at the copies and its pin.</summary>
+    FaultBeforePin,
+}

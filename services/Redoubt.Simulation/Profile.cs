@@ -1,0 +1,18 @@
+namespace Redoubt.Simulation;
+
+/// <summary>What kind of schedule a seed makes.</summary>
+/// <param name="Name">As in <c>--profile</c>.</param>
+/// <param name="Faults">For how long faults are injected.</param>
+/// <param name="LastWrites">For how long the last writer writes afterwards.</param>
+/// <param name="IsLight">Short outages, frequent recoveries, few records and no archive.</param>
+public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, bool IsLight)
+{
+    /// <summary>Long histories with trimming, rebuilds and the archive.</summary>
+    public static Profile Full { get; } = new("full", TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(5), IsLight: false);
+
+    /// <summary>Short histories of recoveries and membership changes.</summary>
+    public static Profile Light { get; } = new("light", TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(0.3), IsLight: true);
+
+    /// <summary>The profile of a name; null: there is none.</summary>
+    public static Profile? Named(string name) => name == Full.Name ? Full : name == Light.Name ? Light : null;
+}

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Simulation.Volume;
+
+/// <summary>
+/// What the simulated database holds. Each group has a relation of two pages with four cells each; the model calls a cell a page. A
+/// record is a generic WAL record that sets one cell in each of its groups, so a page is right only if redo has seen all its changes.
+/// </summary>
+internal static class Cells
+{
+    private const int PerPage = 4;
+    private const int FirstOffset = 64;
+    private const int Length = 16;
+
+    /// <summary>The record's main data, for the checks: cell and value.</summary>
+    private const int TrailerLength = 9;
+
+    private const byte HasData = 0x20;      // BKPBLOCK_HAS_DATA
+    private const byte ShortData = 255;     // XLR_BLOCK_ID_DATA_SHORT
+
+    /// <summary>The page that holds a cell of a group.</summary>
+    public static PageKey KeyOf(GroupRouter router, int group, int cell)
+    {
+        for (uint relation = 16384; ; relation++)
+        {
+            var key = new PageKey(new RelFileLocator(1663, 5, relation), Fork.Main, (uint)(cell / PerPage));
+            if (router.GroupOf(key) == group)
+            {
+                return key;
+            }
+        }
+    }
+
+    /// <summary>The last change of a cell in a page's image; null: it has had none.</summary>
+    public static Row? Read(ReadOnlySpan<byte> image, int cell)
+    {
+        var bytes = image[OffsetOf(cell)..];
+        ulong end = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+        return end == 0 ? null : new Row(end, cell, BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]));
+    }
+
+    /// <summary>What the entry that ends a record does.</summary>
+    public static Row RowOf(in LogEntry entry) =>
+        new(entry.End.Value, entry.Body[^TrailerLength], BinaryPrimitives.ReadInt64LittleEndian(entry.Body[^8..]));
+
+    /// <summary>The record that makes a change in the groups of a mask.</summary>
+    public static byte[] Record(GroupRouter router, ulong mask, Row row)
+    {
+        int[] groups = [.. Enumerable.Range(0, router.Groups).Where(g => (mask & (1UL << g)) != 0)];
+        var bytes = new MemoryStream();
+        using var record = new BinaryWriter(bytes);
+        record.Write(new byte[WalRecord.HeaderLength]);
+        foreach (var (id, group) in groups.Index())
+        {
+            var key = KeyOf(router, group, row.Page);
+            record.Write([(byte)id, HasData, 4 + Length, 0]);
+            Array.ForEach([key.Rel.SpcOid, key.Rel.DbOid, key.Rel.RelNumber, key.Block], record.Write);
+        }
+
+        record.Write([ShortData, TrailerLength]);
+        for (int block = 0; block < groups.Length; block++)
+        {
+            record.Write((ushort)OffsetOf(row.Page));
+            record.Write((ushort)Length);
+            record.Write(row.End);
+            record.Write(row.Value);
+        }
+
+        record.Write((byte)row.Page);
+        record.Write(row.Value);
+        byte[] whole = bytes.ToArray();
+        BinaryPrimitives.WriteInt32LittleEndian(whole, whole.Length);
+        whole[17] = RmgrId.Generic;
+        return whole;
+    }
+
+    private static int OffsetOf(int cell) => FirstOffset + (Length * (cell % PerPage));
+}

@@ -1,0 +1,52 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
+
+namespace Redoubt.Simulation.Volume;
+
+/// <summary>
+/// After every event: what a writer has acknowledged or recovered, and what a snapshot has pinned, is on a write quorum of the members
+/// of the newest configuration. It reads the disks and counts by itself, without the production's quorum code.
+/// </summary>
+internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth)
+{
+    /// <exception cref="SimulationException">Too few members have it.</exception>
+    public void Look()
+    {
+        for (int group = 0; group < shape.Groups; group++)
+        {
+            var (end, epoch) = truth.Durable(group);
+            if (end < VdlRecovery.FirstRecord)
+            {
+                continue;
+            }
+
+            int holders = 0;
+            for (int copy = 0; copy < shape.Copies && holders < shape.WriteQuorum; copy++)
+            {
+                holders += HoldsOrIsExcused(issuer.Newest!.Members[copy].Disks[group], group, end, epoch) ? 1 : 0;
+            }
+
+            if (holders < shape.WriteQuorum)
+            {
+                var held = processes.All.Select(node => $"process {node.Number} has {node.Holding(group).Scl:X}");
+                throw new SimulationException($"group {group} is called durable up to {end:X}, which {holders} members of configuration "
+                    + $"{issuer.Newest!.Generation} have: {string.Join(", ", held)}");
+            }
+        }
+    }
+
+    /// <summary>A disk that the schedule has lost or damaged is what the spare copies are for.</summary>
+    private bool HoldsOrIsExcused(string disk, int group, ulong end, ulong epoch)
+    {
+        for (int i = 0; i < processes.All.Count; i++)
+        {
+            var node = processes.All[i];
+            if (node.DiskIds[group] == disk)
+            {
+                return node.IsDamaged || (node.Holding(group) is var (scl, truncation) && scl >= end && truncation >= epoch);
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,137 @@
+using Redoubt.Protocol.V1;
+using Redoubt.Simulation.Machine;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Simulation.Volume;
+
+/// <summary>
+/// The production's applier, page store, page reader and collector over <see cref="MemoryRows"/>. A rebuild copies a peer's rows in one
+/// call, where <c>StoreRebuild</c> streams files.
+/// </summary>
+internal sealed class SimulatedPages : IStoreRebuild, IDisposable
+{
+    [ThreadStatic]
+    private static (PageReader Reader, byte[] Image)? _reading;
+
+    private readonly SegmentContext _context;
+    private readonly SegmentLedger _ledger;
+    private readonly SimulatedDisk _disk;
+    private readonly Func<Peer, int, CancellationToken, Task<byte[]>> _copyOf;
+    private readonly StoreSlot _slot;
+    private readonly Applier _applier;
+    private MemoryRows _rows = null!;
+    private Collector _collector = null!;
+
+    public SimulatedPages(SegmentContext context, SegmentLedger ledger, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
+    {
+        (_context, _ledger, _disk, _copyOf) = (context, ledger, disk, copyOf);
+        _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration);
+        _applier = new Applier(context, ledger, _slot, () => { });
+    }
+
+    public ulong Applied => _ledger.Applied;
+
+    /// <summary>What a crash comes back to.</summary>
+    public ulong Flushed => Store.FlushedApplied;
+
+    /// <summary>One thread does everything, so the store stays open until the next call.</summary>
+    private PageStore Store
+    {
+        get
+        {
+            using var lease = _slot.Acquire();
+            return lease.Store;
+        }
+    }
+
+    /// <summary>Applies the log that is durable.</summary>
+    /// <exception cref="SimulationException">It cannot be applied.</exception>
+    public void Apply()
+    {
+        _applier.ApplySome();
+        if (_ledger.ApplyFailure is { } failure && !_disk.IsDead)
+        {
+            throw new SimulationException($"{_context.Name}: {failure}");
+        }
+    }
+
+    /// <summary>One slice of the collector's walk.</summary>
+    /// <exception cref="SimulationException">It finds a damaged page.</exception>
+    public void Collect()
+    {
+        ulong horizon = _ledger.Positions().Horizon;
+        if (horizon == 0)
+        {
+            return;
+        }
+
+        var damaged = new List<PageKey>();
+        var store = Store;
+        _collector.Slice(store, PgVersion.Pg17, horizon, _ledger.RetainedBelow(horizon), _context.Random.Next(1, 100), damaged);
+        if (damaged.Count > 0)
+        {
+            throw new SimulationException($"{_context.Name} cannot redo {damaged[0]}");
+        }
+    }
+
+    /// <summary>Makes what is applied durable.</summary>
+    public void Flush()
+    {
+        if (Applied > Flushed)
+        {
+            Store.Flush();
+        }
+    }
+
+    /// <summary>A cell as of an LSN; 0: it has no version.</summary>
+    public long Value(int cell, ulong at) => Newest(cell, at)?.Value ?? 0;
+
+    /// <summary>What made a cell what it was at an LSN; null: it was not there.</summary>
+    public Row? Newest(int cell, ulong at)
+    {
+        var (reader, image) = _reading ??= (new PageReader(PgVersion.Pg17), new byte[PageRedo.PageSize]);
+        using var view = new PageView(Store);
+        reader.Read(view, Cells.KeyOf(_context.Router, _context.Group, cell), at, image);
+        return Cells.Read(image, cell);
+    }
+
+    /// <summary>All rows, for a peer.</summary>
+    public byte[] Copy()
+    {
+        _ = Store;
+        return _rows.Encode();
+    }
+
+    public int BegunFrom() => -1;
+
+    public async Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation)
+    {
+        string folder = StoreFolders.Rebuild(_context.Folder);
+        MemoryRows.Store(_disk, folder, await _copyOf(source, _context.Group, cancellation).ConfigureAwait(false));
+        using var copied = PageStore.Open(folder, new MemoryRows(_disk, folder));
+        ulong applied = copied.ReadApplied();
+        await learn().ConfigureAwait(false);
+        var request = new SyncPinsRequest { Segment = new SegmentId { Group = (uint)_context.Group } };
+        var synced = await source.Snapshots.SyncPinsAsync(request, cancellationToken: cancellation).ConfigureAwait(false);
+
+        // Half of the time as if a replication slot needed the peers' older log.
+        _ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], _context.Random.Next(2) == 0 ? peersLogFrom : applied);
+    }
+
+    /// <summary>Flushes, as at an orderly stop.</summary>
+    public void Dispose()
+    {
+        _applier.Dispose();
+        _slot.Dispose();
+    }
+
+    private PageStore Open(string folder)
+    {
+        (_rows, _collector) = (new MemoryRows(_disk, folder), new Collector());
+        return PageStore.Open(folder, _rows);
+    }
+}

@@ -1,0 +1,134 @@
+using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Peers;
+
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>Asks all copies of all groups at once, and counts their votes under the newest configuration that it has heard.</summary>
+/// <param name="volume">Volume id.</param>
+/// <param name="shape">Its shape.</param>
+/// <param name="copies">All copies, this process among them.</param>
+/// <param name="time">What waiting goes by.</param>
+internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<Peer> copies, TimeProvider time)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A quorum decides. A copy that answers right behind it still counts as a holder of the snapshot.</summary>
+    private static readonly TimeSpan StragglerWait = TimeSpan.FromMilliseconds(5);
+
+    private readonly Lock _gate = new();
+    private volatile VolumeConfiguration? _configuration;
+
+    /// <summary>One call to one copy.</summary>
+    /// <param name="peer">Its process.</param>
+    /// <param name="id">Its segment.</param>
+    /// <param name="generation">Of the configuration that is counted under.</param>
+    public delegate Task<T> Call<T>(Peer peer, SegmentId id, ulong generation);
+
+    /// <summary>Asks for the copies' states, and learns the configuration from them. The other calls need one of these first.</summary>
+    public Task<Answers<SegmentState>> StatesAsync(QuorumKind kind, CancellationToken cancellation) => PollAsync(
+        async (peer, id, _) => Learn(await peer.Client.GetStateAsync(id, null, DateTime.UtcNow + CallTimeout, cancellation).ConfigureAwait(false)),
+        state => state.Vote,
+        kind,
+        null,
+        StragglerWait,
+        cancellation);
+
+    /// <summary>Waits for all copies; once every group has the quorum, only for <paramref name="stragglerWait"/>.</summary>
+    public Task<Answers<T>> AskAsync<T>(
+        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, CancellationToken cancellation, TimeSpan? stragglerWait = null) =>
+        PollAsync(call, voteOf, kind, null, stragglerWait ?? StragglerWait, cancellation);
+
+    /// <summary>Stores something on a write quorum. The call is repeated when the configuration changes under it.</summary>
+    public async Task<Answers<T>> WriteAsync<T>(Call<T> call, Func<T, Vote?> voteOf, Action<RpcException>? failed, CancellationToken cancellation)
+    {
+        for (long begun = time.GetTimestamp(); ;)
+        {
+            var answers = await PollAsync(call, voteOf, QuorumKind.Write, failed, StragglerWait, cancellation).ConfigureAwait(false);
+            if (answers.IsQuorum || !answers.MetOtherGeneration || time.GetElapsedTime(begun) > CallTimeout)
+            {
+                return answers;
+            }
+
+            await Pause.ForAsync(RetryDelay, time, cancellation).ConfigureAwait(false);
+            _ = await StatesAsync(QuorumKind.Write, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private SegmentState Learn(SegmentState state)
+    {
+        lock (_gate)
+        {
+            _configuration = state.Configuration.IsNewerThan(_configuration) ? state.Configuration : _configuration;
+        }
+
+        foreach (var peer in copies)
+        {
+            peer.Follow(state.Configuration);
+        }
+
+        return state;
+    }
+
+    private async Task<Answers<T>> PollAsync<T>(
+        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, Action<RpcException>? failed, TimeSpan stragglerWait, CancellationToken cancellation)
+    {
+        using var soon = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        ulong generation = _configuration?.Generation ?? 0;
+        var calls = (from g in Enumerable.Range(0, shape.Groups) from peer in copies select OneAsync(peer, (uint)g)).ToList();
+        var answers = new List<(int Copy, uint Group, T Value)>();
+        var tally = Count(answers, voteOf, kind);
+        string? problem = null;
+        bool wasRefused = false;
+        Task? over = null;
+        while (calls.Count > 0)
+        {
+            var done = await Task.WhenAny(over is null ? calls : calls.Append(over)).ConfigureAwait(false);
+            if (done == over)
+            {
+                break;
+            }
+
+            var one = (Task<(int Copy, uint Group, T Value)>)done;
+            calls.Remove(one);
+            try
+            {
+                answers.Add(await one.ConfigureAwait(false));
+                tally = Count(answers, voteOf, kind);
+                over ??= tally.IsQuorum ? Pause.ForAsync(stragglerWait, time, soon.Token) : null;
+            }
+            catch (RpcException e)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                problem = e.Status.Detail;
+                wasRefused |= e.Refusal() == Refusal.Generation;
+                failed?.Invoke(e);
+            }
+        }
+
+        foreach (var rest in calls)
+        {
+            // It goes on: a slow copy takes a pin all the same.
+            _ = rest.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        }
+
+        soon.Cancel();
+        return tally with { Problem = problem, MetOtherGeneration = tally.MetOtherGeneration || wasRefused };
+
+        async Task<(int, uint, T)> OneAsync(Peer peer, uint group) =>
+            (peer.Index, group, await call(peer, new SegmentId { Volume = volume, Group = group }, generation).ConfigureAwait(false));
+    }
+
+    private Answers<T> Count<T>(List<(int Copy, uint Group, T Value)> answers, Func<T, Vote?> voteOf, QuorumKind kind)
+    {
+        var configuration = _configuration;
+        Quorum[] quorums = [.. Enumerable.Range(0, shape.Groups).Select(g => new Quorum(configuration, shape, g))];
+        var counted = answers.FindAll(a => quorums[a.Group].SeatOf(voteOf(a.Value)).Counts);
+        int fewest = quorums.Select((quorum, g) => quorum.Count(counted.Where(a => a.Group == g).Select(a => voteOf(a.Value)))).Min();
+        bool metOther = answers.Exists(a => voteOf(a.Value) is { } vote && vote.Generation != quorums[0].Generation);
+        return new Answers<T>(counted, fewest >= quorums[0].Needed(kind), fewest, null, metOther);
+    }
+}
