@@ -32,6 +32,24 @@ public sealed class BlobFileTests : IDisposable
     }
 
     [Fact]
+    public async Task An_unfinished_file_is_deleted_and_a_live_one_without_its_footer_is_not()
+    {
+        Load(0);
+        string live = Assert.Single(Directory.GetFiles(_folder, "*.blob")), abandoned = Path.Combine(_folder, "000999.blob");
+        byte[] cut = File.ReadAllBytes(live)[..^100];
+        File.WriteAllBytes(live, cut);
+        File.WriteAllBytes(abandoned, cut);
+        await TestVolume.Until(
+            () =>
+            {
+                AbandonedBlobs.Remove(_db, _folder);
+                return Task.FromResult(!File.Exists(abandoned));
+            },
+            "the unfinished file is deleted");
+        Assert.True(File.Exists(live));
+    }
+
+    [Fact]
     public async Task Garbage_goes()
     {
         long Bytes() => _db.GetNumber("rocksdb.total-blob-file-size")!.Value;

@@ -51,6 +51,14 @@ internal static class BlobFile
         }
     }
 
+    /// <summary>True when the file was written to its end.</summary>
+    public static bool HasFooter(SafeFileHandle file)
+    {
+        long at = RandomAccess.GetLength(file) - FrameLength;
+        Span<byte> frame = stackalloc byte[FrameLength];
+        return at >= HeaderLength && RandomAccess.Read(file, frame, at) == FrameLength && Matches(frame[..28], frame[28..]);
+    }
+
     /// <summary>A CRC is stored masked (rocksdb/util/crc32c.h).</summary>
     private static bool Matches(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> stored) =>
         BitOperations.RotateRight(Crc32C.Compute(bytes), 15) + 0xA282EAD8 == BinaryPrimitives.ReadUInt32LittleEndian(stored);

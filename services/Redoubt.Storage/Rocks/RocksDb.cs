@@ -82,7 +82,11 @@ internal sealed unsafe class RocksDb : IRowStore
     private nint Handle => _handle != 0 ? _handle : throw new ObjectDisposedException(nameof(RocksDb));
 
     /// <summary>A numeric property (rocksdb/db.h); null when there is none of this name.</summary>
-    public long? GetNumber(string property)
+    public long? GetNumber(string property) =>
+        long.TryParse(GetText(property), NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+
+    /// <summary>A property (rocksdb/db.h); null when there is none of this name.</summary>
+    public string? GetText(string property)
     {
         fixed (byte* name = Encoding.UTF8.GetBytes(property + '\0'))
         {
@@ -94,7 +98,7 @@ internal sealed unsafe class RocksDb : IRowStore
 
             string text = System.Runtime.InteropServices.Marshal.PtrToStringUTF8((nint)value)!;
             RocksNative.rocksdb_free(value);
-            return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+            return text;
         }
     }
 
