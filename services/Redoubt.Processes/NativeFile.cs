@@ -86,6 +86,9 @@ public static partial class NativeFile
     /// <summary>Makes a range of a file a hole; false when the file system cannot.</summary>
     public static bool PunchHole(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, KeepSize | Punch, offset, length) == 0;
 
+    /// <summary>Gives a range of a file its space without writing it; false when there is none, or the file system cannot.</summary>
+    public static bool Allocate(SafeFileHandle file, long offset, long length) => FAllocateHandle(file, 0, offset, length) == 0;
+
     /// <summary>What is free where a path is: bytes, bytes in all, and files, which is null where they are not counted.</summary>
     /// <exception cref="IOException">It cannot be found out.</exception>
     public static unsafe (long Free, long Size, long? Files) Room(string path)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Cli.Bench;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -31,6 +32,33 @@ public sealed class FullDiskTests
         await cluster.ExecuteAsync("create table t (id int, text text)");
         await cluster.ExecuteAsync(Fill);
         await cluster.VerifyAsync();
+    }
+
+    [Fact, Full]
+    public async Task Drop_and_truncate_free_space_after_everything_restarted_on_volumes_that_a_foreign_file_has_filled()
+    {
+        SmallDisks.RequireMounts();
+        using var disks = new SmallDisks(3, MiB);
+        await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
+        await cluster.ExecuteAsync("create table t (id int, text text); alter table t alter text set storage plain");
+        await cluster.ExecuteAsync(Fill);
+        await cluster.ExecuteAsync(Fill);
+        await cluster.ExecuteAsync("create table u (like t including storage); insert into u select * from t");
+        string[] storage = ["storage-0", "storage-1", "storage-2"];
+        await cluster.DrillAsync("stop", "compute");
+        await Task.WhenAll(storage.Select(name => cluster.DrillAsync("stop", name)));
+        using var foreign = disks.Fill();
+        await Task.WhenAll(storage.Select(name => cluster.DrillAsync("start", name)));
+        await cluster.DrillAsync("start", "compute");
+
+        Assert.Equal(40_000, await cluster.QueryAsync<long>("select count(*) from u"));
+        await cluster.ExecuteAsync("drop table u");
+        await cluster.ExecuteAsync("truncate t");
+        await cluster.WaitForAsync(
+            "the pages of both tables, 30 MB each, to be gone",
+            s => s.Processes.Where(p => p.Role == "storage").All(p => RepairBench.PagesIn(p.DataDir) < 20 << 20));
+        await TestCluster.UntilAsync(async () => await TryFillAsync(cluster) is null, "tables to grow again");
+        Assert.Equal(20_000, await cluster.QueryAsync<long>("select count(*) from t"));
     }
 
     [Fact]
@@ -99,7 +127,7 @@ public sealed class FullDiskTests
         await using var reader = await cluster.ConnectAsync();
         var clock = Stopwatch.StartNew();
         Task? waits = null;
-        using (disks.Fill())
+        await using (disks.KeepFull())
         {
             while (waits?.IsCompleted != false && clock.Elapsed < TestCluster.Patience)
             {

@@ -54,22 +54,14 @@ internal sealed class SmallDisks(int mib, params IEnumerable<string> processes) 
         {
             var file = new FileStream(Path.Combine(folder, "other"), FileMode.Create, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
             files.Add(file);
-            try
-            {
-                byte[] bytes = new byte[4096];
-                while (true)
-                {
-                    file.Write(bytes);
-                }
-            }
-            catch (IOException)
-            {
-                // Full.
-            }
+            Grow(file);
         }
 
         return new Files(files);
     }
+
+    /// <summary>As <see cref="Fill"/>, and goes on taking whatever becomes free, the ballast too.</summary>
+    public IAsyncDisposable KeepFull() => new GrowingFiles((Files)Fill());
 
     public void Dispose() => _mounted.ForEach(folder =>
     {
@@ -77,9 +69,44 @@ internal sealed class SmallDisks(int mib, params IEnumerable<string> processes) 
         Directory.Delete(folder);
     });
 
+    private static void Grow(FileStream file)
+    {
+        try
+        {
+            byte[] bytes = new byte[4096];
+            while (true)
+            {
+                file.Write(bytes);
+            }
+        }
+        catch (IOException)
+        {
+            // Full.
+        }
+    }
+
     private sealed class Files(List<FileStream> files) : IDisposable
     {
+        public void GrowAll()
+        {
+            lock (files)
+            {
+                files.ForEach(Grow);
+            }
+        }
+
         public void Dispose() => files.ForEach(f => f.Dispose());
+    }
+
+    private sealed class GrowingFiles(Files files) : IAsyncDisposable
+    {
+        private readonly Timer _timer = new(_ => files.GrowAll(), null, 0, 20);
+
+        public async ValueTask DisposeAsync()
+        {
+            await _timer.DisposeAsync();
+            files.Dispose();
+        }
     }
 
     private static void Run(string program, params string[] arguments)

@@ -142,7 +142,7 @@ public sealed class FlipTests
 
     private static void Flip(string folder, Random random)
     {
-        string[] files = [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Where(f => Path.GetFileName(f) is not ("lock" or "LOCK"))];
+        string[] files = [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Where(f => Path.GetFileName(f) is not ("lock" or "LOCK" or "ballast"))];
         string path = files[random.Next(files.Length)];
         try
         {

@@ -4,7 +4,7 @@ namespace Redoubt.Storage.Disks;
 
 /// <summary>The room on a disk at a moment.</summary>
 /// <param name="Total">Bytes of the file system.</param>
-/// <param name="Free">Bytes of it that can still be written.</param>
+/// <param name="Free">Bytes of it that can still be written, the ballast included.</param>
 /// <param name="State">What that allows.</param>
 public readonly record struct DiskRoom(long Total, long Free, DiskState State)
 {
@@ -13,7 +13,8 @@ public readonly record struct DiskRoom(long Total, long Free, DiskState State)
     {
         DiskState.Low => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): grow it or delete data",
         DiskState.Tight => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): tables do not grow until it is larger or data is deleted",
-        DiskState.Full => $"volume full ({Mib(Free)} of {Mib(Total)} are free): commits wait here until it is larger or data is deleted",
+        DiskState.Full => $"volume full ({Mib(Free)} of {Mib(Total)} are free): commits wait here until it is larger or data is deleted"
+            + "; to DROP or TRUNCATE, stop the clients and restart the compute",
         _ => "",
     };
 

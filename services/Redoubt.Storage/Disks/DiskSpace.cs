@@ -4,7 +4,7 @@ namespace Redoubt.Storage.Disks;
 
 /// <summary>
 /// The room on the file system of the data directory. A reserve is kept for what makes room again: the log records of a DROP, and the page store's new
-/// files while old ones are merged into them. Thread-safe.
+/// files while old ones are merged into them. Up to half of it is held in the <see cref="Disks.Ballast"/>, which counts as free. Thread-safe.
 /// </summary>
 public sealed class DiskSpace
 {
@@ -16,10 +16,18 @@ public sealed class DiskSpace
     private const int LargestReserveParts = 5;
     private const long LargestReserve = 8L << 30;
 
+    /// <summary>The ballast has space for a log file, two flushes and a merge, which is never larger than the page stores.</summary>
+    private const long LargestBallast = 512 << 20;
+    private const long BallastStep = 16 << 20;
+
+    /// <summary>A full volume still fits the flush of one log file's pages, and this: small files and the log's allowances.</summary>
+    private const long BesideLogFile = 12 << 20;
+
     private readonly Func<(long Total, long Free)?> _measure;
     private readonly long _working;
     private readonly long _logFile;
     private readonly Lock _gate = new();
+    private readonly long[] _storeBytes;
     private DiskRoom _room;
     private long _measuredAt = long.MinValue / 2;
 
@@ -34,8 +42,12 @@ public sealed class DiskSpace
     {
         _measure = measure;
         _logFile = options.LogFileBytes;
+        _storeBytes = new long[options.Shape.Groups];
         _working = (2L * StorageOptions.WriteBufferBytes) + ((long)WorkingLogFiles * options.LogFileBytes * options.Shape.Groups);
     }
+
+    /// <summary>Null: the reserve is a threshold only.</summary>
+    internal Ballast? Ballast { get; init; }
 
     /// <summary>The room now, or a tenth of a second ago. A disk that does not say how large it is has room.</summary>
     public DiskRoom Room
@@ -46,8 +58,15 @@ public sealed class DiskSpace
             {
                 if (Environment.TickCount64 - _measuredAt >= MeasureEveryMs)
                 {
-                    _room = _measure() is var (total, free) ? new DiskRoom(total, free, Judge(total, free)) : new DiskRoom(long.MaxValue, long.MaxValue, DiskState.Ample);
-                    _measuredAt = Environment.TickCount64;
+                    if (Ballast is null)
+                    {
+                        MeasureWith(ballast: 0);
+                    }
+                    else
+                    {
+                        // Acknowledgements ask: while the ballast is resized, the last measurement stands.
+                        _ = Ballast.TryMeasure(MeasureWith);
+                    }
                 }
 
                 return _room;
@@ -75,6 +94,31 @@ public sealed class DiskSpace
         }
     }
 
+    /// <summary>Brings the ballast to its size, as far as there is space.</summary>
+    internal void RefillBallast() => Ballast?.Refill(BallastSize(Room.Total));
+
+    /// <summary>Notes the bytes of a group's page store, by which the ballast is sized.</summary>
+    internal void NoteStore(int group, long bytes) => Volatile.Write(ref _storeBytes[group], bytes);
+
+    /// <summary>A page store writes files, or has failed to: it gets the ballast if less than the ballast's size is free.</summary>
+    internal void ReleaseForStore() => Ballast?.ReleaseForStore(BallastSize(Room.Total));
+
+    private void MeasureWith(long ballast)
+    {
+        _room = _measure() is var (total, free)
+            ? new DiskRoom(total, free + ballast, Judge(total, free + ballast))
+            : new DiskRoom(long.MaxValue, long.MaxValue, DiskState.Ample);
+        _measuredAt = Environment.TickCount64;
+    }
+
+    private long Reserve(long total) => Math.Min(Math.Max(Math.Min(total / ReserveParts, LargestReserve), _working), total / LargestReserveParts);
+
+    private long BallastSize(long total)
+    {
+        long needed = _logFile + (2L * StorageOptions.WriteBufferBytes) + (_storeBytes.Sum() / BallastStep * BallastStep);
+        return Math.Min(Math.Min(needed, LargestBallast), Reserve(total) / 2);
+    }
+
     private static (long Total, long Free)? Measure(string folder)
     {
         try
@@ -91,10 +135,10 @@ public sealed class DiskSpace
     /// <summary>A state is left only with some more room than it is entered with: it does not come and go with every file.</summary>
     private DiskState Judge(long total, long free)
     {
-        long reserve = Math.Min(Math.Max(Math.Min(total / ReserveParts, LargestReserve), _working), total / LargestReserveParts);
+        long reserve = Reserve(total);
         long low = Math.Max(Math.Min(total / 10, 2 * LargestReserve), reserve * 3 / 2);
         var was = _room.State;
-        return free < With(_logFile, was >= DiskState.Full) ? DiskState.Full
+        return free < With(Math.Max(_logFile + BesideLogFile, BallastSize(total) / 2), was >= DiskState.Full) ? DiskState.Full
             : free < With(reserve, was >= DiskState.Tight) ? DiskState.Tight
             : free < With(low, was >= DiskState.Low) ? DiskState.Low
             : DiskState.Ample;

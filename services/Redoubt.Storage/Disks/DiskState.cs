@@ -12,6 +12,6 @@ public enum DiskState
     /// <summary>The reserve is begun: relations do not grow any more, log is kept no longer than needed. What deletes gets through.</summary>
     Tight,
 
-    /// <summary>Not even a log file fits.</summary>
+    /// <summary>What is left belongs to the page store's merges: the log stops, but for an allowance in each epoch.</summary>
     Full,
 }

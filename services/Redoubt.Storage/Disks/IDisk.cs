@@ -21,6 +21,11 @@ internal interface IDisk
     /// <summary>Opens a file for writes that are durable when they return; places and lengths are multiples of 4096. Null: not to be had.</summary>
     IDiskFile? OpenDirect(string path);
 
+    /// <summary>Announces a new file of a size in bytes: a disk that holds space in reserve releases what the file lacks.</summary>
+    void ExpectFile(long bytes)
+    {
+    }
+
     byte[] ReadAll(string path);
 
     /// <summary>Writes a whole file, not durably.</summary>

@@ -3,7 +3,7 @@ using Redoubt.Processes;
 namespace Redoubt.Storage.Disks;
 
 /// <summary>The operating system's.</summary>
-internal sealed class RealDisk : IDisk
+internal sealed class RealDisk(Ballast? ballast = null) : IDisk
 {
     public static readonly RealDisk Instance = new();
 
@@ -19,6 +19,8 @@ internal sealed class RealDisk : IDisk
         path, create ? FileMode.Create : FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
 
     public IDiskFile? OpenDirect(string path) => NativeIo.OpenDirect(path) is { } handle ? new RealFile(handle) : null;
+
+    public void ExpectFile(long bytes) => ballast?.ReleaseForFile(bytes);
 
     public byte[] ReadAll(string path) => File.ReadAllBytes(path);
 

@@ -25,6 +25,7 @@ internal sealed class SegmentHost : IDisposable
     private readonly ILogger _logger;
     private readonly StorageMetrics _metrics;
     private readonly FileStream _lockFile;
+    private readonly Ballast _ballast;
     private readonly PeerSet _peers;
     private readonly Peer _self;
     private readonly RocksCache _cache;
@@ -49,7 +50,9 @@ internal sealed class SegmentHost : IDisposable
         Drills = drills;
         Directory.CreateDirectory(options.DataDir);
         _lockFile = Lock(options.DataDir);
-        Disk = new DiskSpace(options);
+        _ballast = new Ballast(options.DataDir, options.Time);
+        _ballast.Open();
+        Disk = new DiskSpace(options) { Ballast = _ballast };
         Spills = new SpillFiles(options.DataDir, Disk);
         var trust = new DiskTrust(options, options.Time);
         _peers = new PeerSet(options, drills);
@@ -73,10 +76,12 @@ internal sealed class SegmentHost : IDisposable
             Segments.ForEach(s => s.Dispose());
             _cache.Dispose();
             _peers.Dispose();
+            _ballast.Dispose();
             _lockFile.Dispose();
             throw;
         }
 
+        Disk.RefillBallast();
         _applier = new Thread(() => KeepRunning("apply", Apply)) { Name = "apply", IsBackground = true };
         _hurrier = new Thread(() => KeepRunning("apply for reads", ApplyAwaited)) { Name = "apply-awaited", IsBackground = true };
         _upkeep = new Thread(() => KeepRunning("upkeep", Upkeep)) { Name = "upkeep", IsBackground = true };
@@ -173,6 +178,7 @@ internal sealed class SegmentHost : IDisposable
         _self.Dispose();
         _archive?.Dispose();
         Spills.Dispose();
+        _ballast.Dispose();
         _lockFile.Dispose();
     }
 
@@ -342,6 +348,8 @@ internal sealed class SegmentHost : IDisposable
                     segment.ScrubSafely();
                 }
             }
+
+            Disk.RefillBallast();
         }
     }
 }

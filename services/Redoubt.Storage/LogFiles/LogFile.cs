@@ -83,6 +83,7 @@ internal sealed class LogFile : IDisposable
     {
         string path = System.IO.Path.Combine(folder, NameOf(sequence));
         string temporary = path + ".new";
+        disk.ExpectFile(size);
         var handle = disk.Open(temporary, create: true);
         try
         {

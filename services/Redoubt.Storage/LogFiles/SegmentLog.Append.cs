@@ -33,6 +33,15 @@ internal sealed partial class SegmentLog
         lock (_appendLock)
         {
             ObjectDisposedException.ThrowIf(_stopping.IsSet || frames[0].Writer is { HasFailed: true }, this);
+            if (Admits?.Invoke(frames) == false)
+            {
+                // The refusal of a stream that has a successor says nothing of the log, which may take that one's frames.
+                ObjectDisposedException.ThrowIf(frames[0].Writer is { IsReplaced: true }, this);
+                _failing = true;
+                _sink.Failing(new IOException("the remaining space is reserved for the page store"));
+                return false;
+            }
+
             try
             {
                 Write(frames);

@@ -47,6 +47,9 @@ internal sealed partial class SegmentLog : IDisposable
     /// <summary>Set by drills: behave as if the disk were full.</summary>
     public bool PretendFull { get; set; }
 
+    /// <summary>Whether the volume has space for frames; those that it refuses wait as after a failed write. Null: all are tried.</summary>
+    public Func<IReadOnlyList<PendingAppend>, bool>? Admits { get; set; }
+
     /// <summary>Bytes of all files, preallocated ones included.</summary>
     public long Bytes
     {

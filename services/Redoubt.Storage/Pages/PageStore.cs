@@ -57,6 +57,10 @@ internal sealed class PageStore : IDisposable
     /// <summary>For what is about files, which only RocksDB has.</summary>
     private RocksDb Files => (RocksDb)_rows;
 
+    /// <summary>True while a flush or merge runs or waits, as one does that has run out of space.</summary>
+    public bool HasFilesToWrite =>
+        IsWritingFiles || Files.GetNumber("rocksdb.compaction-pending") > 0 || Files.GetNumber("rocksdb.num-immutable-mem-table") > 0;
+
     /// <summary>Blocks that were found in the cache, and that were not, since this was asked last.</summary>
     public (ulong Hits, ulong Misses) TakeCacheCounts()
     {
@@ -193,6 +197,9 @@ internal sealed class PageStore : IDisposable
 
     /// <inheritdoc cref="RocksDb.EndIdleReads"/>
     public void EndIdleReads() => Files.EndIdleReads();
+
+    /// <inheritdoc cref="AbandonedBlobs.Remove"/>
+    public void RemoveAbandonedBlobs() => AbandonedBlobs.Remove(Files, Folder);
 
     /// <inheritdoc cref="RocksDb.FitMerges"/>
     public void FitMerges(long freeBytes) => Files.FitMerges(freeBytes);

@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
@@ -11,6 +12,7 @@ namespace Redoubt.Storage.Segments;
 internal sealed class Applier : IDisposable
 {
     private const int ApplyBatchBytes = 4 << 20;
+    private const int SmallApplyBatchBytes = 1 << 20;
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(10);
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
@@ -27,6 +29,7 @@ internal sealed class Applier : IDisposable
     private byte[] _buffer = [];
     private bool _isOpen = true;
     private bool _disposed;
+    private volatile bool _awaitsFlush;
 
     /// <param name="context">Of the segment.</param>
     /// <param name="ledger">What may be applied.</param>
@@ -155,6 +158,11 @@ internal sealed class Applier : IDisposable
     {
         _failure.Works();
         _repeated.Reset();
+        if (_awaitsFlush)
+        {
+            _awaitsFlush = false;
+            _hurry();
+        }
     }
 
     /// <summary>Waits until the log is applied up to a position.</summary>
@@ -230,7 +238,19 @@ internal sealed class Applier : IDisposable
     private List<LogRun> TakeRuns(out ulong limit)
     {
         limit = 0;
-        return _ledger.ApplyFailure is not null && Environment.TickCount64 < _retryAt ? [] : _ledger.RunsToApply(ApplyBatchBytes, out limit);
+        if (_ledger.ApplyFailure is not null && Environment.TickCount64 < _retryAt)
+        {
+            return [];
+        }
+
+        if (_context.Space.Room is not { State: >= DiskState.Tight, Free: < 2L * StorageOptions.WriteBufferBytes })
+        {
+            return _ledger.RunsToApply(ApplyBatchBytes, out limit);
+        }
+
+        // Log is removed only after its pages are flushed, and full write buffers would not fit: one log file at a time pays for the next.
+        _awaitsFlush = _ledger.Applied > _lease.Store.FlushedApplied + (ulong)_context.Options.LogFileBytes;
+        return _awaitsFlush ? [] : _ledger.RunsToApply(SmallApplyBatchBytes, out limit);
     }
 
     private bool ApplyFrame(byte[] bytes, LogRun run, ulong limit, ref ulong last)

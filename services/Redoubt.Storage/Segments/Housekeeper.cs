@@ -92,12 +92,15 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         var (epoch, scl, applied, vdl, horizon) = ledger.Positions();
         context.Load.Look(scl, Environment.TickCount64);
         context.Metrics.Positions(epoch, scl, applied, vdl, ledger.Log.Bytes);
-        context.Metrics.Store(slot.Bytes, ledger.State().State == "repairing");
+        long storeBytes = slot.Bytes;
+        context.Space.NoteStore(context.Group, storeBytes);
+        context.Metrics.Store(storeBytes, ledger.State().State == "repairing");
         context.Metrics.Pins(ledger.Pins);
 
         // Before anything that fails on a full disk.
         slot.EndIdleReads();
         ledger.TellPins();
+        FreeSpaceFirst();
         ledger.PersistHorizon();
         ledger.MarkLog(MarkWhenIdle);
         using var lease = slot.Acquire();
@@ -119,6 +122,31 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         {
             Collect(lease, horizon, applier.Rows);
         }
+    }
+
+    /// <summary>On a volume that is running out, frees what needs no flush. The steps after it end the turn when they find no space.</summary>
+    private void FreeSpaceFirst()
+    {
+        if (context.Space.Room.State == DiskState.Ample)
+        {
+            return;
+        }
+
+        if (ledger.ApplyFailure is not null)
+        {
+            context.Space.ReleaseForStore();
+        }
+
+        using var lease = slot.Acquire();
+        if (lease.Store.HasFilesToWrite)
+        {
+            context.Space.ReleaseForStore();
+        }
+
+        lease.Store.RemoveAbandonedBlobs();
+        TrimLog(lease.Store);
+        lease.Store.CollectBlobs(context.Space.Room.Free);
+        lease.Store.FitMerges(context.Space.Room.Free);
     }
 
     /// <summary>Looks at twice as many rows as were written since the last time: a store that looks at fewer than are written grows for ever.</summary>
@@ -154,6 +182,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
 
     private void Flush(PageStore store)
     {
+        context.Space.ReleaseForStore();
         store.Flush();
         applier.StoreWorks();
         (_lastFlush, _removed) = (context.Time.GetTimestamp(), 0);

@@ -35,6 +35,7 @@ internal sealed partial class Segment : IDisposable
     private const int FillMs = 60_000;
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
+    private readonly LogAdmission _admission;
     private readonly StoreSlot _slot;
     private readonly Applier _applier;
     private readonly PageReads _reads;
@@ -76,8 +77,10 @@ internal sealed partial class Segment : IDisposable
         Directory.CreateDirectory(folder);
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             metrics.Of(group), disk, drills, logger)
-        { Trust = trust, Takeover = takeover, Time = options.Time };
+        { Trust = trust, Takeover = takeover, Time = options.Time, Disk = new RealDisk(disk.Ballast) };
         _ledger = new SegmentLedger(_context, kick);
+        _admission = new LogAdmission(disk, () => _ledger.Epoch);
+        _ledger.Log.Admits = _admission.Admits;
         _slot = new StoreSlot(folder, cache, Math.Max(4 << 20, StorageOptions.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration);
         OpenStore();
         _hurry = hurry;
@@ -221,7 +224,7 @@ internal sealed partial class Segment : IDisposable
 
     /// <inheritdoc cref="PeerSync.CatchUpAsync"/>
     public async Task<SegmentState> CatchUpAsync(CatchUpRequest request, CancellationToken cancellation) =>
-        WithStore(await _peerSync.CatchUpAsync(request, cancellation).ConfigureAwait(false));
+        WithStore(await _admission.DuringRecoveryAsync(() => _peerSync.CatchUpAsync(request, cancellation)).ConfigureAwait(false));
 
     /// <inheritdoc cref="PageReads.GetPagesAsync"/>
     public Task<GetPagesReply> GetPagesAsync(GetPagesRequest request, CancellationToken cancellation) => _reads.GetPagesAsync(request, cancellation);
@@ -308,6 +311,10 @@ internal sealed partial class Segment : IDisposable
     private void OpenStore()
     {
         StoreFolders.RemoveOthers(_context.Folder, _ledger.StoreGeneration);
+
+        // RocksDB writes a new manifest when it opens, and may merge at once.
+        _context.Disk.ExpectFile(bytes: 0);
+        _context.Space.ReleaseForStore();
         try
         {
             _slot.Acquire().Dispose();

@@ -202,6 +202,7 @@ internal sealed record SegmentFile
     {
         var (header, json) = Encode();
         string path = Path.Combine(folder, FileName), temporary = path + ".new";
+        disk.ExpectFile(header.Length + json.Length);
         using (var handle = disk.Open(temporary, create: true))
         {
             handle.Write(header, 0);
