@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Takes one fix after the other out (tests/mutations/*.patch) and says which seed of the simulation finds that: tests/mutations.sh [PATCH…]
-# A fix that no schedule misses is one that the simulation does not express. Takes minutes; nothing here is changed.
+# Takes one rule after the other out (tests/mutations/*.patch) and fails unless each is found: tests/mutations.sh [PATCH…]
+# A patch's first line is "Found by: light", "Found by: full" (profiles of the simulator) or "Found by: SUITE METHOD". Nothing here is changed.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 [ $# -gt 0 ] || set -- "$here"/mutations/*.patch
@@ -9,13 +9,20 @@ work=$(mktemp -d)
 trap 'git -C "$here" worktree remove --force "$work/tree" 2>/dev/null; rm -rf "$work"' EXIT
 git -C "$here" worktree add --quiet --detach "$work/tree" HEAD
 cd "$work/tree"
+missed=0
 for patch in "${patches[@]}"; do
   git checkout --quiet -- .
   git apply "$patch"
-  dotnet build services/Redoubt.Simulation -c Release --nologo -v quiet -p:RunAnalyzers=false >"$work/build" 2>&1 || { cat "$work/build"; exit 1; }
-  exec 3< <(exec dotnet services/Redoubt.Simulation/bin/Release/net10.0/Redoubt.Simulation.dll --seed 1 --schedules 500)
-  found=$(grep -m1 -E '^(seed|500 schedules)' <&3 | cut -c1-200)
+  read -r _ _ finder method <"$patch"
+  if [ -n "$method" ]; then
+    project=tests/Redoubt.$finder.Tests arguments=(-noColor -method "*$method*") failure='\[FAIL\]'
+  else
+    project=services/Redoubt.Simulation arguments=(--profile "$finder" --seed 1 --schedules 2000) failure='^seed'
+  fi
+  dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false >"$work/build" 2>&1 || { cat "$work/build"; exit 1; }
+  exec 3< <(exec dotnet "$project/bin/Release/net10.0/${project##*/}.dll" "${arguments[@]}" 2>&1)
+  found=$(grep -m1 -E "$failure" <&3 | cut -c1-200) || { found="NOT FOUND"; missed=1; }
   kill $! 2>/dev/null || true
-  [[ $found == seed* ]] || found="not found in 500 schedules"
   echo "$(basename "$patch" .patch): $found"
 done
+exit $missed

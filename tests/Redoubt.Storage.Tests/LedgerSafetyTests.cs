@@ -77,6 +77,34 @@ public sealed class LedgerSafetyTests
     }
 
     [Fact]
+    public void A_start_makes_the_names_of_the_log_files_that_it_finds_durable()
+    {
+        var disk = new FaultyDisk();
+        using var test = new TestLedger(disk: disk);
+        test.Append(test.OpenWriter(1), test.Frame(1, 0, Begin + 100));
+        int starter = Environment.CurrentManagedThreadId;
+        bool isSynced = false;
+
+        // The next log file is prepared on another thread, which syncs the folder too, but perhaps after the first acknowledgement.
+        test.Restart(() => disk.Syncing = folder => isSynced |= folder == test.LogFolder && Environment.CurrentManagedThreadId == starter);
+        Assert.True(isSynced);
+    }
+
+    [Fact]
+    public void A_removed_log_file_that_is_kept_as_a_spare_is_no_log_at_the_next_start()
+    {
+        using var test = new TestLedger();
+        var writer = test.OpenWriter(1);
+        ulong end = 0, first = test.Append(writer, test.LongFrame(1, end, end = Begin + 100)).At.File;
+        while (test.Append(writer, test.LongFrame(1, end, end += 100)).At.File == first)
+        {
+        }
+
+        test.Ledger.Log.RemoveUpTo(first, spares: 8);
+        Assert.False(File.Exists(Path.Combine(test.LogFolder, LogFile.NameOf(first))));
+    }
+
+    [Fact]
     public void The_removal_of_an_index_is_durable_before_a_frame_that_it_names_is_covered()
     {
         var disk = new FaultyDisk();

@@ -30,6 +30,8 @@ public sealed class LogScrubTests
             test.Spoil(frames[i].At, -1 - (5 * i), 0xEE);
         }
 
+        // Twice: the next append rewrites the whole block, and would hide an envelope that the first scrub has left bad.
+        Scrub(test);
         Scrub(test);
         Assert.Equal((6, 6), (test.DamageFound, test.DamageRepaired));
         Assert.True(test.Ledger.Counts);
