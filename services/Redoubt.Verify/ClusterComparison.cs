@@ -202,11 +202,8 @@ public sealed class ClusterComparison
 
             PageMask.Apply(rmgr, _ourPage, key.Block);
             PageMask.Apply(rmgr, _theirPage, key.Block);
-            if (rmgr == RmgrId.SpGist && key.Block == 0)
-            {
-                HideSpGistCache(_ourPage);
-                HideSpGistCache(_theirPage);
-            }
+            UnloggedHints.Hide(rmgr, _ourPage, key.Block);
+            UnloggedHints.Hide(rmgr, _theirPage, key.Block);
         }
 
         return _ourPage.AsSpan().CommonPrefixLength(_theirPage);
@@ -266,9 +263,6 @@ public sealed class ClusterComparison
             BufferMask.PutU16(theirs, opaque + flagsAt, BufferMask.U16(theirs, opaque + flagsAt) & ~tuplesDeleted);
         }
     }
-
-    /// <summary><c>SpGistLUPCache</c> after the magic number (access/spgist_private.h).</summary>
-    private static void HideSpGistCache(Span<byte> page) => page[(BufferMask.HeaderSize + 4)..].Clear();
 
     private static Lsn PageLsn(ReadOnlySpan<byte> page) => new(
         ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(page) << 32) | BinaryPrimitives.ReadUInt32LittleEndian(page[4..]));

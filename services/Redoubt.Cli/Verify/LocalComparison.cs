@@ -191,6 +191,8 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
         {
             PageMask.Apply(rmgr, a, key.Block);
             PageMask.Apply(rmgr, b, key.Block);
+            UnloggedHints.Hide(rmgr, a, key.Block);
+            UnloggedHints.Hide(rmgr, b, key.Block);
         }
         catch (InvalidPageException)
         {
