@@ -65,6 +65,8 @@ public sealed class UsageTests : IDisposable
     [InlineData("bench pages --mb 0", "--mb takes 1 to 65536")]
     [InlineData("bench repair --mb 1 --copies 1", "--copies 3 or 6")]
     [InlineData("bench recovery --mb 64,0", "--mb takes numbers from 1 to 65536 with commas between them, such as 64,256,1024,4096")]
+    [InlineData("bench recovery --scale 20 --log 0", "--log takes 1 to 65536")]
+    [InlineData("bench recovery --log 64 --mb 64", "--log and --mb both choose the amounts of log; give one")]
     [InlineData("snapshot restore one", "Option '--as' is required")]
     [InlineData("snapshot restore one --as Not/Good", "small letters")]
     [InlineData("replica add --as-of yesterday", "'yesterday' is no time")]

@@ -47,8 +47,21 @@ internal static class BenchCommand
     {
         var mib = NumbersOption.Create("--mb", "MiB of log since the last checkpoint.", MostMiB, 64, 256, 1024, 4096);
         var underLoad = new Option<bool>("--under-load") { Description = "The writers come back at once, and go on while the first commit is waited for." };
-        return Make("recovery", "From SIGKILL to the first commit, beside stock crash recovery.", "recovery --mb 64,256", [mib, underLoad], (options, parsed, cancellation) =>
-            RecoveryBench.RunAsync(options with { MiB = parsed.GetValue(mib)!, UnderLoad = parsed.GetValue(underLoad) }, cancellation));
+        var log = new Option<int>("--log") { Description = "Instead of --mb: a sixteenth, a quarter and all of so many MiB." };
+        Within(log, MostMiB);
+        var scale = new Option<int>("--scale") { Description = "Has no effect: this benchmark writes a table of its own." };
+        const string does = "From SIGKILL to the first commit, beside stock crash recovery.";
+        return Make("recovery", does, "recovery --mb 64,256", [mib, log, scale, underLoad], (options, parsed, cancellation) =>
+        {
+            int most = parsed.GetValue(log);
+            if (most > 0 && parsed.GetResult(mib) is { Implicit: false })
+            {
+                throw new CliException("--log and --mb both choose the amounts of log; give one.", CliException.WrongUsage);
+            }
+
+            int[] amounts = most > 0 ? [.. new[] { most / 16, most / 4, most }.Where(part => part > 0)] : parsed.GetValue(mib)!;
+            return RecoveryBench.RunAsync(options with { MiB = amounts, UnderLoad = parsed.GetValue(underLoad) }, cancellation);
+        });
     }
 
     private static Command Pages()
