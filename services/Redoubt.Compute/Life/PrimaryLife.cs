@@ -251,6 +251,7 @@ internal sealed class PrimaryLife(
             }
         }
 
+        _files.PreparedTransactions = data.Prepared.Count;
         _unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
         var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
         var facts = new LogFacts(control, data.Forks.Keys);

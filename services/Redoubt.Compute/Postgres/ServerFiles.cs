@@ -41,6 +41,9 @@ public sealed class ServerFiles
         LogPipes = options.JsonLogs ? new LogPipes(SocketFolder) : null;
     }
 
+    /// <summary>Prepared transactions that the volume holds at the start. PostgreSQL does not start with room for fewer.</summary>
+    public int PreparedTransactions { get; set; }
+
     /// <summary>Through which PostgreSQL's messages come when logs are JSON; null: over its standard error.</summary>
     public LogPipes? LogPipes { get; }
 
@@ -180,6 +183,15 @@ public sealed class ServerFiles
         }
     }
 
+    private (string, string)[] RoomForPrepared(ServerSettings settings)
+    {
+        const string Name = "max_prepared_transactions";
+        string given = Parameters.Unquoted(settings.InForce.LastOrDefault(p => p.Name.Equals(Name, StringComparison.OrdinalIgnoreCase)).Value ?? "0");
+        return int.TryParse(given, CultureInfo.InvariantCulture, out int room) && room < PreparedTransactions
+            ? [(Name, PreparedTransactions.ToString(CultureInfo.InvariantCulture))]
+            : [];
+    }
+
     private void Remake(string folder)
     {
         if (Directory.Exists(folder))
@@ -207,6 +219,7 @@ public sealed class ServerFiles
             ("unix_socket_directories", SocketFolder),
             .. LogPipes?.Parameters ?? [],
             .. more ?? [],
+            .. RoomForPrepared(settings),
             .. LogOnDisk.Parameters(settings.InForce, Budget?.Size ?? long.MaxValue),
         ];
         directory.WriteFile(OwnParameters, Encoding.UTF8.GetBytes(Parameters.Own(settings.InForce, agent)));
