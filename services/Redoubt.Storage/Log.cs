@@ -11,6 +11,9 @@ internal static partial class Log
     [LoggerMessage(2, LogLevel.Information, "group {Group}: opened at scl {Scl}, applied {Applied}, epoch {Epoch}, in {Ms} ms")]
     public static partial void SegmentOpened(this ILogger log, int group, Lsn scl, Lsn applied, ulong epoch, long ms);
 
+    [LoggerMessage(90, LogLevel.Information, "group {Group}: upgraded from format {Format}; the release that wrote it cannot open it any more")]
+    public static partial void Upgraded(this ILogger log, int group, int format);
+
     [LoggerMessage(3, LogLevel.Information, "group {Group}: epoch {Epoch} granted to {Writer} at scl {Scl}")]
     public static partial void EpochGranted(this ILogger log, int group, ulong epoch, string writer, Lsn scl);
 

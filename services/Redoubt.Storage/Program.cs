@@ -3,6 +3,7 @@ using Redoubt.Storage;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
+using Redoubt.Storage.Upgrades;
 
 LastResort.Install("redoubt-storage");
 ProcessTree.LeadGroupIfAsked();
@@ -12,6 +13,13 @@ try
     {
         await MomentFinder.RunAsync(new Settings(words, Environment.GetEnvironmentVariable), default);
         return 0;
+    }
+
+    if (args is ["check-formats", .. var folders])
+    {
+        string? unknown = FormatCheck.FindUnknown(folders);
+        Console.WriteLine(unknown ?? "This program knows all formats.");
+        return unknown is null ? 0 : 4;
     }
 
     SystemAuthorities.LeaveUnread(new Settings(args, Environment.GetEnvironmentVariable));

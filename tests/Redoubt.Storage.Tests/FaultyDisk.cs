@@ -10,6 +10,9 @@ internal sealed class FaultyDisk : IDisk
     /// <summary>Why nothing can be written; null: everything can.</summary>
     public volatile string? Failure;
 
+    /// <summary>So many writes, syncs and renames succeed, then all fail; null: no limit.</summary>
+    public int? StepsLeft { get; set; }
+
     /// <summary>Bytes at the beginning of a failing direct write that do not arrive, while the rest does; null: nothing arrives.</summary>
     public int? Torn { get; set; }
 
@@ -74,6 +77,11 @@ internal sealed class FaultyDisk : IDisk
 
     private void Check()
     {
+        if (StepsLeft-- == 0)
+        {
+            Failure = "the process has died";
+        }
+
         if (Failure is { } failure)
         {
             Interlocked.Increment(ref _failures);

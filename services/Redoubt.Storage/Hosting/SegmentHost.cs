@@ -10,6 +10,7 @@ using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Upgrades;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -68,6 +69,13 @@ internal sealed class SegmentHost : IDisposable
         {
             for (int group = 0; group < options.Shape.Groups; group++)
             {
+                string folder = Path.Combine(options.DataDir, $"group-{group}");
+                if (SegmentUpgrade.Run(RealDisk.Instance, folder, options.Volume))
+                {
+                    logger.Upgraded(group, SegmentUpgrade.From);
+                }
+
+                SegmentUpgrade.EncodeAsToday(RealDisk.Instance, folder, options.Volume);
                 Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Kick, Hurry, logger, archive, Snapshots));
             }
         }

@@ -34,6 +34,7 @@ internal sealed partial class ApplyBatch : IDisposable
     private readonly Stack<ChangeRun> _spareRuns = [];
     private int _spareBytes;
     private readonly PageHeat _heat;
+    private readonly ulong _imagesAhead;
     private readonly byte[] _image = new byte[RowValue.HeaderLength + PageRedo.PageSize];
     private ControlState? _control;
     private bool _hasControl;
@@ -56,6 +57,7 @@ internal sealed partial class ApplyBatch : IDisposable
         _version = version;
         _heat = heat;
         Applied = Position = _added = store.ReadApplied();
+        _imagesAhead = store.Get(StoreKeys.ImagesAhead) is { Length: 8 } ahead ? BinaryPrimitives.ReadUInt64LittleEndian(ahead) : 0;
         if (store.Newest(StoreKeys.Control, [], Applied, out _) is { } control)
         {
             _control = ControlState.Decode(control);
@@ -105,6 +107,12 @@ internal sealed partial class ApplyBatch : IDisposable
         }
 
         _added = Position = _lsn;
+        if (_lsn <= _imagesAhead)
+        {
+            // No run may reach across an image.
+            EndRuns();
+        }
+
         bool manySizes = _sizes.Count > MaxSizes;
         if (_batchBytes > MaxBatchBytes || manySizes)
         {

@@ -75,9 +75,14 @@ internal sealed class PageStore : IDisposable
     /// <param name="cache">For its blocks.</param>
     /// <param name="writeBufferBytes">Of what is not in a table yet.</param>
     /// <param name="isSeed">It is a new one whose pages come as files from now on (<see cref="Take"/>), until <see cref="StoreKeys.Hydrated"/> is gone and it is opened again.</param>
-    /// <exception cref="StoreCorruptException">RocksDB refuses it.</exception>
+    /// <exception cref="StoreCorruptException">RocksDB refuses it, or it has a newer format.</exception>
     public static PageStore Open(string folder, RocksCache cache, long writeBufferBytes, bool isSeed = false)
     {
+        if (StoreFormat.Refusal(folder) is { } newer)
+        {
+            throw new StoreCorruptException(newer);
+        }
+
         string filling = Path.Combine(folder, FillingFile);
         PageStore? store = null;
         try
@@ -98,6 +103,7 @@ internal sealed class PageStore : IDisposable
                 store = new PageStore(folder, cache, writeBufferBytes, isFilled: false);
             }
 
+            StoreFormat.Mark(folder);
             return store.Load();
         }
         catch (Exception e) when (e is RocksDbException or StoreCorruptException)
@@ -105,6 +111,11 @@ internal sealed class PageStore : IDisposable
             // It holds the folder's lock, also when the folder is removed and made again.
             store?.Dispose();
             throw new StoreCorruptException($"page store {folder}: {e.Message}", StoreCorruptException.SaysStore(e));
+        }
+        catch
+        {
+            store?.Dispose();
+            throw;
         }
     }
 
@@ -190,6 +201,7 @@ internal sealed class PageStore : IDisposable
         }
 
         Files.Checkpoint(folder);
+        StoreFormat.Mark(folder);
     }
 
     /// <inheritdoc cref="RocksDb.VerifyTables"/>

@@ -1,0 +1,39 @@
+using System.Globalization;
+using Redoubt.Processes;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>
+/// The format of a page store's rows and files: an empty file <c>format-N</c> in its folder. A store without one has format 1.
+/// </summary>
+/// <remarks>
+/// It is no row, because RocksDB may call the files of a later release corrupt, and a corrupt store is discarded. It has no contents, so
+/// nothing in it can rot.
+/// </remarks>
+internal static class StoreFormat
+{
+    public const int Current = 1;
+    private const string Prefix = "format-";
+
+    /// <summary>Why this program must not open the store; null when it may, or when there is none.</summary>
+    public static string? Refusal(string folder)
+    {
+        int format = (Directory.Exists(folder) ? Directory.GetFiles(folder, Prefix + "*") : [])
+            .Select(path => int.TryParse(Path.GetFileName(path).AsSpan(Prefix.Length), CultureInfo.InvariantCulture, out int n) ? n : 0)
+            .Append(Current)
+            .Max();
+        return format > Current ? $"page store {folder} has format {format}; this program reads up to {Current}: use a newer one." : null;
+    }
+
+    /// <summary>Records, durably, that the store in a folder has the current format.</summary>
+    /// <exception cref="IOException">The file cannot be made.</exception>
+    public static void Mark(string folder)
+    {
+        string path = Path.Combine(folder, $"{Prefix}{Current}");
+        if (!File.Exists(path))
+        {
+            File.WriteAllBytes(path, []);
+            NativeIo.SyncDirectory(folder);
+        }
+    }
+}
