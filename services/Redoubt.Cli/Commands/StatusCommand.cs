@@ -70,6 +70,7 @@ internal static class StatusCommand
         }
 
         var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up");
+        await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
         return new ClusterStatus
         {
             Name = spec.Name, Phase = "Stopped", Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,

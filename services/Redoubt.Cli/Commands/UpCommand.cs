@@ -120,7 +120,9 @@ internal static class UpCommand
     /// <summary>Starts a cluster that does not run, and waits until it is ready.</summary>
     public static async Task<int> StartAsync(ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation)
     {
+        await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
         await PrepareAsync(spec, paths, cancellation);
+        StoredFormats.RemoveSharedSecret(paths);
         spec.Save(paths.Spec);
         return detach ? await DetachAsync(paths, cancellation) : await FollowAsync(spec, paths, cancellation);
     }

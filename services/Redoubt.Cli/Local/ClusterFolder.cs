@@ -37,6 +37,7 @@ internal static partial class ClusterFolder
     /// <exception cref="IOException">Something cannot be deleted.</exception>
     public static (List<string> MountPoints, List<string> Foreign) Destroy(ClusterPaths paths)
     {
+        StoredFormats.RemoveSharedSecret(paths);
         List<string> mounts =
         [
             .. Delete(paths.Logs, LogFileName()),
@@ -89,7 +90,7 @@ internal static partial class ClusterFolder
         return mounts;
     }
 
-    [GeneratedRegex(@"^(bin|build|images|lib|postgres-\d+|test-logs|tools)$")]
+    [GeneratedRegex(@"^(bin|build|images|lib|postgres-\d+|releases|test-logs|tools)$")]
     private static partial Regex HomeFolder();
 
     [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?)$")]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Cli.Snapshots;
@@ -8,6 +9,11 @@ namespace Redoubt.Cli.Local;
 /// <summary>What a local cluster is: kept in <c>cluster.json</c>, so that <c>up</c> after <c>down</c> needs no flags.</summary>
 public sealed record ClusterSpec
 {
+    private const int CurrentFormat = 1;
+
+    /// <summary>Format of the file; one without a number has format 1. A member that a release may neither ignore nor drop needs a new one.</summary>
+    public int Format { get; } = CurrentFormat;
+
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
@@ -94,8 +100,8 @@ public sealed record ClusterSpec
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Reads cluster.json; null when there is none.</summary>
-    /// <exception cref="CliException">It is damaged.</exception>
+    /// <summary>Reads cluster.json; null when there is none. A member that it lacks gets its default.</summary>
+    /// <exception cref="CliException">It is damaged, or has a newer format.</exception>
     public static ClusterSpec? Load(string file)
     {
         if (!File.Exists(file))
@@ -105,9 +111,13 @@ public sealed record ClusterSpec
 
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllBytes(file), ControlJson.Indented.ClusterSpec);
+            var members = JsonNode.Parse(File.ReadAllBytes(file), new JsonNodeOptions { PropertyNameCaseInsensitive = true }) as JsonObject
+                ?? throw new JsonException("it is no JSON object");
+            RequireKnownFormat(file, members);
+            AddDefaults(members);
+            return members.Deserialize(ControlJson.Indented.ClusterSpec);
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or ArgumentException) // the latter: a member is there twice
         {
             throw new CliException($"{file} is damaged ({e.Message}); put it right, or remove the cluster with ./redoubt down --destroy");
         }
@@ -117,7 +127,12 @@ public sealed record ClusterSpec
     public void Save(string file)
     {
         string temporary = file + ".new";
-        File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(this, ControlJson.Indented.ClusterSpec));
+        using (var stream = File.Create(temporary))
+        {
+            stream.Write(JsonSerializer.SerializeToUtf8Bytes(this, ControlJson.Indented.ClusterSpec));
+            stream.Flush(flushToDisk: true);
+        }
+
         File.Move(temporary, file, overwrite: true);
     }
 
@@ -156,6 +171,39 @@ public sealed record ClusterSpec
         if (Port is < 1 or > 65535)
         {
             throw new CliException($"--port {Port} is no port; use 1 to 65535.", CliException.WrongUsage);
+        }
+    }
+
+    private static void RequireKnownFormat(string file, JsonObject members)
+    {
+        if (members["format"] is not { } given)
+        {
+            return;
+        }
+
+        if (given is not JsonValue value || !value.TryGetValue(out int format) || format < 1)
+        {
+            throw new JsonException("its format is no positive number");
+        }
+
+        if (format > CurrentFormat)
+        {
+            throw new CliException($"{file} has format {format}; this program reads up to {CurrentFormat}: use the release that wrote it.");
+        }
+    }
+
+    /// <remarks>The generated deserializer sets an init-only property that the file lacks to null or 0, whatever its initializer says.</remarks>
+    private static void AddDefaults(JsonObject members)
+    {
+        if (members["name"] is null || members["volume"] is null)
+        {
+            throw new JsonException("it lacks the name or the volume");
+        }
+
+        var defaults = JsonSerializer.SerializeToNode(new ClusterSpec { Name = "", Volume = Guid.Empty }, ControlJson.Indented.ClusterSpec)!;
+        foreach (var (name, value) in defaults.AsObject())
+        {
+            members[name] ??= value?.DeepClone();
         }
     }
 }

@@ -1,0 +1,57 @@
+using System.Text.Json.Nodes;
+using Redoubt.Cli.Local;
+
+namespace Redoubt.Cli.Tests;
+
+/// <summary>cluster.json of other releases.</summary>
+public sealed class ClusterFileTests : IDisposable
+{
+    private const string Identity = """ "name": "old", "volume": "6ceb23bf-c634-4d9a-a47f-fd39dcddb2f8" """;
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-cli-").FullName;
+
+    private string Spec => Path.Combine(_folder, "cluster.json");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(""", "primary": null, "replicas": null, "parameters": null""")]
+    public void Every_missing_member_gets_its_default(string more)
+    {
+        File.WriteAllText(Spec, $"{{{Identity}{more}}}");
+        var read = ClusterSpec.Load(Spec)!;
+        read.Save(Spec);
+        string completed = File.ReadAllText(Spec);
+        new ClusterSpec { Name = "old", Volume = read.Volume }.Save(Spec);
+        Assert.Equal(File.ReadAllText(Spec), completed);
+        Assert.Equal(1, (int?)JsonNode.Parse(completed)!["format"]);
+    }
+
+    [Theory]
+    [InlineData("up")]
+    [InlineData("status")]
+    public async Task A_newer_format_is_refused_and_stays_as_it_is(string command)
+    {
+        const string Newer = """{"format": 999, "copies": {"of": "another shape"}}""";
+        await File.WriteAllTextAsync(Spec, Newer);
+        var run = await CommandLine.RunAsync(_folder, command, "--dir", _folder);
+        Assert.Equal(1, run.ExitCode);
+        Assert.StartsWith($"{Spec} has format 999", Assert.Single(run.Error.Trim().Split('\n')), StringComparison.Ordinal);
+        Assert.Equal(Newer, await File.ReadAllTextAsync(Spec));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("null")]
+    [InlineData("[]")]
+    [InlineData("""{"name": "old"}""")]
+    [InlineData("""{"name": null, "volume": "6ceb23bf-c634-4d9a-a47f-fd39dcddb2f8"}""")]
+    [InlineData($$"""{{{Identity}}, "format": "one"}""")]
+    [InlineData($$"""{{{Identity}}, "format": 0}""")]
+    [InlineData($$"""{{{Identity}}, "port": 1, "Port": 2}""")]
+    public void What_is_no_cluster_file_is_called_damaged(string text)
+    {
+        File.WriteAllText(Spec, text);
+        Assert.Contains("is damaged", Assert.Throws<CliException>(() => ClusterSpec.Load(Spec)).Message, StringComparison.Ordinal);
+    }
+}
