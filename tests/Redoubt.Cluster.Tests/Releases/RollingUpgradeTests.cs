@@ -1,0 +1,124 @@
+using System.Text.Json;
+using Redoubt.Cli.Toolchain;
+using static Redoubt.Cluster.Tests.Commands;
+
+namespace Redoubt.Cluster.Tests.Releases;
+
+/// <summary>The last release and today's programs in one cluster, replaced in the operator's order.</summary>
+public sealed class RollingUpgradeTests : IDisposable
+{
+    private const string Release = "33c64ee";
+    private const string Storage = "Redoubt.Storage";
+    private const string Compute = "Redoubt.Compute";
+
+    /// <summary>The release's home. Its services are links, so that its supervisor starts whatever they lead to by then.</summary>
+    private readonly string _home = Directory.CreateTempSubdirectory("redoubt-rolling-").FullName;
+
+    public RollingUpgradeTests() => File.SetUnixFileMode(_home, (UnixFileMode)0b111_101_101);
+
+    private string Cluster => Path.Combine(_home, "cluster");
+
+    public void Dispose() => Directory.Delete(_home, recursive: true);
+
+    [Fact, Soak]
+    public async Task A_rolling_upgrade_under_writes_loses_no_acknowledged_commit()
+    {
+        await InstallReleaseAsync();
+        using var stop = new CancellationTokenSource();
+        try
+        {
+            await ReleaseAsync("up", "--copies", "3", "--groups", "2", "--port", FreePort(), "--detach");
+            var bank = new Bank(await UriAsync(Cluster), scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(5) };
+            await bank.CreateAsync();
+            var clients = bank.RunAsync(4, stop.Token);
+            await WorksAsync(bank);
+
+            // With 3 copies, each restart leaves a write quorum only if the other two, old or new, both take the log.
+            Link(Storage, TodaysFolder(Storage));
+            foreach (string copy in (string[])["storage-0", "storage-1", "storage-2"])
+            {
+                await ReplaceAsync(copy, Storage, bank);
+            }
+
+            Link(Compute, TodaysFolder(Compute));
+            string shim = Path.Combine(_home, "lib", "pgshim.so");
+            File.Copy(await PgShim.EnsureAsync(default), shim + ".new");
+            File.Move(shim + ".new", shim, overwrite: true);
+            await ReplaceAsync("compute", Compute, bank);
+
+            await stop.CancelAsync();
+            await clients;
+            await bank.AssertNothingLostAsync();
+
+            // Today's supervisor, and a compute that has nothing but storage.
+            await SucceedAsync("down", "--dir", Cluster);
+            Directory.Delete(Path.Combine(Cluster, "compute"), recursive: true);
+            await SucceedAsync("up", "--dir", Cluster, "--detach");
+            await bank.AssertAsync(await UriAsync(Cluster), DateTime.MaxValue, DateTime.MaxValue);
+            await SucceedAsync("verify", "cluster", "--dir", Cluster);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await RunAsync("down", "--dir", Cluster);
+        }
+    }
+
+    private static string TodaysFolder(string service) => Path.GetDirectoryName(RepositoryLayout.Service(service))!;
+
+    private static async Task<string> RunToolAsync(string program, params string[] arguments)
+    {
+        var run = await Tool.RunAsync(program, arguments);
+        Assert.True(run.ExitCode == 0, $"{program} {string.Join(' ', arguments)}: {run.Error} {run.Output}");
+        return run.Output.Trim();
+    }
+
+    private static Task WorksAsync(Bank bank)
+    {
+        int target = bank.Committed + 300;
+        return TestCluster.UntilAsync(() => Task.FromResult(bank.Committed >= target), "commits");
+    }
+
+    private async Task InstallReleaseAsync()
+    {
+        string postgres = await PostgresBinaries.EnsureAsync(17, _ => { }, default);
+        string built = await RunToolAsync(Path.Combine(ReleaseFixture.Releases, "build.sh"), Release);
+        string bin = Directory.CreateDirectory(Path.Combine(_home, "bin")).FullName;
+        await RunToolAsync("cp", "-r", Path.Combine(built, "bin", "Redoubt.Cli"), bin);
+        File.Copy(Path.Combine(built, "redoubt"), Path.Combine(_home, "redoubt"));
+        Directory.CreateSymbolicLink(Path.Combine(_home, "source"), Path.Combine(built, "source"));
+        Directory.CreateSymbolicLink(Path.Combine(_home, "postgres-17"), Path.GetDirectoryName(postgres)!);
+        Link(Storage, Path.Combine(built, "bin", Storage));
+        Link(Compute, Path.Combine(built, "bin", Compute));
+    }
+
+    private void Link(string service, string folder)
+    {
+        string link = Path.Combine(_home, "bin", service);
+        File.Delete(link);
+        Directory.CreateSymbolicLink(link, folder);
+    }
+
+    private Task<string> ReleaseAsync(params string[] command) =>
+        RunToolAsync(Path.Combine(_home, "redoubt"), [.. command, "--dir", Cluster]);
+
+    /// <summary>Kills a process of the release, and waits until today's program has taken its place and commits go on.</summary>
+    private async Task ReplaceAsync(string process, string service, Bank bank)
+    {
+        string todays = await RunToolAsync("realpath", RepositoryLayout.Service(service));
+        Assert.NotEqual(todays, ProgramOf(await StatusAsync(), process));
+        await ReleaseAsync("drill", "kill", process);
+        await TestCluster.UntilAsync(
+            async () => await StatusAsync() is var status && status.GetProperty("phase").GetString() == "Ready"
+                && ProgramOf(status, process) == todays,
+            $"{process} to run today's program");
+        await WorksAsync(bank);
+    }
+
+    private Task<JsonElement> StatusAsync() => JsonAsync("status", "--dir", Cluster, "-o", "json");
+
+    private static string? ProgramOf(JsonElement status, string process) => status.GetProperty("processes").EnumerateArray()
+        .Single(member => member.GetProperty("name").GetString() == process).TryGetProperty("pid", out var pid)
+        ? new FileInfo($"/proc/{pid.GetInt32()}/exe").LinkTarget
+        : null;
+}

@@ -1,0 +1,143 @@
+using Npgsql;
+using static Redoubt.Cluster.Tests.Commands;
+
+namespace Redoubt.Cluster.Tests.Releases;
+
+/// <summary>What a release stored opens, whole.</summary>
+public sealed class StoredClusterTests : IAsyncLifetime
+{
+    private readonly List<string> _started = [];
+    private ReleaseFixture? _fixture;
+
+    private string Cluster => PathOf("cluster");
+
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (string folder in _started)
+        {
+            await RunAsync("down", "--dir", folder);
+        }
+
+        _fixture?.Dispose();
+    }
+
+    [Fact, Quick]
+    public Task One_copy_of_0a67590_opens_after_a_kill() => OpensAsync("0a67590", "1-killed");
+
+    [Fact]
+    public Task Three_copies_of_0a67590_open_after_a_kill_and_pass_verify_cluster() => OpensAsync("0a67590", "3-killed", verify: true);
+
+    [Theory, Soak]
+    [InlineData("0a67590", "1-down")]
+    [InlineData("0a67590", "3-down")]
+    [InlineData("0a67590", "6-down")]
+    [InlineData("0a67590", "6-killed")]
+    [InlineData("33c64ee", "3-down")]
+    public Task The_other_fixtures_open_and_pass_verify_cluster(string release, string name) => OpensAsync(release, name, verify: true);
+
+    [Fact]
+    public async Task Volume_slot_and_snapshot_of_33c64ee_open()
+    {
+        await UnpackAsync("33c64ee", "3-killed");
+        string uri = await StartAsync(Cluster, "up", "--dir", Cluster, "--archive", Archive());
+        await HasEverythingAsync(uri, "digest");
+
+        // 3,501 rows of data.sql, and 50 for each of the three runs of changes.sql.
+        const string Inserts = "SELECT count(*) FROM pg_logical_slot_peek_binary_changes("
+            + "'follower', NULL, NULL, 'proto_version', '1', 'publication_names', 'everything') WHERE get_byte(data, 0) = ascii('I')";
+        Assert.Equal(3651L, await ExecuteAsync(uri, Inserts));
+
+        string branch = PathOf("branch");
+        uri = await StartAsync(branch, "snapshot", "restore", "before", "--dir", Cluster, "--as", "branch", "--as-dir", branch);
+        await HasEverythingAsync(uri, "snapshot-digest");
+    }
+
+    [Fact]
+    public async Task The_archive_of_33c64ee_restores_without_its_cluster()
+    {
+        await UnpackAsync("33c64ee", "3-down");
+        string restored = PathOf("restored");
+        string uri = await StartAsync(restored, "restore", "--from", Archive(), "--as", "restored", "--as-dir", restored);
+        await HasEverythingAsync(uri, "digest");
+    }
+
+    [Fact]
+    public async Task Storage_of_a_newer_release_is_refused_by_up_and_status()
+    {
+        await UnpackAsync("0a67590", "1-down");
+        string segment = Path.Combine(Cluster, "storage-0", "group-0", "segment");
+        await File.WriteAllTextAsync(segment, "redoubt-segment 999 00000000\n{}");
+        string spec = await File.ReadAllTextAsync(Path.Combine(Cluster, "cluster.json"));
+        _started.Add(Cluster);
+        foreach (string[] command in (string[][])[["up", "--detach"], ["status"]])
+        {
+            var run = await RunAsync([.. command, "--dir", Cluster]);
+            Assert.Equal(1, run.ExitCode);
+            Assert.StartsWith($"{segment} has format 999", Assert.Single(run.Error.Trim().Split('\n')), StringComparison.Ordinal);
+        }
+
+        Assert.Equal(spec, await File.ReadAllTextAsync(Path.Combine(Cluster, "cluster.json")));
+    }
+
+    private async Task OpensAsync(string release, string name, bool verify = false)
+    {
+        await UnpackAsync(release, name);
+        string archive = Directory.Exists(PathOf("archive")) ? Archive() : "none";
+        string uri = await StartAsync(Cluster, "up", "--dir", Cluster, "--archive", archive);
+        await HasEverythingAsync(uri, "digest");
+        await ExecuteAsync(uri, "COMMIT PREPARED 'promise'");
+        Assert.Equal(42, await ExecuteAsync(uri, "SELECT n FROM promised"));
+        if (verify)
+        {
+            // Inserts leave hints in SP-GiST's metapage that PostgreSQL does not log. They are no mismatch.
+            await ExecuteAsync(uri, "INSERT INTO items (name) SELECT md5(i::text) FROM generate_series(1, 2000) i");
+            await ExecuteAsync(uri, "CHECKPOINT");
+            await SucceedAsync("verify", "cluster", "--dir", Cluster);
+        }
+
+        foreach (string log in Directory.GetFiles(Path.Combine(Cluster, "logs"), "storage-*"))
+        {
+            using var reader = new StreamReader(new FileStream(log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+            Assert.DoesNotContain("corruption", await reader.ReadToEndAsync(), StringComparison.Ordinal);
+        }
+
+        await SucceedAsync("down", "--dir", Cluster, "--destroy");
+        Assert.False(Directory.Exists(Cluster), "files of the release were left behind");
+    }
+
+    private async Task UnpackAsync(string release, string name) => _fixture = await ReleaseFixture.UnpackAsync(release, name);
+
+    private string PathOf(string name) => Path.Combine(_fixture!.Folder, name);
+
+    private string Archive() => $"file://{PathOf("archive")}";
+
+    /// <summary>Runs a command that starts a cluster in a folder; returns its URI once every copy is complete.</summary>
+    private async Task<string> StartAsync(string folder, params string[] command)
+    {
+        _started.Insert(0, folder);
+        await SucceedAsync([.. command, "--port", FreePort(), "--detach"]);
+        string? uri = null;
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                var status = await JsonAsync("status", "--dir", folder, "-o", "json");
+                uri = status.GetProperty("endpoints").GetProperty("primary").GetString();
+                return status.GetProperty("phase").GetString() == "Ready";
+            },
+            "all copies");
+        return uri!;
+    }
+
+    private async Task HasEverythingAsync(string uri, string digest)
+    {
+        string query = await File.ReadAllTextAsync(Path.Combine(ReleaseFixture.Releases, "digest.sql"));
+        Assert.Equal((await File.ReadAllTextAsync(PathOf(digest))).Trim(), await ExecuteAsync(uri, query));
+
+        await using var second = new NpgsqlConnection($"{ConnectionString(uri)};Database=second");
+        await second.OpenAsync();
+        await using var notes = new NpgsqlCommand("SELECT count(DISTINCT note) FROM notes", second);
+        Assert.Equal(100L, await notes.ExecuteScalarAsync());
+    }
+}
