@@ -17,7 +17,8 @@ namespace Redoubt.Operator.Reconcile;
 /// that is no member or lacks the newest configuration. A loop of its own, so that slow storage delays no failover.
 /// </summary>
 public sealed class MembershipController(
-    OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, EventRecorder events, TimeProvider time, ILogger log)
+    OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, EventRecorder events,
+    TimeProvider time, ILogger log)
 {
     private const int Workers = 4;
 
@@ -32,7 +33,8 @@ public sealed class MembershipController(
     public Task RunAsync(CancellationToken cancel)
     {
         monitor.Changed += _queue.Add;
-        var worker = new QueueWorker(_queue, new Repeats(time), ReconcileAsync, (key, e, times) => Log.MembershipFailed(log, key, e, times));
+        var worker = new QueueWorker(
+            _queue, new Repeats(time), ReconcileAsync, (key, e, times) => Log.MembershipFailed(log, key, e, times));
         return Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => worker.RunAsync(cancel)));
     }
 
@@ -96,8 +98,9 @@ public sealed class MembershipController(
 
         foreach (var configuration in issued)
         {
-            Log.Step(log, key.ToString(), configuration.Describe());
-            await events.RecordAsync(cluster, new PlannedEvent(false, "MembershipChanged", PlannedEvent.Capital(configuration.Describe())), cancel);
+            string line = configuration.Describe();
+            Log.Step(log, key.ToString(), line);
+            await events.RecordAsync(cluster, new PlannedEvent(false, "MembershipChanged", PlannedEvent.Capital(line)), cancel);
         }
     }
 }

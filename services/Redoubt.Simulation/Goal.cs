@@ -1,6 +1,8 @@
 namespace Redoubt.Simulation;
 
-/// <summary>Coverage goals: situations that a campaign must reach. The last ones are also named points at which faults are injected.</summary>
+/// <summary>
+/// Coverage goals: situations that a campaign must reach. The last ones are also named points at which faults are injected.
+/// </summary>
 public enum Goal
 {
     /// <summary>An emptied disk became a member.</summary>

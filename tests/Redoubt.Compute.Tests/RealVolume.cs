@@ -50,7 +50,7 @@ internal sealed class RealVolume : IAsyncDisposable
         _ports = FreePorts.Take(shape.Copies);
         _httpPorts = FreePorts.Take(shape.Copies);
         _issuersWays = [.. Enumerable.Range(0, shape.Copies).Select(Connect)];
-        _issuer = new TestIssuer(_id, shape, _folder, () => [.. _issuersWays.Select(p => new StorageTarget(p.Copy, p.Client))]);
+        _issuer = new TestIssuer(_id, shape, _paths.Membership, () => [.. _issuersWays.Select(p => new StorageTarget(p.Copy, p.Client))]);
     }
 
     /// <summary>Starts the storage processes.</summary>

@@ -70,7 +70,8 @@ public sealed class ReconfigurationTests
         const string Text = """
             {"format":1,"volume":"v","configuration":{"generation":4,"members":[{"disks":["a","b"],"role":"Full","zone":"z"}],"next":[]}}
             """;
-        var expected = new VolumeConfiguration { Generation = 4, Members = { new ConfigurationMember { Disks = { "a", "b" }, Zone = "z" } } };
+        var member = new ConfigurationMember { Disks = { "a", "b" }, Zone = "z" };
+        var expected = new VolumeConfiguration { Generation = 4, Members = { member } };
         Assert.Equal(expected, IssuerRecord.Decode("v", Text));
         Assert.Equal(expected, IssuerRecord.Decode("v", IssuerRecord.Encode("v", expected)));
         Assert.Null(IssuerRecord.Decode("another", Text));

@@ -96,7 +96,7 @@ public sealed class ScriptedScheduleTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Three_members_of_six_rebuild_lost_disks_until_commits_go_on(int wiped) => Run(copies: 6, groups: 2, seeds: 2, (schedule, _) =>
+    public void Three_members_of_six_rebuild_lost_disks(int wiped) => Run(copies: 6, groups: 2, seeds: 2, (schedule, _) =>
     {
         schedule.Nodes.Take(3).ToList().ForEach(node => node.Crash(power: true));
         foreach (var node in schedule.Nodes.Take(wiped))
@@ -124,7 +124,7 @@ public sealed class ScriptedScheduleTests
     });
 
     [Fact]
-    public void Commits_and_recoveries_go_on_without_the_issuer_in_the_middle_of_a_change() => Run(copies: 3, groups: 2, seeds: 3, (schedule, old) =>
+    public void Commits_and_recoveries_need_no_issuer_during_a_change() => Run(copies: 3, groups: 2, seeds: 3, (schedule, old) =>
     {
         schedule.StartSuccessor(copy: 0);
         Assert.True(schedule.RunUntil(() => schedule.Nodes[1].Groups[0].Ledger.Generation == 2, seconds: 10), schedule.Violation);

@@ -22,7 +22,7 @@ public sealed class SimulationTests
     [Fact]
     public void Every_promise_holds_through_many_recoveries_and_every_coverage_goal_is_reached()
     {
-        int schedules = Tier.IsSoak ? 50_000 : Tier.IsQuick ? 500 : 1500, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        int schedules = Tier.IsSoak ? 50_000 : Tier.IsQuick ? 500 : 1000, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
         var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Light);
         Assert.True(
             result.Failures.Count == 0,

@@ -30,7 +30,7 @@ internal sealed class TestVolume : IAsyncDisposable
         _channels = new GrpcChannel?[shape.Copies];
         _ports = FreePorts.Take(shape.Copies);
         _issuer = new TestIssuer(
-            Volume, shape, _root, () => [.. _channels.Index().Where(c => c.Item is not null).Select(c => new StorageTarget(c.Index, new(c.Item)))]);
+            Volume, shape, Path.Combine(_root, "membership"), () => [.. _channels.Index().Where(c => c.Item is not null).Select(c => new StorageTarget(c.Index, new(c.Item)))]);
     }
 
     public VolumeShape Shape { get; }

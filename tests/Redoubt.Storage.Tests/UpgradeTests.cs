@@ -63,8 +63,8 @@ public sealed class UpgradeTests : IAsyncLifetime
         }
 
         Assert.True(steps > 4 * changed.Length);
-        SegmentUpgrade.EncodeAsToday(RealDisk.Instance, Folder, _volume);
-        Assert.True(SegmentFile.Read(RealDisk.Instance, Folder)!.IsOn(RealDisk.Instance, Folder), "the scrub would report corruption");
+        var opened = SegmentFile.Open(RealDisk.Instance, Folder, TestOptions.Of() with { Volume = _volume }, 0, Random.Shared);
+        Assert.True(opened.IsOn(RealDisk.Instance, Folder), "the scrub would report corruption");
     }
 
     [Fact]

@@ -19,13 +19,16 @@ internal static class TestConfigurations
     };
 
     /// <summary>The configuration that ends a joint one with its next set.</summary>
-    public static VolumeConfiguration Finished(this VolumeConfiguration joint) => new() { Generation = joint.Generation + 1, Members = { joint.Next } };
+    public static VolumeConfiguration Finished(this VolumeConfiguration joint) =>
+        new() { Generation = joint.Generation + 1, Members = { joint.Next } };
 
     /// <summary>The configuration that ends a joint one with its old set.</summary>
-    public static VolumeConfiguration GivenUp(this VolumeConfiguration joint) => new() { Generation = joint.Generation + 1, Members = { joint.Members } };
+    public static VolumeConfiguration GivenUp(this VolumeConfiguration joint) =>
+        new() { Generation = joint.Generation + 1, Members = { joint.Members } };
 
     /// <summary>The vote of a disk under a configuration.</summary>
-    public static Vote VoteOf(this VolumeConfiguration configuration, string disk) => new() { Disk = disk, Generation = configuration.Generation };
+    public static Vote VoteOf(this VolumeConfiguration configuration, string disk) =>
+        new() { Disk = disk, Generation = configuration.Generation };
 
     private static ConfigurationMember Member(int copy, string disk, int groups) =>
         new() { Copy = (uint)copy, Disks = { Enumerable.Repeat(disk, groups) } };

@@ -6,12 +6,12 @@ namespace Redoubt.Shared;
 /// <summary>The production issuer for a volume that has no supervisor. It is quiet while the volume is settled.</summary>
 /// <param name="volume">Volume id.</param>
 /// <param name="shape">Of the volume.</param>
-/// <param name="folder">Gets its record.</param>
+/// <param name="file">Gets its record.</param>
 /// <param name="targets">The storage processes that run.</param>
-internal sealed class TestIssuer(string volume, VolumeShape shape, string folder, Func<IReadOnlyList<StorageTarget>> targets)
+internal sealed class TestIssuer(string volume, VolumeShape shape, string file, Func<IReadOnlyList<StorageTarget>> targets)
     : IAsyncDisposable
 {
-    private readonly ConfigurationIssuer _issuer = new(volume, shape, new ConfigurationFile(Path.Combine(folder, "membership"), volume));
+    private readonly ConfigurationIssuer _issuer = new(volume, shape, new ConfigurationFile(file, volume));
     private readonly CancellationTokenSource _stop = new();
 
     /// <summary>Completes when every process that runs is a member.</summary>

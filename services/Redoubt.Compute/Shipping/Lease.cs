@@ -1,6 +1,8 @@
 namespace Redoubt.Compute.Shipping;
 
-/// <summary>How long a writer may be believed after storage confirmed its epoch. Once lost, it is never renewed. One thread updates it.</summary>
+/// <summary>
+/// How long a writer may be believed after storage confirmed its epoch. Once lost, it is never renewed. One thread updates it.
+/// </summary>
 public sealed class Lease
 {
     private ulong _untilMs;

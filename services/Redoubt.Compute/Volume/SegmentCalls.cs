@@ -7,9 +7,12 @@ namespace Redoubt.Compute.Volume;
 public static class SegmentCalls
 {
     /// <summary>The copy's state, after it has stored the caller's configuration if it lacked that.</summary>
-    public static async Task<SegmentState> GetStateAsync(this ISegment segment, VolumeConfiguration? known, CancellationToken cancellationToken)
+    public static async Task<SegmentState> GetStateAsync(
+        this ISegment segment, VolumeConfiguration? known, CancellationToken cancellationToken)
     {
         var state = await segment.GetStateAsync(cancellationToken).ConfigureAwait(false);
-        return known.IsNewerThan(state.Configuration) ? await segment.ConfigureAsync(known!, cancellationToken).ConfigureAwait(false) : state;
+        return known.IsNewerThan(state.Configuration)
+            ? await segment.ConfigureAsync(known!, cancellationToken).ConfigureAwait(false)
+            : state;
     }
 }

@@ -45,7 +45,8 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
         }
 
         bool[] members = [.. Enumerable.Range(0, shape.Copies).Select(copy => plan.IsMember(record, copy))];
-        bool isSettled = answers.All(a => members[a.Target.Copy] && a.State?.Segments.All(s => !record.IsNewerThan(s.Configuration)) == true);
+        bool isSettled = answers.All(a =>
+            members[a.Target.Copy] && a.State?.Segments.All(s => !record.IsNewerThan(s.Configuration)) == true);
         return new IssuerRound(record, members, isSettled);
     }
 

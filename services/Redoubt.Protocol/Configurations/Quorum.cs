@@ -1,4 +1,5 @@
 using System.Numerics;
+using Google.Protobuf.Collections;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol.Configurations;
@@ -77,7 +78,7 @@ public sealed class Quorum(VolumeConfiguration? configuration, VolumeShape shape
         return Math.Min(members[^Needed(kind)], next[^Needed(kind)]);
     }
 
-    private int CopyOf(IList<ConfigurationMember> set, string disk)
+    private int CopyOf(RepeatedField<ConfigurationMember> set, string disk)
     {
         for (int copy = 0; copy < set.Count; copy++)
         {

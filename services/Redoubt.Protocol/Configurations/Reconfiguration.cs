@@ -61,7 +61,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     public VolumeConfiguration Locate(VolumeConfiguration record) =>
         record.WithAddresses(member => answers.FirstOrDefault(a => a.State is { } state && Has(state, member)).Target?.Address ?? "");
 
-    private static bool Has(ProcessState process, ConfigurationMember member) => member.Disks.SequenceEqual(process.Segments.Select(s => s.Disk));
+    private static bool Has(ProcessState process, ConfigurationMember member) =>
+        member.Disks.SequenceEqual(process.Segments.Select(s => s.Disk));
 
     private static bool HasFailed(ProcessState process) => process.Segments.Any(s => s.State == "failed");
 
@@ -176,7 +177,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     private bool IsMet(VolumeConfiguration record, int group, QuorumKind kind) =>
         new Quorum(record, shape, group).IsMet(kind, Of(group).Select(s => s.Vote));
 
-    private int NamedDisks(VolumeConfiguration record, int group) => Of(group).Count(s => record.Members.Any(m => m.Disks[group] == s.Disk));
+    private int NamedDisks(VolumeConfiguration record, int group) =>
+        Of(group).Count(s => record.Members.Any(m => m.Disks[group] == s.Disk));
 
     private int Needed(QuorumKind kind) => new Quorum(null, shape, 0).Needed(kind);
 

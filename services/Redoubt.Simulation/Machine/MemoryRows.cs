@@ -64,7 +64,9 @@ internal sealed class MemoryRows : IRowStore
         Change(key.ToArray(), value.ToArray());
     }
 
-    /// <remarks>RocksDB's encoding: a header, then for each row a tag, the key and, of a put, the value, each with a varint length.</remarks>
+    /// <remarks>
+    /// RocksDB's encoding: a header, then for each row a tag, the key and, of a put, the value, each with a varint length.
+    /// </remarks>
     public void Write(WriteBatch batch)
     {
         _rows = [.. _rows];

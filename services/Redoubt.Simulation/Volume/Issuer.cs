@@ -8,8 +8,8 @@ namespace Redoubt.Simulation.Volume;
 
 /// <summary>The operator or supervisor: the production issuer, with its record in memory.</summary>
 internal sealed class Issuer(
-    VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth, Action<string>? trace)
-    : IConfigurationStore
+    VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth,
+    Action<string>? trace) : IConfigurationStore
 {
     /// <summary>Its number on the network.</summary>
     public const int Number = 91;

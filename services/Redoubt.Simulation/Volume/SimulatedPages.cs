@@ -26,7 +26,8 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     private MemoryRows _rows = null!;
     private Collector _collector = null!;
 
-    public SimulatedPages(SegmentContext context, SegmentLedger ledger, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
+    public SimulatedPages(
+        SegmentContext context, SegmentLedger ledger, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
     {
         (_context, _ledger, _disk, _copyOf) = (context, ledger, disk, copyOf);
         _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration);

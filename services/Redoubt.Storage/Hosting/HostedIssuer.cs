@@ -3,14 +3,17 @@ using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>The issuer of a volume that has neither operator nor supervisor, in the one process that has <c>REDOUBT_ISSUER_FILE</c>.</summary>
+/// <summary>
+/// The issuer of a volume that has neither operator nor supervisor, in the one process that has <c>REDOUBT_ISSUER_FILE</c>.
+/// </summary>
 internal static class HostedIssuer
 {
     private static readonly TimeSpan SettledPoll = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ChangingPoll = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Issues until cancelled. The volume is created only while the file does not exist.</summary>
-    public static async Task RunAsync(StorageOptions options, string file, IEnumerable<Peer> copies, ILogger logger, CancellationToken cancellation)
+    public static async Task RunAsync(
+        StorageOptions options, string file, IEnumerable<Peer> copies, ILogger logger, CancellationToken cancellation)
     {
         var failures = new Repeated();
         var issuer = new ConfigurationIssuer(options.Volume, options.Shape, new ConfigurationFile(file, options.Volume))

@@ -75,7 +75,6 @@ internal sealed class SegmentHost : IDisposable
                     logger.Upgraded(group, SegmentUpgrade.From);
                 }
 
-                SegmentUpgrade.EncodeAsToday(RealDisk.Instance, folder, options.Volume);
                 Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Kick, Hurry, logger, archive, Snapshots));
             }
         }

@@ -1,6 +1,8 @@
 namespace Redoubt.Storage.Rocks;
 
-/// <summary>The ordered map under a page store: RocksDB, or one in memory in the simulator. A crash leaves a prefix of its writes.</summary>
+/// <summary>
+/// The ordered map under a page store: RocksDB, or one in memory in the simulator. A crash leaves a prefix of its writes.
+/// </summary>
 internal interface IRowStore : IDisposable
 {
     /// <summary>The value of a key; null when there is none.</summary>

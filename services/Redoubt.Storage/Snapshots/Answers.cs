@@ -6,4 +6,5 @@ namespace Redoubt.Storage.Snapshots;
 /// <param name="Fewest">Votes of the group that has fewest.</param>
 /// <param name="Problem">Why the last copy that failed did so.</param>
 /// <param name="MetOtherGeneration">Some copy has another configuration than the one that was counted under.</param>
-internal sealed record Answers<T>(List<(int Copy, uint Group, T Value)> Values, bool IsQuorum, int Fewest, string? Problem, bool MetOtherGeneration);
+internal sealed record Answers<T>(
+    List<(int Copy, uint Group, T Value)> Values, bool IsQuorum, int Fewest, string? Problem, bool MetOtherGeneration);

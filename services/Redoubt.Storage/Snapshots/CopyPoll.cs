@@ -30,7 +30,8 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
 
     /// <summary>Asks for the copies' states, and learns the configuration from them. The other calls need one of these first.</summary>
     public Task<Answers<SegmentState>> StatesAsync(QuorumKind kind, CancellationToken cancellation) => PollAsync(
-        async (peer, id, _) => Learn(await peer.Client.GetStateAsync(id, null, DateTime.UtcNow + CallTimeout, cancellation).ConfigureAwait(false)),
+        async (peer, id, _) =>
+            Learn(await peer.Client.GetStateAsync(id, null, DateTime.UtcNow + CallTimeout, cancellation).ConfigureAwait(false)),
         state => state.Vote,
         kind,
         null,
@@ -43,7 +44,8 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
         PollAsync(call, voteOf, kind, null, stragglerWait ?? StragglerWait, cancellation);
 
     /// <summary>Stores something on a write quorum. The call is repeated when the configuration changes under it.</summary>
-    public async Task<Answers<T>> WriteAsync<T>(Call<T> call, Func<T, Vote?> voteOf, Action<RpcException>? failed, CancellationToken cancellation)
+    public async Task<Answers<T>> WriteAsync<T>(
+        Call<T> call, Func<T, Vote?> voteOf, Action<RpcException>? failed, CancellationToken cancellation)
     {
         for (long begun = time.GetTimestamp(); ;)
         {
@@ -74,7 +76,8 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
     }
 
     private async Task<Answers<T>> PollAsync<T>(
-        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, Action<RpcException>? failed, TimeSpan stragglerWait, CancellationToken cancellation)
+        Call<T> call, Func<T, Vote?> voteOf, QuorumKind kind, Action<RpcException>? failed, TimeSpan stragglerWait,
+        CancellationToken cancellation)
     {
         using var soon = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         ulong generation = _configuration?.Generation ?? 0;
@@ -112,7 +115,8 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
         foreach (var rest in calls)
         {
             // It goes on: a slow copy takes a pin all the same.
-            _ = rest.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            _ = rest.ContinueWith(
+                static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         }
 
         soon.Cancel();

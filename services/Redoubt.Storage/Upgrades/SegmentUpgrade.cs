@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
-using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Upgrades;
 
@@ -66,16 +65,6 @@ internal static class SegmentUpgrade
         Replace(disk, path, SegmentText.Encode(To, json));
         disk.SyncFolder(folder);
         return true;
-    }
-
-    /// <summary>Writes a segment file of any older format as this program would. The scrub takes other bytes for corruption.</summary>
-    /// <exception cref="LogFormatException">The file is damaged or of an unknown format.</exception>
-    public static void EncodeAsToday(IDisk disk, string folder, string volume)
-    {
-        if (SegmentFile.Read(disk, folder) is { } file && file.Volume == volume && !file.IsOn(disk, folder))
-        {
-            file.Write(disk, folder);
-        }
     }
 
     private static SegmentFormat2 Parse(string path, byte[] bytes)

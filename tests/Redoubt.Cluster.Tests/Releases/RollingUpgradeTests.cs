@@ -1,5 +1,10 @@
 using System.Text.Json;
+using Grpc.Net.Client;
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.Tls;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Releases;
@@ -40,6 +45,7 @@ public sealed class RollingUpgradeTests : IDisposable
                 await ReplaceAsync(copy, Storage, bank);
             }
 
+            await ReplaceDiskAsync(bank);
             Link(Compute, TodaysFolder(Compute));
             string shim = Path.Combine(_home, "lib", "pgshim.so");
             File.Copy(await PgShim.EnsureAsync(default), shim + ".new");
@@ -113,6 +119,35 @@ public sealed class RollingUpgradeTests : IDisposable
                 && ProgramOf(status, process) == todays,
             $"{process} to run today's program");
         await WorksAsync(bank);
+    }
+
+    /// <summary>Issues as today's operator would, while the release's compute commits. Afterwards commits need the new disk.</summary>
+    private async Task ReplaceDiskAsync(Bank bank)
+    {
+        var paths = new ClusterPaths(Cluster);
+        var spec = ClusterSpec.Load(paths.Spec)!;
+        using var handler = TlsIdentity.Use(new SocketsHttpHandler { UseProxy = false }, paths.Identity(spec));
+        List<StorageTarget> targets =
+        [
+            .. (await StatusAsync()).GetProperty("processes").EnumerateArray().Where(p => p.GetProperty("role").GetString() == "storage")
+                .Select(p => GrpcChannel.ForAddress(p.GetProperty("endpoint").GetString()!, new() { HttpHandler = handler }))
+                .Select((channel, copy) => new StorageTarget(copy, new(channel))),
+        ];
+        var shape = VolumeShape.ForCopies(spec.Copies, spec.Groups);
+        await using var issuer = new TestIssuer($"{spec.Volume}", shape, paths.Membership, () => targets);
+        await SettleAsync();
+        await ReleaseAsync("drill", "wipe", "storage-1");
+        await SettleAsync();
+        await ReleaseAsync("drill", "stop", "storage-0");
+        await WorksAsync(bank);
+        await ReleaseAsync("drill", "start", "storage-0");
+
+        async Task SettleAsync()
+        {
+            issuer.Wake();
+            await issuer.Settled.WaitAsync(TestCluster.Patience);
+            await WorksAsync(bank);
+        }
     }
 
     private Task<JsonElement> StatusAsync() => JsonAsync("status", "--dir", Cluster, "-o", "json");
