@@ -16,7 +16,7 @@ public sealed record SegmentReport
     /// <summary>Of the configuration that the copy has stored; 0: none.</summary>
     [JsonPropertyName("generation")] public long Generation { get; init; }
 
-    /// <summary><c>member</c>, <c>learner</c>, <c>changing</c> or <c>unconfigured</c>; null: a program of release 33c64ee.</summary>
+    /// <summary><c>member</c>, <c>learner</c>, <c>changing</c> or, for a member of an older release, <c>unconfigured</c>; null: a program of release 33c64ee.</summary>
     [JsonPropertyName("membership")] public string? Membership { get; init; }
 
     /// <summary>The copy has taken itself out for good, as its disk cannot be trusted.</summary>

@@ -41,6 +41,11 @@ internal static class StorageRollPlan
         }
     }
 
-    private static bool AwaitsConfiguration(PlanDraft draft, CopyState copy) =>
-        copy.Segment(0)?.Membership == "unconfigured" && draft.Copies.Any(c => c.Segment(0) is { Membership: null });
+    private static bool AwaitsConfiguration(PlanDraft draft, CopyState copy)
+    {
+        var segments = Enumerable.Range(0, draft.Groups).Select(copy.Segment).ToList();
+        int learners = segments.Count(s => s is { State: "repairing", Membership: "learner" });
+        return copy.IsReady && learners > 0 && learners + segments.Count(s => s?.State == "complete") == draft.Groups
+            && draft.Copies.Any(c => c.Segment(0) is { Membership: null });
+    }
 }

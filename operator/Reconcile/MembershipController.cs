@@ -14,7 +14,8 @@ namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
 /// Issues the configurations of every cluster's volumes (docs/decisions/0115). It calls storage only while a pod's status shows a disk
-/// that is no member or lacks the newest configuration. A loop of its own, so that slow storage delays no failover.
+/// that is no member or lacks the newest configuration, or the record is missing.
+/// A loop of its own, so that slow storage delays no failover.
 /// </summary>
 public sealed class MembershipController(
     OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, EventRecorder events,
@@ -33,15 +34,25 @@ public sealed class MembershipController(
     public Task RunAsync(CancellationToken cancel)
     {
         monitor.Changed += _queue.Add;
+        caches.ConfigMaps.Changed += (old, now) =>
+        {
+            if (now is null && old!.Metadata.Label(Names.ClusterLabel) is { } cluster)
+            {
+                _queue.Add(new ObjectKey(old.Metadata.NamespaceProperty, cluster));
+            }
+        };
         var worker = new QueueWorker(
             _queue, new Repeats(time), ReconcileAsync, (key, e, times) => Log.MembershipFailed(log, key, e, times));
         return Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => worker.RunAsync(cancel)));
     }
 
-    private static bool IsUnsettled(IEnumerable<PodReport?> reports)
+    private static bool IsUnsettled(IEnumerable<PodReport?> reports, bool hasRecord)
     {
         var segments = reports.Where(r => r is { IsReachable: true }).SelectMany(r => r!.Storage?.Segments ?? []).ToList();
-        return segments.Exists(s => s.Membership is not (null or "member")) || segments.DistinctBy(s => s.Generation).Count() > 1;
+
+        // A lost record is rebuilt at once: that needs a write quorum, which may be gone by the time a disk has to be replaced.
+        return segments.Exists(s => s.Membership is not null && (s.Membership != "member" || !hasRecord))
+            || segments.DistinctBy(s => s.Generation).Count() > 1;
     }
 
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
@@ -55,7 +66,10 @@ public sealed class MembershipController(
         var reports = monitor.Reports(key);
         var volumes = caches.Pods.OwnedBy(key).Where(p => p.Role() == Names.Storage && p.Status?.Phase == "Running")
             .GroupBy(p => Names.StorageGeneration(key.Name, p.Metadata.Name))
-            .Where(pods => IsUnsettled(pods.Select(p => reports.GetValueOrDefault(p.Metadata.Name)))).ToList();
+            .Where(pods => IsUnsettled(
+                pods.Select(p => reports.GetValueOrDefault(p.Metadata.Name)),
+                hasRecord: caches.ConfigMaps.Get(key with { Name = Names.Membership(key.Name, pods.Key) }) is not null))
+            .ToList();
         foreach (var pods in volumes)
         {
             await IssueAsync(cluster, pods.Key, pods, cancel);

@@ -84,6 +84,8 @@ public sealed class LifecycleTests(InstalledFixture installed)
         await Target.KillOperatorAsync();
         await database.IsWholeAsync(TimeSpan.FromMinutes(4));
         Assert.Equal(1000L, await database.SqlAsync("select count(*) from t"));
+        await Wait.UntilAsync(
+            async () => (await RemainsAsync("kept")).Contains("configmap/kept-membership"), TimeSpan.FromMinutes(1), () => Task.FromResult("the membership record is rebuilt"));
 
         await Target.KubectlAsync(null, "-n", database.Namespace, "patch", "dbc", "kept", "--type=merge", "-p", """{"spec":{"deletionPolicy":"Delete"}}""");
         await DeleteAsync();

@@ -51,6 +51,7 @@ public sealed class ReconfigurationTests
     {
         var moved = Released("first-1");
         moved.Members.Add(new Member { Copy = 2, Epoch = 1, Id = "moved" });
+        moved.Members.Add(new Member { Copy = 0, Epoch = 9, Id = ConfigurationRules.NoDisk });
         Assert.Null(Next(null, false, Released("first-0"), moved, Released("")));
         Assert.Null(Next(null, false, Released("first-0"), null, null));
         var adopted = Next(null, true, Released("first-0"), moved, null);

@@ -98,7 +98,9 @@ public sealed class LedgerMembershipTests
         test.Restart(() => File.WriteAllText(file, $"redoubt-segment 5 {Crc32C.Compute(Encoding.UTF8.GetBytes(json)):x8}\n{json}"));
 
         string id = test.Ledger.DiskId;
+        var state = test.Ledger.State();
         Assert.Equal(member is not null, test.Ledger.Counts);
+        Assert.Equal(member is not null, state.Place >= (state.Members.SingleOrDefault()?.Epoch ?? 0)); // as the release's compute decides
         Assert.Equal(member, id == placeId || id == ConfigurationRules.FirstDisk(0) ? id : null);
         test.Restart();
         Assert.Equal(id, test.Ledger.DiskId);

@@ -93,7 +93,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         }));
     }
 
-    private Member? NewestHolder(int group, int copy) => Of(group).SelectMany(s => s.Members).Where(m => m.Copy == copy)
+    private Member? NewestHolder(int group, int copy) => Of(group).SelectMany(s => s.Members)
+        .Where(m => m.Copy == copy && m.Id != ConfigurationRules.NoDisk)
         .Aggregate((Member?)null, (newest, member) => member.IsNewer(newest) ? member : newest);
 
     /// <summary>A joint configuration for the first learner that is ready. One copy changes at a time.</summary>

@@ -106,7 +106,7 @@ internal static class StatusEndpoints
 
     private static string StandingOf(SegmentState state) => state switch
     {
-        { Configuration: null } => "unconfigured",
+        { Configuration: null, Joined: true } => "unconfigured",
         { Configuration.Next.Count: > 0 } => "changing",
         { Vote: null } => "learner",
         _ => "member",

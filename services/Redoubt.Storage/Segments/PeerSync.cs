@@ -110,13 +110,15 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         cancellation.ThrowIfCancellationRequested();
         states.ForEach(s => ledger.Configure(s.State.Configuration));
         var quorum = ledger.Quorum;
-        if (quorum.Generation == 0 || states.Exists(s => s.State.Joined && s.State.Membership != quorum.Generation))
+        if (states.Exists(s => s.State.Joined && s.State.Membership != quorum.Generation))
         {
             // Votes cannot be counted until the configuration has reached everybody.
             return ledger.IsQuarantined;
         }
 
-        bool canLeave = quorum.IsMet(QuorumKind.Write, states.Where(s => s.State.Joined && s.State.State != "failed").Select(s => s.State.Vote));
+        // Nobody votes yet in a volume of an older release, and its first configuration may need this copy.
+        var others = states.Where(s => s.State.Joined && s.State.State != "failed").Select(s => s.State.Vote).ToList();
+        bool canLeave = (quorum.Generation == 0 ? others.Count : quorum.Count(others)) >= quorum.Needed(QuorumKind.Write);
         if (canLeave != ledger.IsQuarantined)
         {
             ledger.Quarantine(canLeave ? context.Trust.Message : null);

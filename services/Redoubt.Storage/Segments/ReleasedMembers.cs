@@ -25,7 +25,11 @@ internal static class ReleasedMembers
     {
         if (state.Configuration is not { } configuration)
         {
-            state.Members.AddRange(file.Members.Select(m => new Member { Copy = (uint)m.Copy, Epoch = m.Epoch, Id = m.Id }));
+            // The release's compute counts any process that obeys its epoch, unless it hears of a newer holder of that copy.
+            List<PlaceHolder> holders = file.Joined
+                ? file.Members
+                : [.. file.Members.Where(m => m.Copy != copy), new PlaceHolder(copy, FirstEpoch / 2, ConfigurationRules.NoDisk)];
+            state.Members.AddRange(holders.Select(m => new Member { Copy = (uint)m.Copy, Epoch = m.Epoch, Id = m.Id }));
             state.Place = file.Joined ? file.Members.Find(m => m.Copy == copy)?.Epoch ?? 0 : 0;
             return;
         }

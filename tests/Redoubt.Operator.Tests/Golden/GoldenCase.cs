@@ -100,6 +100,7 @@ internal sealed class GoldenCase
                         Segments = [.. Enumerable.Range(0, cluster.Spec.Storage.Groups).Select(g => new SegmentReport
                         {
                             Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, IsQuarantined = description.Quarantined,
+                            Membership = description.Membership,
                             Archive = cluster.Spec.ObjectStore is null ? null
                                 : description.ArchiveProblem is { } problem ? new ArchiveReport("0/1E00000", Now.AddMinutes(-1), true, 60_000, problem, "0/1000000")
                                 : new ArchiveReport("0/0", null, false, 0, null),

@@ -29,6 +29,9 @@ internal sealed class StorageCase : PodCase
     /// <summary>Why the archive that this copy writes does not get on.</summary>
     [JsonPropertyName("archiveProblem")] public string? ArchiveProblem { get; init; }
 
+    /// <summary>Null: the program of release 33c64ee, which does not say.</summary>
+    [JsonPropertyName("membership")] public string? Membership { get; init; }
+
     public IEnumerable<StorageCase> Expand(int copies)
     {
         for (var i = Index; i <= Math.Min(To ?? Index, copies - 1); i++)
