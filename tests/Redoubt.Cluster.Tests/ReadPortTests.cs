@@ -32,6 +32,11 @@ public sealed class ReadPortTests
         var endpoints = (await cluster.StatusAsync()).Endpoints!;
         string reads = At(endpoints.Ro!), writes = At(endpoints.Rw!);
         await cluster.ExecuteAsync($"CREATE TABLE t (i int); {WaitFunction}");
+        foreach (string replica in endpoints.Replicas)
+        {
+            await TestCluster.UntilAsync(() => AskAsync<bool>(At(replica), "SELECT to_regproc('replayed') IS NOT NULL"), "the function on each replica");
+        }
+
         Assert.Equal(2, (await PortsAsync(reads, 6)).Distinct().Count());
 
         double lag = await WriteAndReadAsync(writes, reads);
