@@ -123,6 +123,12 @@ public sealed class RefusalTests
         }
 
         await harness.UntilAsync(() => harness.Cluster(ns: "team")?.Status?.Phase?.EndsWith(": namespace", StringComparison.Ordinal) == true, () => $"the namespace shows: {harness.Cluster(ns: "team")?.Status?.Phase}");
+
+        // The first refusal shows while other pods are still going, and each of those is a change to report.
+        await harness.UntilAsync(
+            () => harness.Registry.List(BuiltInTypes.Pods, "team").Count == 0 && harness.IsIdle
+                && harness.Cluster(ns: "team")?.Status?.Segments?.All(s => s.State == "starting") == true,
+            () => "the operator has seen all pods go");
         var before = harness.Writes;
         await Task.Delay(4000); // a span that is observed
         Assert.InRange(harness.Writes - before, 0, 10);
