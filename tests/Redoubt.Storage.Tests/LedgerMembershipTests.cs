@@ -41,8 +41,10 @@ public sealed class LedgerMembershipTests
     public void A_newer_configuration_ends_the_streams_and_calls_of_the_older_one()
     {
         using var test = new TestLedger();
-        var writer = test.OpenWriter(1);
+        test.OpenWriter(1);
         var greeted = test.Ledger.Vote!;
+        var writer = new TestLedger.Writer(1);
+        test.Ledger.Enter(writer, greeted);
         var joint = test.Configuration.Joint(1, "new");
         test.Ledger.Configure(joint);
         test.Ledger.Configure(test.Configuration);

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Grpc.Core;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;
@@ -257,6 +259,10 @@ public sealed partial class PageTests
         string copy = await LoseTrimmedCopyAsync(volume, writer);
         var gossip = volume.Server(2).Host.Segments[0].Metrics;
         await TestVolume.Until(() => Task.FromResult(gossip.GossipBytes > 0), "the rebuild begins");
+
+        // One other copy is enough from here on: the new disk knows what it must catch up with.
+        var learned = Path.Combine(volume.DataDir(2), "group-0");
+        await TestVolume.Until(() => Task.FromResult(SegmentFile.Read(RealDisk.Instance, learned) is { JoinTarget: > 0, PinsLearned: true }), "it joins");
         await volume.StopAsync(2);
         int source = int.Parse(File.ReadAllText(Path.Combine(copy, "source")), CultureInfo.InvariantCulture);
         File.WriteAllText(Path.Combine(copy, "planted"), "of the first");

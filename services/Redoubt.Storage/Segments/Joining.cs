@@ -9,6 +9,28 @@ namespace Redoubt.Storage.Segments;
 internal sealed class Joining(SegmentContext context, SegmentLedger ledger, PeerSet peers)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Asks the members as soon as a configuration names this disk, also while a rebuild occupies the gossip; until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested)
+        {
+            try
+            {
+                await ledger.Reconfigured.WaitAsync(ledger.AwaitsJoinTarget ? AskAgain : Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
+                await TryAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception e)
+            {
+                context.BackgroundFailed(e.Message);
+            }
+        }
+    }
 
     /// <exception cref="SegmentNotReadyException">This copy does not count, not even soon.</exception>
     public async Task RequireAsync(CancellationToken cancellation)

@@ -20,7 +20,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     private int _fetching;
 
     /// <summary>Fills gaps from peers, joins the volume, learns of truncations missed; until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(GossipAsync(cancellation), joining.RunAsync(cancellation));
+
+    private async Task GossipAsync(CancellationToken cancellation)
     {
         var random = context.Random;
         bool first = true;

@@ -113,7 +113,7 @@ internal sealed partial class SegmentLedger
                 _context.Logger.Joined(_context.Group, new Lsn(_core.Chain.Scl));
             }
 
-            return _file.Joined || _file.JoinTarget != 0 || !IsNamed ? _file.Joined : null;
+            return AwaitsJoinTarget ? null : _file.Joined;
         }
     }
 

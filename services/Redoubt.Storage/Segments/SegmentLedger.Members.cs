@@ -15,6 +15,9 @@ internal sealed partial class SegmentLedger
     /// <summary>Of <see cref="Configuration"/>; 0: there is none.</summary>
     public ulong Generation => _configuration?.Generation ?? 0;
 
+    /// <summary>A newer configuration was stored.</summary>
+    public WakeUp Reconfigured { get; }
+
     /// <summary>Counts votes under <see cref="Configuration"/>.</summary>
     public Quorum Quorum => QuorumOf(_configuration);
 
@@ -23,6 +26,9 @@ internal sealed partial class SegmentLedger
 
     /// <summary>This disk's vote; null while it is a learner.</summary>
     public Vote? Vote => Locked(() => VoteLocked);
+
+    /// <summary>True while this disk is in the next set and has not learned what it must catch up with.</summary>
+    public bool AwaitsJoinTarget => Locked(() => !_file.Joined && _file.JoinTarget == 0 && IsNamed);
 
     private Vote? VoteLocked => _file.Joined && _configuration is not null ? new Vote { Disk = _file.DiskId, Generation = Generation } : null;
 
@@ -64,9 +70,16 @@ internal sealed partial class SegmentLedger
             });
             _configuration = configuration;
             _context.Logger.Configured(_context.Group, Generation, _file.DiskId, seat.InMembers ? "a member" : seat.InNext ? "joining" : "a learner");
-            _writers.ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has configuration {Generation} now")));
+            foreach (var writer in _writers.Where(w => _greeted.Contains(w) || !_file.Joined))
+            {
+                writer.Fail(new GenerationRefusedException($"{_context.Name} has configuration {Generation} now"));
+            }
+
+            // A compute of release 33c64ee names no generation. It sees the new one in the next acknowledgement, and greets again.
+            WakeWriters();
         }
 
+        Reconfigured.Set();
         PeersWanted.Set();
         PinsWanted.Set();
     }

@@ -25,6 +25,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     private readonly Lock _gate = new();
     private readonly SegmentCore _core;
     private readonly List<ILogWriter> _writers = [];
+    private readonly HashSet<ILogWriter> _greeted = [];  // those of them that have named a generation
     private readonly List<LogDamage> _damage = [];
     private readonly ReadPins _pins;
     private SegmentFile _file;
@@ -57,6 +58,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         _pins = new ReadPins(context.Time);
         PeersWanted = new WakeUp(context.Time);
         PinsWanted = new WakeUp(context.Time);
+        Reconfigured = new WakeUp(context.Time);
         _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group, context.Random);
         _configuration = _file.Configuration?.ToMessage();
 
@@ -186,6 +188,11 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
             _writers.ForEach(w => w.IsReplaced = true);
             _writers.Add(writer);
+            if (greeted is not null)
+            {
+                _greeted.Add(writer);
+            }
+
             writer.Wake();
         }
     }
@@ -196,6 +203,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         lock (_gate)
         {
             _writers.Remove(writer);
+            _greeted.Remove(writer);
         }
     }
 
