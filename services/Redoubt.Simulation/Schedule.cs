@@ -177,6 +177,9 @@ public sealed partial class Schedule
         {
             writer.FallSilent();
             _isOver = true;
+
+            // A copy that comes back late may still fence it.
+            SilenceSoon(writer);
         }
         else if (writer.IsDead)
         {

@@ -74,7 +74,7 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
     {
         foreach (var node in processes.Configured)
         {
-            if (!node.IsUp)
+            if (!node.IsUp || node.Disk!.IsDead)
             {
                 return $"storage-{node.Index} is down";
             }
