@@ -59,6 +59,11 @@ internal static class BenchCommand
                 throw new CliException("--log and --mb both choose the amounts of log; give one.", CliException.WrongUsage);
             }
 
+            if (parsed.GetResult(scale) is { Implicit: false })
+            {
+                Console.Error.WriteLine("--scale has no effect here: this benchmark writes a table of its own.");
+            }
+
             int[] amounts = most > 0 ? [.. new[] { most / 16, most / 4, most }.Where(part => part > 0)] : parsed.GetValue(mib)!;
             return RecoveryBench.RunAsync(options with { MiB = amounts, UnderLoad = parsed.GetValue(underLoad) }, cancellation);
         });
