@@ -57,6 +57,19 @@ public sealed class LedgerMembershipTests
         Assert.Equal(2UL, test.Ledger.Grant(2, "test", joint.Generation).Epoch);
     }
 
+    [Theory]
+    [InlineData("http://127.0.0.1:2", false)]
+    [InlineData("http://127.0.0.1:99", true)]
+    public void A_writer_greets_again_when_a_copy_hears_that_a_member_has_moved(string address, bool isMoved)
+    {
+        using var test = new TestLedger();
+        test.OpenWriter(1);
+        var writer = new TestLedger.Writer(1);
+        test.Ledger.Enter(writer, test.Ledger.Vote);
+        test.Ledger.Configure(test.Configuration.WithAddresses(member => member.Copy == 1 ? address : ""));
+        Assert.Equal((isMoved, address), (writer.HasFailed, test.Ledger.State().Configuration.Members[1].Address));
+    }
+
     [Fact]
     public void A_configuration_that_does_not_fit_the_volume_is_refused()
     {

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
@@ -102,6 +103,12 @@ internal sealed partial class SegmentLedger
             _configuration = mine.WithAddresses(m => m.Address.Length > 0
                 ? m.Address
                 : heard.Members.Concat(heard.Next).FirstOrDefault(h => h.Disks.Equals(m.Disks))?.Address ?? "");
+
+            // Writers hear addresses only when they greet, and would go on calling a member where it was before it moved.
+            if (_configuration.Members.Except(mine.Members).Any(m => m.Address != Membership.AddressOf(_context.Options.Segments[(int)m.Copy])))
+            {
+                _writers.FindAll(_greeted.Contains).ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has heard where a member has moved")));
+            }
         }
     }
 
