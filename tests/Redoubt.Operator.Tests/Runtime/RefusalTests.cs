@@ -127,7 +127,7 @@ public sealed class RefusalTests
         // The first refusal shows while other pods are still going, and each of those is a change to report.
         await harness.UntilAsync(
             () => harness.Registry.List(BuiltInTypes.Pods, "team").Count == 0 && harness.IsIdle
-                && harness.Cluster(ns: "team")?.Status?.Segments?.All(s => s.State == "starting") == true,
+                && harness.Cluster(ns: "team")?.Status?.Segments?.All(s => s.State is "missing" or "starting") == true,
             () => "the operator has seen all pods go");
         var before = harness.Writes;
         await Task.Delay(4000); // a span that is observed
