@@ -168,7 +168,10 @@ public sealed class PlanDraft
 
     public ObjectKey Key(string name) => new(Cluster.Metadata.NamespaceProperty, name);
 
-    public void Apply(IKubernetesObject<V1ObjectMeta> value, bool optional = false) => Steps.Add(new PlanStep.Apply(value, optional));
+    public void Apply(IKubernetesObject<V1ObjectMeta> value, bool optional = false) => Steps.Add(new PlanStep.Apply(value, optional)
+    {
+        ReadVersion = value is V1Secret ? Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == value.Metadata.Name)?.Metadata.ResourceVersion : null,
+    });
 
     /// <param name="value">The object.</param>
     /// <param name="why">The reason in words for the log.</param>

@@ -14,7 +14,11 @@ public abstract record PlanStep(string Why)
     /// <summary>Make the object be like this, by server-side apply, unless it is already.</summary>
     /// <param name="Object">Holds only the fields that the operator owns.</param>
     /// <param name="Optional">Whether the cluster gets on without it when the server does not know the kind.</param>
-    public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object, bool Optional = false) : PlanStep("");
+    public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object, bool Optional = false) : PlanStep("")
+    {
+        /// <summary>Of a Secret: the resource version that the plan has read. The cache may have a newer one by the time of the step.</summary>
+        public string? ReadVersion { get; init; }
+    }
 
     /// <summary>Create the object if there is none of its name.</summary>
     public sealed record Create(IKubernetesObject<V1ObjectMeta> Object, string Why) : PlanStep(Why);

@@ -175,7 +175,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         else if (value is V1Secret)
         {
             // Its passwords are what was read: one that somebody has just changed must not be written over. It conflicts, and the next plan has the new one.
-            value.Metadata.ResourceVersion = existing?.Metadata.ResourceVersion;
+            value.Metadata.ResourceVersion = step.ReadVersion ?? existing.Metadata.ResourceVersion;
         }
 
         try
