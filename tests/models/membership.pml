@@ -5,7 +5,8 @@
    Writer 1 serves; writer 2 opens the volume. A snapshot counts like writer 1, so it needs no process of its own.
    A call is one step, and its answer grows stale afterwards. A call that is never made is a partition.
 
-   Each -DBREAK_ switch removes one rule, and Spin must then find a violation. */
+   Each -DBREAK_ switch removes one rule, and Spin must then find a violation.
+   No switch mixes generations: that loses a commit only across two changes, and the model has one. */
 #ifndef V
 #define V 3
 #endif
@@ -43,13 +44,8 @@ bit opened;              /* writer 2 serves */
 /* Counts the answer of disk p: votes of one generation only. */
 inline count(known, votes, p) {
   if
-#ifdef BREAK_GENERATION
-  :: generation[p] > known -> known = generation[p]
-  :: VOTES(p) && generation[p] <= known -> votes = votes | BIT(p)
-#else
   :: generation[p] > known -> known = generation[p]; votes = (VOTES(p) -> BIT(p) : 0)
   :: generation[p] == known && VOTES(p) -> votes = votes | BIT(p)
-#endif
   :: else
   fi
 }
