@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Api;
 

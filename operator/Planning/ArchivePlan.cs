@@ -1,5 +1,5 @@
 using System.Globalization;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;

@@ -1,4 +1,4 @@
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning;
 

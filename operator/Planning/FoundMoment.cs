@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;

@@ -80,7 +80,7 @@ public static class Names
     private static string OfVolume(string name, int generation) => generation == 1 ? name : $"{name}-v{generation.ToString(CultureInfo.InvariantCulture)}";
 
     /// <summary>How many volumes a cluster has had, with the one that it has.</summary>
-    public static int StorageGeneration(Api.DatabaseCluster cluster) => cluster.Status?.StorageGeneration ?? 1;
+    public static int StorageGeneration(Control.Resources.DatabaseCluster cluster) => cluster.Status?.StorageGeneration ?? 1;
 
     /// <summary>Pod and claim of a copy.</summary>
     public static string StoragePod(string cluster, int index, int generation = 1) => $"{OfVolume(cluster + "-storage", generation)}-{index.ToString(CultureInfo.InvariantCulture)}";

@@ -1,6 +1,6 @@
 using k8s;
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;

@@ -1,3 +1,5 @@
+using Redoubt.Control.Resources;
+
 namespace Redoubt.Operator.Planning;
 
 /// <summary>PostgreSQL may end and start again inside its pod within a second; what it said before must not be lost with that second.</summary>
@@ -18,7 +20,7 @@ internal static class RestartPlan
         }
 
         var reopened = report.State == "ready" && draft.OldStatus.Epoch is { } before && report.Epoch > before
-            && draft.OldStatus.Conditions?.Any(c => c is { Type: Api.ConditionTypes.Ready, Status: "True" }) == true;
+            && draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         if (reopened || words != told)
         {
             draft.Event("PostgresRestarted", $"PostgreSQL ended inside its pod and was started again: {words}", warning: true);

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Wal;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Cronos;
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 

@@ -1,5 +1,5 @@
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning;
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;

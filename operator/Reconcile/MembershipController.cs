@@ -1,7 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;

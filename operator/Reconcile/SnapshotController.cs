@@ -4,7 +4,7 @@ using Grpc.Core;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 

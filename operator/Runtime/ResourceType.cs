@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Api;
 
 namespace Redoubt.Operator.Runtime;

@@ -1,5 +1,5 @@
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 
 namespace Redoubt.Operator.Tests;

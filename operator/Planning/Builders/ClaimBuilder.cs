@@ -1,6 +1,6 @@
 using System.Globalization;
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 

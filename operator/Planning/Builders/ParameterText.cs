@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using k8s;
 using k8s.Models;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 

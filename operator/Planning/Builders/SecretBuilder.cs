@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Api;
 using Redoubt.Protocol.Tls;
 

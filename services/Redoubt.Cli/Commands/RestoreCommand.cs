@@ -69,7 +69,7 @@ internal static class RestoreCommand
                 ArchiveRestore.Write(paths, spec, archive, point);
             }
 
-            return await UpCommand.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
+            return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
         });
         return command;
     }

@@ -27,7 +27,7 @@ internal static class SnapshotRestoreCommand
             string wanted = parsed.GetValue(restored)!;
             var paths = ClusterPaths.Of(wanted, parsed.GetValue(restoredDir));
             var spec = await PrepareAsync(source, parsed.GetValue(snapshot)!, wanted, paths, parsed.GetValue(port), parsed.GetValue(groups), cancellation);
-            return await UpCommand.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
+            return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
         });
         return command;
     }

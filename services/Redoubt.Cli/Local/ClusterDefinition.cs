@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Processes;
 
@@ -17,7 +16,7 @@ internal static class ClusterDefinition
     /// <param name="port">Where PostgreSQL listens.</param>
     public static IReadOnlyList<ManagedProcess.Definition> Build(ClusterSpec spec, ClusterPaths paths, string pgBin, string shim, int port)
     {
-        WriteFiles(spec, paths);
+        ClusterFiles.Write(spec, paths);
         string scheme = spec.WithoutTls ? "http" : "https";
         int[] ports = FreePorts.Take((2 * spec.Copies) + 1);
         string[] endpoints = [.. Enumerable.Range(0, spec.Copies).Select(i => $"127.0.0.1:{ports[2 * i]}")];
@@ -120,39 +119,4 @@ internal static class ClusterDefinition
                 ["REDOUBT_APP_USER"] = spec.AppUser ?? "",
                 ["REDOUBT_DRILLS"] = "1",
             });
-
-    private static void WriteFiles(ClusterSpec spec, ClusterPaths paths)
-    {
-        Directory.CreateDirectory(paths.Logs);
-        if (!spec.WithoutTls)
-        {
-            ClusterCertificates.Ensure(paths, spec.Volume, DateTimeOffset.UtcNow, isDown: true);
-        }
-
-        WriteParameters(paths, spec.Parameters);
-        WriteDeclared(paths, spec.Declared);
-        WriteCacheSize(paths, spec.CacheSizeMb);
-    }
-
-    /// <summary>Writes what there shall be; the agent follows it by itself.</summary>
-    public static void WriteDeclared(ClusterPaths paths, string? declared) => Replace(paths.Declared, declared ?? "{}");
-
-    /// <summary>Writes what each compute may take of the disk (MiB; 0: all that is free); agents follow it by themselves.</summary>
-    public static void WriteCacheSize(ClusterPaths paths, int mb) => Replace(paths.CacheSize, $"{mb}");
-
-    private static void Replace(string path, string text)
-    {
-        string temporary = path + ".new";
-        File.WriteAllText(temporary, text);
-        File.Move(temporary, path, overwrite: true);
-    }
-
-    /// <summary>Writes the parameters file, whole or not at all: the agent reads it at its start and whenever it changes.</summary>
-    /// <returns>Its SHA-256 in hexadecimal digits, by which the agent's status says that it has read it.</returns>
-    public static string WriteParameters(ClusterPaths paths, IReadOnlyDictionary<string, string> parameters)
-    {
-        string text = string.Concat(parameters.Select(p => $"{p.Key} = '{p.Value.Replace("'", "''", StringComparison.Ordinal)}'\n"));
-        Replace(paths.Parameters, text);
-        return Convert.ToHexStringLower(SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(text)));
-    }
 }

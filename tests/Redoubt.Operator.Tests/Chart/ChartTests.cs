@@ -147,8 +147,8 @@ public sealed class ChartTests
             harness.Token = harness.Server.Authorizer.Issue("default", role);
             using var client = harness.Client();
             var api = new KubeApi(client);
-            Assert.NotNull(await api.ListAsync<Redoubt.Operator.Api.DatabaseCluster>("default", null, CancellationToken.None) is var (items, _) ? items : null);
-            var cluster = new Redoubt.Operator.Api.DatabaseCluster { Metadata = new k8s.Models.V1ObjectMeta { Name = role, NamespaceProperty = "default" } };
+            Assert.NotNull(await api.ListAsync<Redoubt.Control.Resources.DatabaseCluster>("default", null, CancellationToken.None) is var (items, _) ? items : null);
+            var cluster = new Redoubt.Control.Resources.DatabaseCluster { Metadata = new k8s.Models.V1ObjectMeta { Name = role, NamespaceProperty = "default" } };
             if (role == "view")
             {
                 Assert.Equal(System.Net.HttpStatusCode.Forbidden, (await Assert.ThrowsAsync<KubeApiException>(() => api.CreateAsync(cluster, CancellationToken.None))).Code);

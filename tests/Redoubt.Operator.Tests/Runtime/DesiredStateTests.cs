@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Api;
 using Redoubt.Operator.Planning;
 using Redoubt.TestCluster;

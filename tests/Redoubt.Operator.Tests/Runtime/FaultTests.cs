@@ -170,7 +170,7 @@ public sealed class FaultTests
         while (changes.Events.TryRead(out var change))
         {
             seen++;
-            var status = k8s.KubernetesJson.Deserialize<Redoubt.Operator.Api.DatabaseCluster>(change.Object).Status!;
+            var status = k8s.KubernetesJson.Deserialize<Redoubt.Control.Resources.DatabaseCluster>(change.Object).Status!;
             Assert.Equal("3/3", status.SegmentsReady);
             Assert.Equal("Ready", status.Phase);
         }

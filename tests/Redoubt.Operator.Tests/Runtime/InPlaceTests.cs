@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;

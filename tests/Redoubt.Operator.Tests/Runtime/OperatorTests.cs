@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;

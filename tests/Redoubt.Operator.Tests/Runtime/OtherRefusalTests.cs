@@ -1,4 +1,4 @@
-using Redoubt.Operator.Api;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;

@@ -1,0 +1,185 @@
+using System.Diagnostics;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Snapshots;
+using Redoubt.Cli.Toolchain;
+using Redoubt.Processes;
+using Spectre.Console;
+
+namespace Redoubt.Cli.Commands;
+
+/// <summary>Starts a local cluster, waits until it is ready and prints its URIs: the end of <c>up</c> and of every restore.</summary>
+internal static class ClusterStart
+{
+    private static readonly TimeSpan DegradedTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ReadyDeadline = TimeSpan.FromMinutes(3);
+
+    /// <summary>Starts a cluster that does not run, and waits until it is ready.</summary>
+    public static async Task<int> StartAsync(ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation)
+    {
+        await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
+        await PrepareAsync(spec, paths, cancellation);
+        StoredFormats.RemoveSharedSecret(paths);
+        spec.Save(paths.Spec);
+        return detach ? await DetachAsync(paths, cancellation) : await FollowAsync(spec, paths, cancellation);
+    }
+
+    private static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        _ = Tool.Require("setsid", "apt-get install util-linux");
+        _ = Tool.Require("setpriv", "apt-get install util-linux");
+        try
+        {
+            Directory.CreateDirectory(paths.Folder);
+            Directory.CreateDirectory(paths.Logs);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException($"The folder {paths.Folder} cannot be made ({e.Message.TrimEnd('.')}); choose another one with --dir.");
+        }
+
+        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, Console.WriteLine, cancellation);
+        string shim = await PgShim.EnsureAsync(cancellation);
+        if (OsAccount.ForPostgres() is { MustChange: true } account)
+        {
+            foreach (string folder in new[] { paths.Folder, bin, Path.GetDirectoryName(shim)! })
+            {
+                string[] test = [.. account.Prefix(), "test", "-x", folder];
+                if ((await Tool.RunAsync(test[0], test[1..], cancellation: cancellation)).ExitCode != 0)
+                {
+                    throw new CliException($"PostgreSQL runs as {account.Name}, who cannot enter {folder}; choose a folder that every user can enter with --dir, or set REDOUBT_HOME to one.");
+                }
+            }
+        }
+
+        _ = RepositoryLayout.Service("Redoubt.Storage");
+        _ = RepositoryLayout.Service("Redoubt.Compute");
+    }
+
+    private static async Task<int> DetachAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        // The shell lets go of the supervisor: a session of its own, no terminal, output into its log.
+        string log = paths.LogOf("supervisor");
+        var start = new ProcessStartInfo(
+            "/bin/sh",
+            [
+                "-c", "log=$1; shift; setsid \"$@\" </dev/null >>\"$log\" 2>&1 &", "sh", log, RepositoryLayout.DotnetHost,
+                Path.Combine(AppContext.BaseDirectory, "Redoubt.Cli.dll"), "supervise", "--dir", paths.Folder,
+            ]);
+        start.Environment["REDOUBT_ROOT"] = RepositoryLayout.Root;
+        start.Environment["REDOUBT_HOME"] = RepositoryLayout.Home;
+        long before = File.Exists(log) ? new FileInfo(log).Length : 0;
+        using (var shell = Process.Start(start)!)
+        {
+            await shell.WaitForExitAsync(cancellation);
+        }
+
+        var status = await WaitUntilReadyAsync(
+            async () => (await ControlClient.TryAskAsync(paths, new ControlRequest("starting"), cancellation))?.Status,
+            () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } said ? said : null,
+            paths,
+            cancellation);
+        return Print(status);
+    }
+
+    private static async Task<int> FollowAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        await using var supervisor = await SuperviseCommand.StartAsync(spec, paths, Console.WriteLine, cancellation);
+        await using var control = new ControlServer(supervisor, paths.ControlSocket);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Stopping);
+        bool wasReady = false;
+        try
+        {
+            _ = Print(await WaitUntilReadyAsync(async () => await supervisor.StartingAsync(end.Token), () => null, paths, end.Token));
+            wasReady = true;
+            Console.WriteLine("Ctrl-C stops it.");
+            if (spec.RestoredFrom is not null)
+            {
+                await HydrationProgress.ShowAsync(() => supervisor.StatusAsync(), end.Token);
+            }
+
+            await StatusCommand.FollowAsync(() => supervisor.StatusAsync(), end.Token);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            Console.WriteLine("stopping");
+        }
+
+        return wasReady ? 0 : CliException.Failed;
+    }
+
+    private static async Task<ClusterStatus> WaitUntilReadyAsync(Func<Task<ClusterStatus?>> read, Func<string?> complaint, ClusterPaths paths, CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        string? said = null;
+        while (clock.Elapsed < ReadyDeadline)
+        {
+            var status = await read();
+            // All copies, or after a while those that there are.
+            if (status is { Phase: "Ready" } || (status is { Phase: "Degraded" } && clock.Elapsed > DegradedTimeout))
+            {
+                return status;
+            }
+
+            if (status is { Phase: "Failed" })
+            {
+                throw new CliException($"The cluster did not start: {status.Message}");
+            }
+
+            if (status is null && complaint() is { } words)
+            {
+                throw new CliException(words);
+            }
+
+            if (status?.Message is { } message && message != said && clock.Elapsed > TimeSpan.FromSeconds(1))
+            {
+                Console.WriteLine($"  {said = message}");
+            }
+
+            if (status is null)
+            {
+                await Task.Delay(20, cancellation);
+            }
+        }
+
+        throw new CliException($"The cluster was not ready within {ReadyDeadline.TotalMinutes:0} minutes; see {paths.Logs}.");
+    }
+
+    private static string ReadFrom(string file, long offset)
+    {
+        using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        stream.Seek(Math.Min(offset, stream.Length), SeekOrigin.Begin);
+        using var reader = new StreamReader(stream);
+        return reader.ReadToEnd().Trim();
+    }
+
+    public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
+
+    /// <summary>Says how it is, and what of the manifest is not in force: then the exit status is 1.</summary>
+    public static int Print(ClusterStatus status)
+    {
+        AnsiConsole.MarkupLineInterpolated($"[green]{status.Name} is {status.Phase.ToLowerInvariant()}[/]: PostgreSQL {status.Postgres}, {status.Copies} copies, epoch {status.Epoch}");
+        Console.WriteLine(status.Endpoints?.Primary);
+        if (status.Endpoints is { Ro: { } reads, Replicas.Count: > 0 })
+        {
+            Console.WriteLine($"{reads} (reads, spread over the replicas)");
+        }
+
+        foreach (string replica in status.Endpoints?.Replicas ?? [])
+        {
+            Console.WriteLine($"{replica} (reads)");
+        }
+
+        foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []))
+        {
+            Console.Error.WriteLine($"Not in force: {parameter}");
+        }
+
+        if (Refused(status) == 0)
+        {
+            return 0;
+        }
+
+        Console.Error.WriteLine("PostgreSQL goes on with the parameters it had; put the manifest right and run ./redoubt up -f again.");
+        return CliException.Failed;
+    }
+}

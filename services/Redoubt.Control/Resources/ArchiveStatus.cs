@@ -1,0 +1,16 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>How far the archive is.</summary>
+public sealed class ArchiveStatus
+{
+    /// <summary>Everything up to here can be restored.</summary>
+    [JsonPropertyName("lsn")] public string? Lsn { get; set; }
+
+    /// <summary>When the newest transaction in it ended (RFC 3339).</summary>
+    [JsonPropertyName("time")] public string? Time { get; set; }
+
+    /// <summary>For how long there has been a commit that is not in it.</summary>
+    [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; set; }
+}

@@ -1,0 +1,15 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>How a new cluster begins.</summary>
+public sealed class BootstrapSpec
+{
+    [JsonPropertyName("initdb")] public InitDbSpec InitDb { get; set; } = new();
+
+    /// <summary>A moment in an archive, in place of an empty database.</summary>
+    [JsonPropertyName("restore")] public RestoreSpec? Restore { get; set; }
+
+    /// <summary>A snapshot of another cluster, in place of an empty database.</summary>
+    [JsonPropertyName("snapshot")] public SnapshotSourceSpec? Snapshot { get; set; }
+}

@@ -1,0 +1,46 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>What the cluster shall be.</summary>
+public sealed class DatabaseClusterSpec
+{
+    [JsonPropertyName("postgres")] public PostgresSpec Postgres { get; set; } = new();
+    [JsonPropertyName("database")] public ApplicationDatabaseSpec Database { get; set; } = new();
+    [JsonPropertyName("roles")] public IList<RoleSpec>? Roles { get; set; }
+    [JsonPropertyName("databases")] public IList<FurtherDatabaseSpec>? Databases { get; set; }
+    [JsonPropertyName("compute")] public ComputeSpec Compute { get; set; } = new();
+
+    /// <summary>PostgreSQLs beside the primary that answer reads; one of them takes over when the primary is gone.</summary>
+    [JsonPropertyName("replicas")] public int Replicas { get; set; }
+    [JsonPropertyName("storage")] public StorageSpec Storage { get; set; } = new();
+    [JsonPropertyName("bootstrap")] public BootstrapSpec Bootstrap { get; set; } = new();
+
+    /// <summary>
+    /// Ends following, for good: <c>Complete</c> with all that is archived, <c>Now</c> with what is here; null: a cluster that follows
+    /// goes on with it.
+    /// </summary>
+    [JsonPropertyName("promote")] public string? Promote { get; set; }
+
+    /// <summary>An earlier moment that the cluster goes back to, once; null: it stays.</summary>
+    [JsonPropertyName("restoreTo")] public RestoreToSpec? RestoreTo { get; set; }
+
+    /// <summary>Where the cluster is archived all the time; null: nowhere.</summary>
+    [JsonPropertyName("objectStore")] public ObjectStoreSpec? ObjectStore { get; set; }
+
+    /// <summary>So far back any moment can be restored, for example <c>35d</c>; null: since the archive began.</summary>
+    [JsonPropertyName("retention")] public string? Retention { get; set; }
+    [JsonPropertyName("tls")] public TlsSpec Tls { get; set; } = new();
+    [JsonPropertyName("scheduling")] public SchedulingSpec? Scheduling { get; set; }
+
+    /// <summary>Labels and annotations of all pods beside Redoubt's own.</summary>
+    [JsonPropertyName("podMetadata")] public PodMetadataSpec? PodMetadata { get; set; }
+    [JsonPropertyName("images")] public ImagesSpec Images { get; set; } = new();
+    [JsonPropertyName("monitoring")] public MonitoringSpec Monitoring { get; set; } = new();
+
+    /// <summary>Whether the operator leaves the cluster as it is, whatever happens to it.</summary>
+    [JsonPropertyName("paused")] public bool Paused { get; set; }
+
+    /// <summary><c>Retain</c> or <c>Delete</c>: what happens to volumes and passwords when the cluster is deleted.</summary>
+    [JsonPropertyName("deletionPolicy")] public string DeletionPolicy { get; set; } = "Retain";
+}

@@ -1,0 +1,81 @@
+using System.Text.Json.Serialization;
+using k8s.Models;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>What the cluster is, as the operator last saw it.</summary>
+public sealed class DatabaseClusterStatus
+{
+    /// <summary>The state of the cluster in one or two words, for example <c>Ready</c> or <c>Degraded: parameters</c>.</summary>
+    [JsonPropertyName("phase")] public string? Phase { get; set; }
+
+    /// <summary>The same as a sentence, which says what to do where something is wrong.</summary>
+    [JsonPropertyName("message")] public string? Message { get; set; }
+    [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; set; }
+
+    /// <summary>See <see cref="ConditionTypes"/>.</summary>
+    [JsonPropertyName("conditions")] public IList<V1Condition>? Conditions { get; set; }
+
+    /// <summary>Id of the volume, a UUID; never changes, also when retained volumes are taken up by a new cluster object.</summary>
+    [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
+    [JsonPropertyName("epoch")] public long? Epoch { get; set; }
+
+    /// <summary>Volume durable LSN in PostgreSQL's notation.</summary>
+    [JsonPropertyName("vdl")] public string? Vdl { get; set; }
+
+    /// <summary>Name of the compute pod.</summary>
+    [JsonPropertyName("primary")] public string? Primary { get; set; }
+
+    /// <summary>Number of the newest compute pod.</summary>
+    [JsonPropertyName("computeGeneration")] public long? ComputeGeneration { get; set; }
+
+    /// <summary>Image of the newest compute pod; a replacement during an image upgrade keeps it until storage is through.</summary>
+    [JsonPropertyName("computeImage")] public string? ComputeImage { get; set; }
+
+    /// <summary>Image that the agent was copied from into that one; null: it is in there.</summary>
+    [JsonPropertyName("agentImage")] public string? AgentImage { get; set; }
+
+    /// <summary>The same two of the compute pod that last served.</summary>
+    [JsonPropertyName("lastGoodComputeImage")] public string? LastGoodComputeImage { get; set; }
+    [JsonPropertyName("lastGoodAgentImage")] public string? LastGoodAgentImage { get; set; }
+
+    /// <summary>Image that the spec names and that could not be had or is of no use; it is not tried again.</summary>
+    [JsonPropertyName("failedComputeImage")] public string? FailedComputeImage { get; set; }
+
+    /// <summary>How PostgreSQL last ended without the pod's doing so, as it was told.</summary>
+    [JsonPropertyName("lastRestart")] public string? LastRestart { get; set; }
+
+    /// <summary>Largest size that a volume of the cluster has been asked to have; <c>spec.storage.size</c> may go back to it.</summary>
+    [JsonPropertyName("storageSize")] public string? StorageSize { get; set; }
+
+    /// <summary>How far the archive is; null when there is none.</summary>
+    [JsonPropertyName("archive")] public ArchiveStatus? Archive { get; set; }
+
+    /// <summary>What the cluster was made from; null: it began empty.</summary>
+    [JsonPropertyName("restore")] public RestoreStatus? Restore { get; set; }
+
+    /// <summary>How far the cluster is behind the archive that it follows; null: it has a primary.</summary>
+    [JsonPropertyName("follow")] public FollowStatus? Follow { get; set; }
+
+    /// <summary>To where the cluster goes back: decided, and not done yet.</summary>
+    [JsonPropertyName("restoring")] public RestoreStatus? Restoring { get; set; }
+
+    /// <summary>The last <c>spec.restoreTo.id</c> that was dealt with: no request is met twice.</summary>
+    [JsonPropertyName("restoredTo")] public string? RestoredTo { get; set; }
+
+    /// <summary>How many volumes the cluster has had, with this one; null: one.</summary>
+    [JsonPropertyName("storageGeneration")] public int? StorageGeneration { get; set; }
+    [JsonPropertyName("service")] public string? Service { get; set; }
+
+    /// <summary>Replicas that there are, for the scale subresource, with the labels that select their pods.</summary>
+    [JsonPropertyName("replicas")] public int? Replicas { get; set; }
+    [JsonPropertyName("selector")] public string? Selector { get; set; }
+
+    /// <summary>Replicas that answer reads of those that are wanted, for example <c>2/2</c>.</summary>
+    [JsonPropertyName("replicasReady")] public string? ReplicasReady { get; set; }
+    [JsonPropertyName("replicaPods")] public IList<ReplicaStatus>? ReplicaPods { get; set; }
+
+    /// <summary>Complete segments of all, for example <c>6/6</c>.</summary>
+    [JsonPropertyName("segmentsReady")] public string? SegmentsReady { get; set; }
+    [JsonPropertyName("segments")] public IList<SegmentStatus>? Segments { get; set; }
+}

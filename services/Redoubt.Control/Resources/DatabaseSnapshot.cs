@@ -1,0 +1,18 @@
+using System.Text.Json.Serialization;
+using k8s;
+using k8s.Models;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>The custom resource <c>databasesnapshots.redoubt.dev/v1alpha1</c>: a moment of a cluster that its storage keeps.</summary>
+public sealed class DatabaseSnapshot : IKubernetesObject<V1ObjectMeta>
+{
+    public const string KindName = "DatabaseSnapshot";
+    public const string Plural = "databasesnapshots";
+
+    [JsonPropertyName("apiVersion")] public string ApiVersion { get; set; } = DatabaseCluster.Group + "/" + DatabaseCluster.Version;
+    [JsonPropertyName("kind")] public string Kind { get; set; } = KindName;
+    [JsonPropertyName("metadata")] public V1ObjectMeta Metadata { get; set; } = new();
+    [JsonPropertyName("spec")] public DatabaseSnapshotSpec Spec { get; set; } = new();
+    [JsonPropertyName("status")] public DatabaseSnapshotStatus? Status { get; set; }
+}

@@ -1,0 +1,29 @@
+using System.Text.Json.Serialization;
+using k8s.Models;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>What a snapshot is.</summary>
+public sealed class DatabaseSnapshotStatus
+{
+    /// <summary><c>Waiting</c>, <c>Ready</c> or <c>Gone</c>.</summary>
+    [JsonPropertyName("phase")] public string? Phase { get; set; }
+
+    /// <summary>The same as a sentence.</summary>
+    [JsonPropertyName("message")] public string? Message { get; set; }
+
+    /// <summary>Everything that ended at or below it is in the snapshot.</summary>
+    [JsonPropertyName("lsn")] public string? Lsn { get; set; }
+
+    /// <summary>When it was made (RFC 3339).</summary>
+    [JsonPropertyName("time")] public string? Time { get; set; }
+
+    /// <summary>The volume that keeps it.</summary>
+    [JsonPropertyName("volumeId")] public string? VolumeId { get; set; }
+
+    /// <summary>Its id there.</summary>
+    [JsonPropertyName("pin")] public string? Pin { get; set; }
+
+    /// <summary><c>Ready</c>.</summary>
+    [JsonPropertyName("conditions")] public IList<V1Condition>? Conditions { get; set; }
+}

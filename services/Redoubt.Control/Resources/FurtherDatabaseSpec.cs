@@ -1,0 +1,11 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>A database that there shall be beside the application's.</summary>
+public sealed class FurtherDatabaseSpec
+{
+    [JsonPropertyName("name")] public string Name { get; set; } = "";
+    [JsonPropertyName("owner")] public string? Owner { get; set; }
+    [JsonPropertyName("extensions")] public IList<string>? Extensions { get; set; }
+}

@@ -1,0 +1,13 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>How the pods are watched.</summary>
+public sealed class MonitoringSpec
+{
+    /// <summary>Whether a PodMonitor of the Prometheus operator is made.</summary>
+    [JsonPropertyName("podMonitor")] public bool PodMonitor { get; set; }
+
+    /// <summary>By which Prometheus finds the PodMonitor.</summary>
+    [JsonPropertyName("labels")] public IDictionary<string, string>? Labels { get; set; }
+}

@@ -1,0 +1,23 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>A bucket of anything that speaks S3, or a part of one, and how it is reached.</summary>
+public sealed class ObjectStoreSpec
+{
+    /// <summary><c>s3://bucket/prefix</c>.</summary>
+    [JsonPropertyName("url")] public string Url { get; set; } = "";
+
+    /// <summary>URL of the server; null: Amazon's.</summary>
+    [JsonPropertyName("endpoint")] public string? Endpoint { get; set; }
+    [JsonPropertyName("region")] public string? Region { get; set; }
+
+    /// <summary>
+    /// Secret with <c>AWS_ACCESS_KEY_ID</c>, <c>AWS_SECRET_ACCESS_KEY</c> and perhaps <c>AWS_SESSION_TOKEN</c>; null: what the pods are
+    /// given otherwise, such as the node's role.
+    /// </summary>
+    [JsonPropertyName("secretName")] public string? SecretName { get; set; }
+
+    /// <summary>Secret whose <c>key</c> encrypts everything before it leaves; null: nothing is encrypted.</summary>
+    [JsonPropertyName("encryptionSecretName")] public string? EncryptionSecretName { get; set; }
+}

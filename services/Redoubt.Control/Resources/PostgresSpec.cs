@@ -1,0 +1,22 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>The PostgreSQL that runs in the compute pod.</summary>
+public sealed class PostgresSpec
+{
+    /// <summary>Major version, 17 or 18.</summary>
+    [JsonPropertyName("version")] public int Version { get; set; } = 17;
+
+    /// <summary>Image with a PostgreSQL of that version, which the agent is brought to; null: that of <c>spec.images.compute</c>.</summary>
+    [JsonPropertyName("image")] public string? Image { get; set; }
+
+    /// <summary>
+    /// PostgreSQL parameters by name: text, numbers or booleans. The custom resource's rules refuse those that Redoubt fixes.
+    /// </summary>
+    [JsonPropertyName("parameters")] public IDictionary<string, JsonElement>? Parameters { get; set; }
+
+    /// <summary>Lines of pg_hba.conf that come before Redoubt's own.</summary>
+    [JsonPropertyName("pgHBA")] public IList<string>? PgHba { get; set; }
+}
