@@ -112,6 +112,7 @@ internal static class ClusterDefinition
                 [OsAccount.Variable] = OsAccount.ForPostgres().Name,
                 ["REDOUBT_DISK_SIZE_FILE"] = paths.CacheSize,
                 ["REDOUBT_PARAMETERS_FILE"] = paths.Parameters,
+                ["REDOUBT_HBA_FILE"] = paths.Hba,
                 ["REDOUBT_DECLARED_FILE"] = paths.Declared,
                 ["REDOUBT_VOLUME_MARKER_FILE"] = paths.VolumeMarker,
                 ["REDOUBT_LEASE_MS"] = $"{spec.LeaseMs}",

@@ -5,6 +5,10 @@ namespace Redoubt.Cli.Local;
 /// <summary>The files that the processes of a local cluster read: what a ConfigMap and Secrets are on Kubernetes.</summary>
 internal static class ClusterFiles
 {
+    /// <summary>The rules of a cluster without any of its own: connections from this machine need no password.</summary>
+    private const string LocalTrust =
+        "local all,replication all trust\nhost all,replication all 127.0.0.1/32 trust\nhost all,replication all ::1/128 trust\n";
+
     /// <summary>Writes all of them, before the processes start.</summary>
     public static void Write(ClusterSpec spec, ClusterPaths paths)
     {
@@ -15,6 +19,7 @@ internal static class ClusterFiles
         }
 
         WriteParameters(paths, spec.Parameters);
+        Replace(paths.Hba, LocalTrust);
         WriteDeclared(paths, spec.Declared);
         WriteCacheSize(paths, spec.CacheSizeMb);
     }

@@ -102,7 +102,7 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|server|source)$")]
     private static partial Regex TlsEntry();
 
-    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|membership)\.json|parameters\.conf|cache-size)(\.new)?"
+    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
         + @"|supervisor\.lock|control\.sock|volume-created)$")]
     private static partial Regex ClusterFile();
 }

@@ -48,6 +48,9 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>PostgreSQL parameters, <c>name = 'value'</c> a line.</summary>
     public string Parameters => Path.Combine(Folder, "parameters.conf");
 
+    /// <summary>Client authentication rules, in the format of pg_hba.conf.</summary>
+    public string Hba => Path.Combine(Folder, "pg_hba.conf");
+
     /// <summary>Roles, databases and extensions that there shall be.</summary>
     public string Declared => Path.Combine(Folder, "declared.json");
 
