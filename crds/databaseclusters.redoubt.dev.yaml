@@ -117,6 +117,7 @@ spec:
                         ident_file: {x-kubernetes-int-or-string: true}
                         external_pid_file: {x-kubernetes-int-or-string: true}
                         unix_socket_directories: {x-kubernetes-int-or-string: true}
+                        unix_socket_group: {x-kubernetes-int-or-string: true}
                         include: {x-kubernetes-int-or-string: true}
                         include_dir: {x-kubernetes-int-or-string: true}
                         include_if_exists: {x-kubernetes-int-or-string: true}
@@ -170,8 +171,8 @@ spec:
                           message: allow_alter_system is fixed at off; remove it, and write parameters into spec.postgres.parameters instead of ALTER SYSTEM
                         - rule: "!has(self.port) && !has(self.listen_addresses)"
                           message: port and listen_addresses are fixed; remove them, and connect through the Service <name>-rw on port 5432
-                        - rule: "!has(self.data_directory) && !has(self.config_file) && !has(self.hba_file) && !has(self.ident_file) && !has(self.external_pid_file) && !has(self.unix_socket_directories)"
-                          message: a parameter in spec.postgres.parameters names a file or folder that Redoubt lays out itself (data_directory, config_file, hba_file, ident_file, external_pid_file, unix_socket_directories); remove it
+                        - rule: "!has(self.data_directory) && !has(self.config_file) && !has(self.hba_file) && !has(self.ident_file) && !has(self.external_pid_file) && !has(self.unix_socket_directories) && !has(self.unix_socket_group)"
+                          message: a parameter in spec.postgres.parameters names a file or folder that Redoubt lays out itself (data_directory, config_file, hba_file, ident_file, external_pid_file, unix_socket_directories, unix_socket_group); remove it
                         - rule: "!has(self.include) && !has(self.include_dir) && !has(self.include_if_exists)"
                           message: include, include_dir and include_if_exists are not parameters; write each parameter into spec.postgres.parameters
                         - rule: "!has(self.archive_mode) && !has(self.archive_command) && !has(self.archive_library) && !has(self.restore_command) && !has(self.primary_conninfo) && !has(self.primary_slot_name) && !has(self.hot_standby)"

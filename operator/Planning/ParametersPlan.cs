@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Redoubt.Control.Postgres;
 using Redoubt.Operator.Tests.Runtime;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;
@@ -140,18 +141,23 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     {
         harness.Apply("{postgres: {parameters: {max_connections: 200, jit: false, random_page_cost: 1.1, work_mem: 16MB, max_wal_senders: 20, Work_Mem: 1MB}}}");
         var parameters = harness.Cluster()!.Spec.Postgres;
-        var (good, rejected) = Redoubt.Operator.Planning.Builders.ParameterText.Of(parameters);
+        var (good, rejected) = ParameterText.Of(parameters);
         Assert.Equal(["jit=off", "max_connections=200", "max_wal_senders=20", "random_page_cost=1.1", "work_mem=1MB"], good.Select(p => $"{p.Key}={p.Value}"));
         Assert.Equal("work_mem = 16MB: it is written twice; remove one of them", Assert.Single(rejected).ToString());
     }
 
     [Fact]
-    public void Every_parameter_that_admission_refuses_in_lower_case_is_refused_in_any()
+    public void Admission_refuses_the_fixed_parameters_and_no_others()
     {
         var schema = YamlText.ReadAll(File.ReadAllText(Repository.PathOf("crds", "databaseclusters.redoubt.dev.yaml"))).Single();
         var declared = schema["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!["properties"]!["postgres"]!["properties"]!["parameters"]!["properties"]!.AsObject().Select(p => p.Key);
-        string[] free = ["wal_level", "io_method", "file_copy_method", "dynamic_shared_memory_type"];
-        Assert.Equal(Redoubt.Operator.Planning.Builders.FixedParameters.Names.Order(StringComparer.Ordinal), declared.Except(free).Order(StringComparer.Ordinal));
+        Assert.Equal(FixedParameters.All.Select(p => p.Name).Order(StringComparer.Ordinal), declared.Order(StringComparer.Ordinal));
+        foreach (var parameter in FixedParameters.All)
+        {
+            void Apply(string value) => harness.Apply($"{{postgres: {{parameters: {{{parameter.Name}: '{value}'}}}}}}");
+            Assert.Throws<ApiException>(() => Apply(parameter.Value ?? "other"));
+            Assert.All(parameter.Allowed ?? [], Apply);
+        }
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Text;
-using k8s;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
@@ -43,9 +42,9 @@ public static class PostgresConfigBuilder
             [CacheSizeKey] = Math.Max(LeastCacheMb, CacheMb(cluster.Spec)).ToString(CultureInfo.InvariantCulture),
             [HbaKey] = OwnFirst + string.Concat((cluster.Spec.Postgres.PgHba ?? []).Select(l => l + "\n")) + OwnLast,
         };
-        if (Declared(cluster.Spec) is { } declared)
+        if (DeclaredObjects.Of(cluster.Spec) is { } declared)
         {
-            data[DeclaredKey] = declared;
+            data[DeclaredKey] = declared.ToJson();
         }
 
         return new V1ConfigMap { Metadata = Owners.Owned(cluster, Names.PostgresConfig(cluster.Metadata.Name), Names.Compute), Data = data };
@@ -56,17 +55,6 @@ public static class PostgresConfigBuilder
 
     /// <summary>A hash of all that is in it.</summary>
     public static string HashOf(V1ConfigMap config) => PodParts.Hash(string.Join('\0', config.Data.OrderBy(d => d.Key, StringComparer.Ordinal).Select(d => d.Key + '\0' + d.Value)));
-
-    private static string? Declared(DatabaseClusterSpec spec)
-    {
-        var databases = new List<FurtherDatabaseSpec>(spec.Databases ?? []);
-        if (spec.Database.Extensions is { Count: > 0 } extensions)
-        {
-            databases.Insert(0, new FurtherDatabaseSpec { Name = spec.Database.Name, Extensions = extensions });
-        }
-
-        return databases.Count == 0 && spec.Roles is not { Count: > 0 } ? null : KubernetesJson.Serialize(new { roles = spec.Roles ?? [], databases });
-    }
 
     private static string Parameters(DatabaseClusterSpec spec)
     {
@@ -83,13 +71,6 @@ public static class PostgresConfigBuilder
             parameters[name] = value;
         }
 
-        var text = new StringBuilder();
-        foreach (var (name, value) in parameters)
-        {
-            // Quoting as in postgresql.conf: a quote is doubled, a backslash begins an escape.
-            text.Append(name).Append(" = '").Append(value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "''", StringComparison.Ordinal)).Append("'\n");
-        }
-
-        return text.ToString();
+        return ParametersFile.Write(parameters);
     }
 }

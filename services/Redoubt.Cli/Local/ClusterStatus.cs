@@ -1,3 +1,5 @@
+using Redoubt.Control.Postgres;
+
 namespace Redoubt.Cli.Local;
 
 /// <summary>What <c>status -o json</c> prints.</summary>
@@ -65,13 +67,6 @@ public sealed record ClusterStatus
 
     /// <summary>Room on the disk of storage (bytes); <c>ample</c>, <c>low</c>, <c>tight</c> (tables do not grow) or <c>full</c> (commits wait), and a sentence.</summary>
     public sealed record DiskRoom(long Total, long Free, string State, string? Message);
-
-    /// <summary>A PostgreSQL parameter that is not in force as it was set, and why, in PostgreSQL's own words.</summary>
-    public sealed record RejectedParameter(string Name, string Value, string Reason)
-    {
-        /// <inheritdoc/>
-        public override string ToString() => Name.Length == 0 ? Reason : $"{Name} = {Value}: {Reason}";
-    }
 
     /// <summary>One process.</summary>
     public sealed record Member

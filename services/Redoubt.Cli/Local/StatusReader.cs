@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Redoubt.Control.Postgres;
 
 namespace Redoubt.Cli.Local;
 
@@ -180,7 +181,7 @@ internal sealed class StatusReader : IDisposable
         };
     }
 
-    private static ClusterStatus.RejectedParameter DescribeRejected(JsonObject parameter) =>
+    private static RejectedParameter DescribeRejected(JsonObject parameter) =>
         new(Text(parameter, "name") ?? "", Text(parameter, "value") ?? "", Text(parameter, "reason") ?? "");
 
     private static ClusterStatus.Segment DescribeSegment(string process, JsonObject segment, HashSet<(string Name, uint Group)> cutOff)

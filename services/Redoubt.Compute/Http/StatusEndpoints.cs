@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
+using Redoubt.Control.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Http;

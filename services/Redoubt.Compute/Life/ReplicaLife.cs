@@ -5,6 +5,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Postgres;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -296,8 +297,7 @@ internal sealed class ReplicaLife(
                 ("max_prepared_transactions", _control.MaxPreparedTransactions), ("max_locks_per_transaction", _control.MaxLocksPerTransaction),
             ])
         {
-            string own = settings.InForce.LastOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Value ?? "";
-            int.TryParse(Postgres.Parameters.Unquoted(own), NumberStyles.Integer, CultureInfo.InvariantCulture, out int value);
+            int.TryParse(settings.InForce.GetValueOrDefault(name), NumberStyles.Integer, CultureInfo.InvariantCulture, out int value);
             yield return (name, Math.Max(value, primarys).ToString(CultureInfo.InvariantCulture));
         }
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Control.Postgres;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Npgsql;
 using Redoubt.Compute.Configuration;
+using Redoubt.Control.Postgres;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -25,7 +26,7 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
         DeclaredObjects declared;
         try
         {
-            declared = JsonSerializer.Deserialize(await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false), DeclaredJson.Default.DeclaredObjects)!;
+            declared = DeclaredObjects.Parse(await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false));
         }
         catch (JsonException e)
         {

@@ -19,13 +19,13 @@ internal static class LogOnDisk
     public static long Most(long disk) => Math.Max(Least << 20, disk / Share);
 
     /// <summary>What must be set besides the user's parameters.</summary>
-    /// <param name="user">Those, as in a file.</param>
+    /// <param name="user">Those.</param>
     /// <param name="disk">Bytes that there are for everything.</param>
-    public static IEnumerable<(string Name, string Value)> Parameters(IEnumerable<(string Name, string Value)> user, long disk)
+    public static IEnumerable<(string Name, string Value)> Parameters(IReadOnlyDictionary<string, string> user, long disk)
     {
         long most = Most(disk) >> 20;
-        string? asked = user.LastOrDefault(p => string.Equals(p.Name, "max_wal_size", StringComparison.OrdinalIgnoreCase)).Value;
-        if (disk < long.MaxValue && !user.Any(p => string.Equals(p.Name, "max_slot_wal_keep_size", StringComparison.OrdinalIgnoreCase)))
+        string? asked = user.GetValueOrDefault("max_wal_size");
+        if (disk < long.MaxValue && !user.ContainsKey("max_slot_wal_keep_size"))
         {
             yield return ("max_slot_wal_keep_size", string.Create(CultureInfo.InvariantCulture, $"{Math.Max(2 * Least, (disk >> 20) / ShareOfSlots)}MB"));
         }
@@ -41,7 +41,7 @@ internal static class LogOnDisk
     /// <summary>PostgreSQL's own way to write it: MB where there is no unit. What it does not take, it will refuse itself.</summary>
     private static double Mib(string value)
     {
-        string plain = Postgres.Parameters.Unquoted(value).Trim();
+        string plain = value.Trim();
         foreach (var (name, mib) in Units)
         {
             if (plain.EndsWith(name, StringComparison.Ordinal))

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Redoubt.Control.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
@@ -10,11 +11,11 @@ namespace Redoubt.Compute.Postgres;
 public sealed partial class ParameterJudge(PgVersion version, ParameterTrial trial)
 {
     /// <summary>Parameters with those that are refused taken out: by Redoubt at once, by PostgreSQL after asking it.</summary>
-    public async Task<(IReadOnlyList<(string Name, string Value)> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(
-        IReadOnlyList<(string Name, string Value)> parameters, CancellationToken cancellationToken)
+    public async Task<(IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(
+        IReadOnlyDictionary<string, string> parameters, CancellationToken cancellationToken)
     {
         var rejected = new List<RejectedParameter>(Parameters.Refused(parameters));
-        var left = parameters.Where(p => !rejected.Exists(r => r.Name == p.Name)).ToList();
+        var left = parameters.Where(p => !rejected.Exists(r => r.Name == p.Key)).ToDictionary();
         await RejectLibrariesAsync(left, rejected, cancellationToken).ConfigureAwait(false);
         while (left.Count > 0)
         {
@@ -24,7 +25,7 @@ public sealed partial class ParameterJudge(PgVersion version, ParameterTrial tri
                 break;
             }
 
-            var named = complaints.SelectMany(c => Named(left, c).Select(p => (p, c))).DistinctBy(n => n.p.Name).ToList();
+            var named = complaints.SelectMany(c => Named(left, c).Select(p => (p, c))).DistinctBy(n => n.p.Key).ToList();
             if (named.Count == 0)
             {
                 left = await AddOneByOneAsync(left, complaints[0], rejected, cancellationToken).ConfigureAwait(false);
@@ -33,70 +34,69 @@ public sealed partial class ParameterJudge(PgVersion version, ParameterTrial tri
 
             foreach (var ((name, value), complaint) in named)
             {
-                rejected.Add(new RejectedParameter(name, Parameters.Unquoted(value), complaint));
-                left.RemoveAll(p => p.Name == name);
+                rejected.Add(new RejectedParameter(name, value, complaint));
+                left.Remove(name);
             }
         }
 
         return (left, rejected);
     }
 
-    private Task<IReadOnlyList<string>> AskAsync(IEnumerable<(string Name, string Value)> parameters, CancellationToken cancellationToken) =>
+    private Task<IReadOnlyList<string>> AskAsync(Dictionary<string, string> parameters, CancellationToken cancellationToken) =>
         trial.ComplaintsAsync(Parameters.Portable(version, parameters, []) + Parameters.Own(parameters, []), cancellationToken);
 
     /// <summary>PostgreSQL loads these when a session begins: a name that is wrong keeps everybody out.</summary>
-    private async Task RejectLibrariesAsync(List<(string Name, string Value)> left, List<RejectedParameter> rejected, CancellationToken cancellationToken)
+    private async Task RejectLibrariesAsync(Dictionary<string, string> left, List<RejectedParameter> rejected, CancellationToken cancellationToken)
     {
-        foreach (var (name, value) in left.Where(p => p.Name is "session_preload_libraries" or "local_preload_libraries").ToArray())
+        foreach (var (name, value) in left.Where(p => p.Key is "session_preload_libraries" or "local_preload_libraries").ToArray())
         {
-            string plain = Parameters.Unquoted(value);
-            string libraries = name == "session_preload_libraries" ? plain
-                : string.Join(", ", plain.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(l => $"\"$libdir/plugins/{l.Trim('"')}\""));
+            string libraries = name == "session_preload_libraries" ? value
+                : string.Join(", ", value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(l => $"\"$libdir/plugins/{l.Trim('"')}\""));
             if (libraries.Length > 0
-                && await trial.LibraryComplaintAsync($"'{libraries.Replace("'", "''", StringComparison.Ordinal)}'", cancellationToken).ConfigureAwait(false) is { } complaint)
+                && await trial.LibraryComplaintAsync(libraries, cancellationToken).ConfigureAwait(false) is { } complaint)
             {
-                rejected.Add(new RejectedParameter(name, plain, complaint));
-                left.RemoveAll(p => p.Name == name);
+                rejected.Add(new RejectedParameter(name, value, complaint));
+                left.Remove(name);
             }
         }
     }
 
     /// <summary>The parameters that a complaint is about, as it says <c>parameter "x"</c> or quotes the number of a line of the file that cannot be read.</summary>
-    private static IEnumerable<(string Name, string Value)> Named(List<(string Name, string Value)> parameters, string complaint)
+    private static IEnumerable<KeyValuePair<string, string>> Named(Dictionary<string, string> parameters, string complaint)
     {
         var name = ParameterName().Match(complaint);
-        return name.Success ? parameters.Where(p => string.Equals(p.Name, name.Groups[1].Value, StringComparison.OrdinalIgnoreCase)).Take(1) : [];
+        return name.Success ? parameters.Where(p => string.Equals(p.Key, name.Groups[1].Value, StringComparison.OrdinalIgnoreCase)).Take(1) : [];
     }
 
     /// <summary>Takes in one parameter after the other, and those that did not fit once more as long as others came in, because some need each other.</summary>
-    private async Task<List<(string Name, string Value)>> AddOneByOneAsync(
-        List<(string Name, string Value)> parameters, string complaint, List<RejectedParameter> rejected, CancellationToken cancellationToken)
+    private async Task<Dictionary<string, string>> AddOneByOneAsync(
+        Dictionary<string, string> parameters, string complaint, List<RejectedParameter> rejected, CancellationToken cancellationToken)
     {
-        var fitting = new List<(string Name, string Value)>();
+        var fitting = new Dictionary<string, string>();
         var waiting = parameters;
         var reasons = new Dictionary<string, string>();
         for (int before = -1; waiting.Count > 0 && fitting.Count > before;)
         {
             before = fitting.Count;
-            var again = new List<(string Name, string Value)>();
+            var again = new Dictionary<string, string>();
             foreach (var parameter in waiting)
             {
-                var complaints = await AskAsync(fitting.Append(parameter), cancellationToken).ConfigureAwait(false);
+                var complaints = await AskAsync(fitting.Append(parameter).ToDictionary(), cancellationToken).ConfigureAwait(false);
                 if (complaints.Count == 0)
                 {
-                    fitting.Add(parameter);
+                    fitting.Add(parameter.Key, parameter.Value);
                 }
                 else
                 {
-                    reasons[parameter.Name] = complaints[0];
-                    again.Add(parameter);
+                    reasons[parameter.Key] = complaints[0];
+                    again.Add(parameter.Key, parameter.Value);
                 }
             }
 
             waiting = again;
         }
 
-        rejected.AddRange(waiting.Select(p => new RejectedParameter(p.Name, Parameters.Unquoted(p.Value), reasons.GetValueOrDefault(p.Name, complaint))));
+        rejected.AddRange(waiting.Select(p => new RejectedParameter(p.Key, p.Value, reasons.GetValueOrDefault(p.Key, complaint))));
         return fitting;
     }
 

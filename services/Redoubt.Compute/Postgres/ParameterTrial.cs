@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Control.Postgres;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
@@ -56,7 +57,7 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
     /// <summary>What PostgreSQL has against libraries that sessions load; null when nothing. In-between names in $libdir/plugins are local_preload_libraries'.</summary>
     public async Task<string?> LibraryComplaintAsync(string libraries, CancellationToken cancellationToken)
     {
-        var complaints = await ComplaintsAsync($"shared_preload_libraries = {libraries}\n", cancellationToken).ConfigureAwait(false);
+        var complaints = await ComplaintsAsync(ParametersFile.Line("shared_preload_libraries", libraries), cancellationToken).ConfigureAwait(false);
 
         // A library may object to being loaded here rather than in a session; that it is not there, or is none, counts in both.
         return complaints.FirstOrDefault(c => c.Contains("could not access file", StringComparison.Ordinal) || c.Contains("could not load library", StringComparison.Ordinal));

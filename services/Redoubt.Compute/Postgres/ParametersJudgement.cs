@@ -1,3 +1,5 @@
+using Redoubt.Control.Postgres;
+
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>What became of a parameters file.</summary>

@@ -186,7 +186,7 @@ public sealed class ServerFiles
     private (string, string)[] RoomForPrepared(ServerSettings settings)
     {
         const string Name = "max_prepared_transactions";
-        string given = Parameters.Unquoted(settings.InForce.LastOrDefault(p => p.Name.Equals(Name, StringComparison.OrdinalIgnoreCase)).Value ?? "0");
+        string given = settings.InForce.GetValueOrDefault(Name, "0");
         return int.TryParse(given, CultureInfo.InvariantCulture, out int room) && room < PreparedTransactions
             ? [(Name, PreparedTransactions.ToString(CultureInfo.InvariantCulture))]
             : [];

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Compute.Configuration;
+using Redoubt.Control.Postgres;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
@@ -18,6 +19,7 @@ public sealed class ServerSettings
 
     /// <summary>What holds when PostgreSQL does not start with the pg_hba.conf that is given: everybody shows a password.</summary>
     private const string PasswordsOnly = "host all,replication all all scram-sha-256\n";
+    private static readonly Dictionary<string, string> None = [];
     private static readonly TimeSpan LookPeriod = TimeSpan.FromMilliseconds(500);
 
     private readonly ComputeOptions _options;
@@ -44,7 +46,7 @@ public sealed class ServerSettings
     public ServerTls Tls { get; }
 
     /// <summary>In force, or to be in force when PostgreSQL starts.</summary>
-    public IReadOnlyList<(string Name, string Value)> InForce { get; private set; } = [];
+    public IReadOnlyDictionary<string, string> InForce { get; private set; } = None;
 
     /// <summary>Its pg_hba.conf, without the agent's own lines.</summary>
     public string Hba => _taken.Hba;
@@ -109,7 +111,7 @@ public sealed class ServerSettings
         if (source == good && (!isSuspected || source == _taken))
         {
             Tell(source, []);
-            Take(source, Parameters.Parse(source.Parameters).Parameters);
+            Take(source, ParametersFile.Read(source.Parameters).Parameters);
             return;
         }
 
@@ -121,14 +123,14 @@ public sealed class ServerSettings
 
         if (rejected.Count == 0 && source == _condemned)
         {
-            (accepted, rejected) = ([], [new RejectedParameter("", "", $"PostgreSQL does not start with these parameters: {_status.LastWords}")]);
+            (accepted, rejected) = (None, [new RejectedParameter("", "", $"PostgreSQL does not start with these parameters: {_status.LastWords}")]);
         }
 
         rejected = [.. rejected, .. hba];
         Tell(source, rejected);
         if (rejected.Count > 0 && good is not null)
         {
-            Take(good, Parameters.Parse(good.Parameters).Parameters);
+            Take(good, ParametersFile.Read(good.Parameters).Parameters);
         }
         else
         {
@@ -201,25 +203,25 @@ public sealed class ServerSettings
         }
     }
 
-    private static bool NeedsTrial(IReadOnlyList<(string Name, string Value)> parameters) =>
-        parameters.Any(p => p.Name is "session_preload_libraries" or "local_preload_libraries");
+    private static bool NeedsTrial(IReadOnlyDictionary<string, string> parameters) =>
+        parameters.Any(p => p.Key is "session_preload_libraries" or "local_preload_libraries");
 
-    private static (IReadOnlyList<(string, string)> Accepted, IReadOnlyList<RejectedParameter> Rejected) ParseOnly(Source source)
+    private static (IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected) ParseOnly(Source source)
     {
-        var (parameters, malformed) = Parameters.Parse(source.Parameters);
+        var (parameters, malformed) = ParametersFile.Read(source.Parameters);
         var refused = Parameters.Refused(parameters);
-        return ([.. parameters.Where(p => refused.All(r => r.Name != p.Name))], [.. malformed, .. refused]);
+        return (parameters.Where(p => refused.All(r => r.Name != p.Key)).ToDictionary(), [.. malformed, .. refused]);
     }
 
-    private async Task<(IReadOnlyList<(string, string)> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(Source source, CancellationToken cancellationToken)
+    private async Task<(IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(Source source, CancellationToken cancellationToken)
     {
         _trial.Prepare(_controlFile);
-        var (parameters, malformed) = Parameters.Parse(source.Parameters);
+        var (parameters, malformed) = ParametersFile.Read(source.Parameters);
         var (accepted, rejected) = await new ParameterJudge(_options.PgVersion, _trial).JudgeAsync(parameters, cancellationToken).ConfigureAwait(false);
         return (accepted, [.. malformed, .. rejected]);
     }
 
-    private void Take(Source source, IReadOnlyList<(string Name, string Value)> parameters)
+    private void Take(Source source, IReadOnlyDictionary<string, string> parameters)
     {
         _taken = source;
         InForce = parameters;

@@ -2,25 +2,27 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Redoubt.Control.Resources;
 
-namespace Redoubt.Operator.Planning.Builders;
+namespace Redoubt.Control.Postgres;
 
 /// <summary>
-/// The parameters of the spec as PostgreSQL takes them: names in lower case, numbers and booleans as text (YAML reads an unquoted <c>off</c> as
-/// false), and those that can never be parameters apart, with the reason.
+/// The parameters of a spec as PostgreSQL takes them: names in lower case, numbers and booleans as text (YAML reads an unquoted
+/// <c>off</c> as false).
 /// </summary>
 public static partial class ParameterText
 {
+    /// <summary>The parameters in the order of their names, and apart from them those that can never be set, with the reason.</summary>
     public static (IReadOnlyDictionary<string, string> Good, IReadOnlyList<RejectedParameter> Rejected) Of(PostgresSpec spec)
     {
         var good = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var rejected = new List<RejectedParameter>();
-        foreach (var (written, json) in (spec.Parameters ?? new Dictionary<string, JsonElement>()).OrderBy(p => p.Key, StringComparer.Ordinal))
+        var parameters = spec.Parameters ?? new Dictionary<string, JsonElement>();
+        foreach (var (written, json) in parameters.OrderBy(p => p.Key, StringComparer.Ordinal))
         {
             var name = written.ToLowerInvariant();
             var value = Text(json);
             if (Fault(name, value, good) is { } fault)
             {
-                rejected.Add(new RejectedParameter { Name = written, Value = value is null || value.Contains('\n', StringComparison.Ordinal) ? null : value, Reason = fault });
+                rejected.Add(new RejectedParameter(written, value is not null && IsOneLine(value) ? value : null, fault));
                 continue;
             }
 
@@ -32,11 +34,13 @@ public static partial class ParameterText
 
     private static string? Fault(string name, string? value, SortedDictionary<string, string> others) =>
         !Name().IsMatch(name) ? "this is not the name of a parameter; write for example work_mem"
-        : FixedParameters.Names.Contains(name) ? "it is fixed; remove it"
+        : FixedParameters.ReasonAgainst(name, value ?? "") is { } reason ? reason
         : value is null ? "the value is neither text, a number nor a boolean; write for example 4MB"
-        : value.AsSpan().IndexOfAny("\n\r\0") >= 0 ? "the value has more than one line; write it on one"
+        : !IsOneLine(value) ? "the value has more than one line; write it on one"
         : others.ContainsKey(name) ? "it is written twice; remove one of them"
         : null;
+
+    private static bool IsOneLine(string value) => value.AsSpan().IndexOfAny("\n\r\0") < 0;
 
     private static string? Text(JsonElement value) => value.ValueKind switch
     {
@@ -47,6 +51,6 @@ public static partial class ParameterText
         _ => null,
     };
 
-    [GeneratedRegex("^[a-z_][a-z0-9_.]*$")]
+    [GeneratedRegex(@"^[a-z_][a-z0-9_.]*\z")]
     private static partial Regex Name();
 }

@@ -1,0 +1,55 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Control.Postgres;
+
+/// <summary>The roles, databases and extensions that a manifest declares: <c>declared.json</c>, which the agent reads.</summary>
+public sealed record DeclaredObjects(IReadOnlyList<DeclaredObjects.Role>? Roles, IReadOnlyList<DeclaredObjects.Database>? Databases)
+{
+    /// <summary>What the spec declares; null when it is nothing. The application's database is listed only for its extensions.</summary>
+    public static DeclaredObjects? Of(DatabaseClusterSpec spec)
+    {
+        List<Role> roles = [.. (spec.Roles ?? []).Select(r => new Role(r.Name, r.Login, r.MemberOf?.ToList()))];
+        List<Database> databases = [.. (spec.Databases ?? []).Select(d => new Database(d.Name, d.Owner, d.Extensions?.ToList()))];
+        if (spec.Database.Extensions is { Count: > 0 } extensions)
+        {
+            databases.Insert(0, new Database(spec.Database.Name, null, [.. extensions]));
+        }
+
+        return roles.Count == 0 && databases.Count == 0 ? null : new DeclaredObjects(roles, databases);
+    }
+
+    /// <summary>The inverse of <see cref="ToJson"/>.</summary>
+    /// <exception cref="JsonException">The text is no such document.</exception>
+    public static DeclaredObjects Parse(string json)
+    {
+        var declared = JsonSerializer.Deserialize(json, DeclaredJson.Default.DeclaredObjects) ?? throw new JsonException("It is null.");
+        string?[] names =
+        [
+            .. (declared.Roles ?? []).SelectMany(r => (r?.MemberOf ?? []).Append(r?.Name)),
+            .. (declared.Databases ?? []).SelectMany(d => (d?.Extensions ?? []).Append(d?.Name)),
+        ];
+        return names.Contains(null) ? throw new JsonException("A name is missing.") : declared;
+    }
+
+    /// <summary>The document. Its bytes are part of the hash of the operator's ConfigMap.</summary>
+    public string ToJson() => JsonSerializer.Serialize(this, DeclaredJson.Default.DeclaredObjects);
+
+    /// <summary>A role.</summary>
+    /// <param name="Name">Its name.</param>
+    /// <param name="Login">Whether it may log in.</param>
+    /// <param name="MemberOf">Roles whose rights it has.</param>
+    public sealed record Role(string Name, bool Login, IReadOnlyList<string>? MemberOf);
+
+    /// <summary>A database.</summary>
+    /// <param name="Name">Its name.</param>
+    /// <param name="Owner">Role that owns it; null: whoever does.</param>
+    /// <param name="Extensions">Extensions that it has.</param>
+    public sealed record Database(string Name, string? Owner, IReadOnlyList<string>? Extensions);
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(DeclaredObjects))]
+internal sealed partial class DeclaredJson : JsonSerializerContext;
