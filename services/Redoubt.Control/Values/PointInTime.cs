@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Control.Values;
+
+/// <summary>
+/// A point in time as a user writes it: what PostgreSQL takes for a <c>timestamptz</c> without doubt, or <c>10 minutes ago</c>.
+/// Without a zone it is UTC, whatever the machine's zone is. What has two readings is refused, because a restore to the wrong
+/// one succeeds.
+/// </summary>
+public static partial class PointInTime
+{
+    private const int LongestText = 200;
+
+    /// <summary>Reads one. Whether it lies in the past is for the caller to check.</summary>
+    /// <param name="text">What the user wrote.</param>
+    /// <param name="now">What <c>now</c>, <c>ago</c>, <c>yesterday</c> and a time without a date refer to.</param>
+    /// <returns>In UTC, in whole microseconds.</returns>
+    /// <exception cref="FormatException">It is no time or is ambiguous; the message quotes the text and says what to write.</exception>
+    public static DateTimeOffset Parse(string text, DateTimeOffset now)
+    {
+        now = new DateTimeOffset(now.UtcTicks - (now.UtcTicks % TimeSpan.TicksPerMicrosecond), TimeSpan.Zero);
+        if (text.Length > LongestText)
+        {
+            throw NoTime(text);
+        }
+
+        try
+        {
+            return Relative().Match(text.Trim()) is { Success: true } relative ? Before(now, relative.Groups["interval"], text)
+                : UnixTime().Match(text.Trim()) is { Success: true } unix ? AfterUnixEpoch(unix.Groups[1].Value)
+                : new Timestamp(text, now).Read();
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            throw new FormatException($"{UserText.Quote(text)} is not in the calendar; write a time such as '2026-03-01 12:30:00+01'.");
+        }
+    }
+
+    /// <summary>In UTC as PostgreSQL prints it, such as <c>2026-03-01 11:30:00.25+00</c>; <see cref="Parse"/> reads it back.</summary>
+    public static string Format(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.FFFFFF'+00'", CultureInfo.InvariantCulture);
+
+    internal static FormatException NoTime(string text) =>
+        new($"{UserText.Quote(text)} is no time; write one such as '2026-03-01 12:30:00+01' or '10 minutes ago'.");
+
+    private static DateTimeOffset Before(DateTimeOffset now, Group written, string text)
+    {
+        if (!written.Success)
+        {
+            return now;
+        }
+
+        var interval = Interval.Read(Article().Replace(written.Value, "1 ")) ?? throw NoTime(text);
+        return now.AddMonths(-interval.Months) - interval.Time;
+    }
+
+    private static DateTimeOffset AfterUnixEpoch(string seconds) => DateTimeOffset.UnixEpoch
+        + TimeSpan.FromMicroseconds((long)decimal.Round(decimal.Parse(seconds, CultureInfo.InvariantCulture) * 1_000_000));
+
+    [GeneratedRegex(
+        @"^(?:now(?:\(\))?(?:\s*-\s*(?:interval\s*)?'?(?<interval>[^']+)'?)?|(?<interval>.+?)\s+ago|-(?<interval>.+))\z",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Relative();
+
+    [GeneratedRegex(@"^(?:an?|one)\s+", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Article();
+
+    [GeneratedRegex(@"^@([0-9]{1,11}(?:\.[0-9]{1,9})?)\z")]
+    private static partial Regex UnixTime();
+}

@@ -1,0 +1,14 @@
+namespace Redoubt.Control.Values;
+
+/// <summary>A user's text inside a message.</summary>
+public static class UserText
+{
+    private const int Longest = 80;
+
+    /// <summary>In single quotes, on one line, and cut when it is long.</summary>
+    public static string Quote(string text)
+    {
+        var shown = text.Take(Longest).Select(c => c == '\n' ? "\\n" : char.IsControl(c) ? $"\\x{(int)c:x2}" : c.ToString());
+        return $"'{string.Concat(shown)}{(text.Length > Longest ? "…" : "")}'";
+    }
+}
