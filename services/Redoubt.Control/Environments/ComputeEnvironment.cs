@@ -1,0 +1,132 @@
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Control.Environments;
+
+/// <summary>The settings of one compute. A null member leaves its variable unset.</summary>
+public sealed record ComputeEnvironment
+{
+    /// <summary>Name of the process; a pod takes it from its own name instead.</summary>
+    public string? Name { get; init; }
+
+    /// <summary><c>primary</c> or <c>replica</c>.</summary>
+    public string? Role { get; init; }
+
+    /// <summary>File that gives the role instead and can change it.</summary>
+    public string? RoleFile { get; init; }
+
+    /// <summary>LSN or time that a point-in-time replica shows.</summary>
+    public string? AsOf { get; init; }
+
+    /// <summary>File that says whether the cluster still follows its archive.</summary>
+    public string? FollowFile { get; init; }
+
+    /// <summary>URL of the archive that a standby cluster follows.</summary>
+    public string? Follow { get; init; }
+
+    /// <summary>Id of the volume that writes that archive.</summary>
+    public string? FollowVolume { get; init; }
+
+    /// <summary>File with that archive's encryption key.</summary>
+    public string? FollowKeyFile { get; init; }
+
+    /// <summary>Its data folder.</summary>
+    public required string DataDir { get; init; }
+
+    /// <summary><c>host:port</c> for status and metrics.</summary>
+    public required string HttpListen { get; init; }
+
+    /// <summary>Folder with postgres and initdb.</summary>
+    public string? PgBin { get; init; }
+
+    /// <summary>Path of pgshim.so.</summary>
+    public required string Shim { get; init; }
+
+    /// <summary>PostgreSQL's port.</summary>
+    public required int Port { get; init; }
+
+    /// <summary>PostgreSQL's <c>listen_addresses</c>.</summary>
+    public required string ListenAddresses { get; init; }
+
+    /// <summary>File with PostgreSQL parameters.</summary>
+    public required string ParametersFile { get; init; }
+
+    /// <summary>File with client authentication rules.</summary>
+    public required string HbaFile { get; init; }
+
+    /// <summary>Folder with PostgreSQL's server certificate.</summary>
+    public string? ServerTlsDir { get; init; }
+
+    /// <summary>File with the superuser's password.</summary>
+    public string? SuperuserPasswordFile { get; init; }
+
+    /// <summary>Name of the application's database.</summary>
+    public string? AppDatabase { get; init; }
+
+    /// <summary>Owner of that database.</summary>
+    public string? AppUser { get; init; }
+
+    /// <summary>File with the owner's password.</summary>
+    public string? AppPasswordFile { get; init; }
+
+    /// <summary>File with the declared roles, databases and extensions.</summary>
+    public required string DeclaredFile { get; init; }
+
+    /// <summary>Folder with a password file for each declared role.</summary>
+    public string? RolePasswordsDir { get; init; }
+
+    /// <summary>Memory for prefetched pages, in MiB.</summary>
+    public long? CacheSizeMb { get; init; }
+
+    /// <summary>File with the limit of the local disk cache, in MiB.</summary>
+    public required string DiskSizeFile { get; init; }
+
+    /// <summary>File that exists once the volume has been created.</summary>
+    public string? VolumeMarkerFile { get; init; }
+
+    /// <summary>The primary's lease, in milliseconds.</summary>
+    public int? LeaseMs { get; init; }
+
+    /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
+    public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }
+
+    /// <summary>The variables for those choices of initdb that differ from the compute's defaults.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> InitDbVariables(InitDbSpec spec) => new VariableList
+    {
+        { Variables.InitDbEncoding, spec.Encoding == "UTF8" ? null : spec.Encoding },
+        { Variables.InitDbLocale, spec.Locale },
+        { Variables.InitDbProvider, spec.LocaleProvider },
+        { Variables.InitDbProviderLocale, spec.ProviderLocale },
+    };
+
+    /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every pod.</summary>
+    public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
+    {
+        { Variables.Name, Name },
+        { Variables.Role, Role },
+        { Variables.RoleFile, RoleFile },
+        { Variables.AsOf, AsOf },
+        { Variables.FollowFile, FollowFile },
+        { Variables.Follow, Follow },
+        { Variables.FollowVolume, FollowVolume },
+        { Variables.FollowKeyFile, FollowKeyFile },
+        { Variables.DataDir, DataDir },
+        { Variables.HttpListen, HttpListen },
+        { Variables.PgBin, PgBin },
+        { Variables.Shim, Shim },
+        { Variables.Port, Port },
+        { Variables.ListenAddresses, ListenAddresses },
+        { Variables.ParametersFile, ParametersFile },
+        { Variables.HbaFile, HbaFile },
+        { Variables.ServerTlsDir, ServerTlsDir },
+        { Variables.SuperuserPasswordFile, SuperuserPasswordFile },
+        { Variables.AppDatabase, AppDatabase },
+        { Variables.AppUser, AppUser },
+        { Variables.AppPasswordFile, AppPasswordFile },
+        { Variables.DeclaredFile, DeclaredFile },
+        { Variables.RolePasswordsDir, RolePasswordsDir },
+        { Variables.CacheSizeMb, CacheSizeMb },
+        { Variables.DiskSizeFile, DiskSizeFile },
+        { Variables.VolumeMarkerFile, VolumeMarkerFile },
+        { Variables.LeaseMs, LeaseMs },
+    }.Concat(InitDb ?? []);
+}

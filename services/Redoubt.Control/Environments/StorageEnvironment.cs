@@ -1,0 +1,50 @@
+namespace Redoubt.Control.Environments;
+
+/// <summary>The settings of one storage process. A null member leaves its variable unset.</summary>
+public sealed record StorageEnvironment
+{
+    /// <summary>Which copy the process holds, from 0.</summary>
+    public required int Index { get; init; }
+
+    /// <summary>Its zone.</summary>
+    public required string Zone { get; init; }
+
+    /// <summary>Its data folder.</summary>
+    public required string DataDir { get; init; }
+
+    /// <summary><c>host:port</c> for computes and peers.</summary>
+    public required string Listen { get; init; }
+
+    /// <summary><c>host:port</c> for status and metrics.</summary>
+    public required string HttpListen { get; init; }
+
+    /// <summary>URL of the archive that it writes.</summary>
+    public string? Archive { get; init; }
+
+    /// <summary>File with the archive's encryption key.</summary>
+    public string? ArchiveKeyFile { get; init; }
+
+    /// <summary>Length of the PITR window; 0 keeps everything.</summary>
+    public int? ArchiveRetentionHours { get; init; }
+
+    /// <summary>File with a <see cref="Restores.RestoreDocument"/>.</summary>
+    public string? RestoreFile { get; init; }
+
+    /// <summary>Name of the process that holds a copy.</summary>
+    public static string NameOf(int index) => $"storage-{index}";
+
+    /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every pod.</summary>
+    public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
+    {
+        { Variables.Name, NameOf(Index) },
+        { Variables.Index, Index },
+        { Variables.Zone, Zone },
+        { Variables.DataDir, DataDir },
+        { Variables.Listen, Listen },
+        { Variables.HttpListen, HttpListen },
+        { Variables.Archive, Archive },
+        { Variables.ArchiveKeyFile, ArchiveKeyFile },
+        { Variables.ArchiveRetentionHours, ArchiveRetentionHours },
+        { Variables.RestoreFile, RestoreFile },
+    };
+}

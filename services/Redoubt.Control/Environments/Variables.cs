@@ -1,0 +1,67 @@
+namespace Redoubt.Control.Environments;
+
+/// <summary>Names of the variables that the operator and the supervisor set; docs/processes.md describes each.</summary>
+public static class Variables
+{
+    // Both processes
+    public const string Volume = "REDOUBT_VOLUME";
+    public const string Copies = "REDOUBT_COPIES";
+    public const string WriteQuorum = "REDOUBT_WRITE_QUORUM";
+    public const string ReadQuorum = "REDOUBT_READ_QUORUM";
+    public const string Groups = "REDOUBT_GROUPS";
+    public const string PgVersion = "REDOUBT_PG_VERSION";
+    public const string Segments = "REDOUBT_SEGMENTS";
+    public const string Tls = "REDOUBT_TLS";
+    public const string TlsDir = "REDOUBT_TLS_DIR";
+    public const string LogFormat = "REDOUBT_LOG_FORMAT";
+    public const string Name = "REDOUBT_NAME";
+    public const string DataDir = "REDOUBT_DATA_DIR";
+    public const string HttpListen = "REDOUBT_HTTP_LISTEN";
+    public const string Drills = "REDOUBT_DRILLS";
+
+    // Storage
+    public const string Index = "REDOUBT_INDEX";
+    public const string Zone = "REDOUBT_ZONE";
+    public const string Listen = "REDOUBT_LISTEN";
+    public const string Archive = "REDOUBT_ARCHIVE";
+    public const string ArchiveKeyFile = "REDOUBT_ARCHIVE_KEY_FILE";
+    public const string ArchiveRetentionHours = "REDOUBT_ARCHIVE_RETENTION_HOURS";
+    public const string RestoreFile = "REDOUBT_RESTORE_FILE";
+
+    // Redoubt.Storage locate
+    public const string RestoreVolume = "REDOUBT_RESTORE_VOLUME";
+    public const string RestoreLsn = "REDOUBT_RESTORE_LSN";
+    public const string RestoreTime = "REDOUBT_RESTORE_TIME";
+    public const string RestoreFollow = "REDOUBT_RESTORE_FOLLOW";
+    public const string AnswerFile = "REDOUBT_ANSWER_FILE";
+
+    // Compute
+    public const string Role = "REDOUBT_ROLE";
+    public const string RoleFile = "REDOUBT_ROLE_FILE";
+    public const string AsOf = "REDOUBT_AS_OF";
+    public const string FollowFile = "REDOUBT_FOLLOW_FILE";
+    public const string Follow = "REDOUBT_FOLLOW";
+    public const string FollowVolume = "REDOUBT_FOLLOW_VOLUME";
+    public const string FollowKeyFile = "REDOUBT_FOLLOW_KEY_FILE";
+    public const string PgBin = "REDOUBT_PG_BIN";
+    public const string Shim = "REDOUBT_SHIM";
+    public const string Port = "REDOUBT_PORT";
+    public const string ListenAddresses = "REDOUBT_LISTEN_ADDRESSES";
+    public const string ParametersFile = "REDOUBT_PARAMETERS_FILE";
+    public const string HbaFile = "REDOUBT_HBA_FILE";
+    public const string ServerTlsDir = "REDOUBT_SERVER_TLS_DIR";
+    public const string SuperuserPasswordFile = "REDOUBT_SUPERUSER_PASSWORD_FILE";
+    public const string AppDatabase = "REDOUBT_APP_DATABASE";
+    public const string AppUser = "REDOUBT_APP_USER";
+    public const string AppPasswordFile = "REDOUBT_APP_PASSWORD_FILE";
+    public const string DeclaredFile = "REDOUBT_DECLARED_FILE";
+    public const string RolePasswordsDir = "REDOUBT_ROLE_PASSWORDS_DIR";
+    public const string CacheSizeMb = "REDOUBT_CACHE_SIZE_MB";
+    public const string DiskSizeFile = "REDOUBT_DISK_SIZE_FILE";
+    public const string VolumeMarkerFile = "REDOUBT_VOLUME_MARKER_FILE";
+    public const string LeaseMs = "REDOUBT_LEASE_MS";
+    public const string InitDbEncoding = "REDOUBT_INITDB_ENCODING";
+    public const string InitDbLocale = "REDOUBT_INITDB_LOCALE";
+    public const string InitDbProvider = "REDOUBT_INITDB_PROVIDER";
+    public const string InitDbProviderLocale = "REDOUBT_INITDB_PROVIDER_LOCALE";
+}

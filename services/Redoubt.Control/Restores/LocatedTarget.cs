@@ -1,0 +1,38 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Restores;
+
+/// <summary>The answer of <c>Redoubt.Storage locate</c>: a recovery target in an archive, and the shape of the archived volume.</summary>
+/// <param name="Volume">Id of the archived volume.</param>
+/// <param name="Archive">The target, as a <see cref="RestoreDocument"/> names it.</param>
+/// <param name="Lsn">The target's LSN in PostgreSQL's notation.</param>
+/// <param name="Time">Commit time of the newest transaction up to it, RFC 3339; null when there is none.</param>
+/// <param name="PgVersion">Major version of PostgreSQL.</param>
+/// <param name="Groups">Protection groups.</param>
+public sealed record LocatedTarget(
+    string Volume,
+    ArchivePoint Archive,
+    string Lsn,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Time,
+    int PgVersion,
+    int Groups)
+{
+    /// <summary>Reads a termination message; null when it is something else.</summary>
+    public static LocatedTarget? TryParse(string? message)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(message ?? "", RestoreJson.Default.LocatedTarget) is { Archive: not null } target
+                ? target
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The termination message.</summary>
+    public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.LocatedTarget);
+}

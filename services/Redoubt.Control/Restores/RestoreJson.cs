@@ -1,0 +1,9 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Restores;
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(RestoreDocument))]
+[JsonSerializable(typeof(LocatedTarget))]
+internal sealed partial class RestoreJson : JsonSerializerContext;

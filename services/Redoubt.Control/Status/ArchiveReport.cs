@@ -1,0 +1,29 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>A group's archive as one copy knows it. Only the copy that writes it knows more than <see cref="End"/> and the lag.</summary>
+public sealed record ArchiveReport
+{
+    /// <summary>End of the group's archived WAL.</summary>
+    public string? End { get; init; }
+
+    /// <summary>Volume LSN up to which the archive is complete.</summary>
+    public string? At { get; init; }
+
+    /// <summary>Commit time of the newest archived transaction; group 0 only.</summary>
+    public DateTimeOffset? LastCommit { get; init; }
+
+    /// <summary>Whether this copy writes the archive.</summary>
+    public bool IsWriter { get; init; }
+
+    /// <summary>For how many milliseconds durable WAL has waited to be archived.</summary>
+    public long LagMs { get; init; }
+
+    /// <summary>Bytes written to the archive.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>LSN of the newest base backup, without which nothing can be restored.</summary>
+    public string? Base { get; init; }
+
+    /// <summary>Why archiving is stalled; null when it is not.</summary>
+    public string? Problem { get; init; }
+}

@@ -1,0 +1,73 @@
+using Redoubt.Control.Postgres;
+
+namespace Redoubt.Control.Status;
+
+/// <summary>The <c>/status</c> document of a compute. A member that its release does not have is null or 0.</summary>
+public sealed record ComputeReport
+{
+    /// <summary>Name of the process.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>One of <see cref="ProcessRoles"/>.</summary>
+    public string? Role { get; init; }
+
+    /// <summary>One of <see cref="ProcessStates"/>.</summary>
+    public string? State { get; init; }
+
+    /// <summary>What it waits for or what is wrong; empty when all is well.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>The writer's epoch.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>Volume durable LSN.</summary>
+    public string? Vdl { get; init; }
+
+    /// <summary>Replica only: the LSN up to which it has replayed WAL.</summary>
+    public string? ReplayLsn { get; init; }
+
+    /// <summary>Replica only: durable WAL that it has not replayed, in bytes.</summary>
+    public long? LagBytes { get; init; }
+
+    /// <summary>Replica only: replication lag by commit times, in milliseconds.</summary>
+    public double? LagMs { get; init; }
+
+    /// <summary>The archive that a standby cluster follows; null in other clusters.</summary>
+    public FollowReport? Follow { get; init; }
+
+    /// <summary>Process id of the postmaster; 0 while there is none.</summary>
+    public int PostgresPid { get; init; }
+
+    /// <summary>Milliseconds of each stage of the last start.</summary>
+    public IReadOnlyDictionary<string, long>? StartedMs { get; init; }
+
+    /// <summary>Parameters whose new value needs a restart of PostgreSQL.</summary>
+    public IReadOnlyList<string>? PendingRestart { get; init; }
+
+    /// <summary>Parameters that are not in force; null from a release that does not check them.</summary>
+    public IReadOnlyList<RejectedParameter>? ParametersRejected { get; init; }
+
+    /// <summary>SHA-256 of the parameters file that was checked last, in hexadecimal digits.</summary>
+    public string? ParametersHash { get; init; }
+
+    /// <summary>Why passwords could not be set or the configuration not be reloaded; empty otherwise.</summary>
+    public string? AdministrationProblem { get; init; }
+
+    /// <summary>Which declared roles, databases and extensions are not as declared, and why; empty otherwise.</summary>
+    public string? DeclarationProblem { get; init; }
+
+    /// <summary>Why the given server certificate is not in use; empty otherwise.</summary>
+    public string? TlsProblem { get; init; }
+
+    /// <summary>PostgreSQL's last termination message: its exit status and last FATAL or PANIC; empty before the first.</summary>
+    public string? LastWords { get; init; }
+
+    /// <summary>Bytes of WAL sent to all copies since the process started.</summary>
+    public long LogBytesSent { get; init; }
+
+    /// <summary>Bytes of pages received since the process started.</summary>
+    public long PageBytesReceived { get; init; }
+
+    /// <summary>Primary only: its WAL stream to each segment.</summary>
+    public IReadOnlyList<StreamReport>? Segments { get; init; }
+}

@@ -1,0 +1,17 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>What a segment is in the volume's configuration.</summary>
+public static class MembershipStates
+{
+    /// <summary>It counts in quorums.</summary>
+    public const string Member = "member";
+
+    /// <summary>It catches up and does not count in quorums yet.</summary>
+    public const string Learner = "learner";
+
+    /// <summary>A membership change is in progress.</summary>
+    public const string Changing = "changing";
+
+    /// <summary>It joined under an older release and has no configuration yet.</summary>
+    public const string Unconfigured = "unconfigured";
+}

@@ -1,0 +1,14 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>Roles of a cluster's processes.</summary>
+public static class ProcessRoles
+{
+    /// <summary>The compute that writes.</summary>
+    public const string Primary = "primary";
+
+    /// <summary>A read-only compute.</summary>
+    public const string Replica = "replica";
+
+    /// <summary>A storage process.</summary>
+    public const string Storage = "storage";
+}

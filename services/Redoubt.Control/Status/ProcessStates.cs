@@ -1,0 +1,44 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>
+/// States of a process. They are strings, not an enum: a reader passes on a state of another release that it does not know.
+/// A storage process reports <see cref="Ready"/>, or the state of a segment that is not complete (<see cref="SegmentStates"/>).
+/// </summary>
+public static class ProcessStates
+{
+    /// <summary>The process does not answer yet, or has just begun to.</summary>
+    public const string Starting = "starting";
+
+    /// <summary>The compute opens the volume or starts PostgreSQL.</summary>
+    public const string Recovering = "recovering";
+
+    /// <summary>The compute runs initdb for a new volume.</summary>
+    public const string Importing = "importing";
+
+    /// <summary>The process serves.</summary>
+    public const string Ready = "ready";
+
+    /// <summary>The primary has lost its lease: too few copies confirm its epoch.</summary>
+    public const string Isolated = "isolated";
+
+    /// <summary>A newer primary has the volume.</summary>
+    public const string Fenced = "fenced";
+
+    /// <summary>The compute shuts PostgreSQL down.</summary>
+    public const string Stopping = "stopping";
+
+    /// <summary>PostgreSQL has shut down, or the process was stopped on request.</summary>
+    public const string Stopped = "stopped";
+
+    /// <summary>The process cannot do its job; its message says why.</summary>
+    public const string Failed = "failed";
+
+    /// <summary>Reported by the local supervisor: the process has exited and is started again.</summary>
+    public const string Restarting = "restarting";
+
+    /// <summary>Reported by the operator: the replica is too far behind to get reads.</summary>
+    public const string Lagging = "lagging";
+
+    /// <summary>Reported by the operator: the replica does not answer.</summary>
+    public const string Unreachable = "unreachable";
+}

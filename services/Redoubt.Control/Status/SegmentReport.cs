@@ -1,0 +1,44 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>One segment in a <see cref="StorageReport"/>.</summary>
+public sealed record SegmentReport
+{
+    /// <summary>Protection group.</summary>
+    public int Group { get; init; }
+
+    /// <summary>The newest epoch that the segment has accepted.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>Segment complete LSN.</summary>
+    public string? Scl { get; init; }
+
+    /// <summary>The LSN up to which WAL is applied to pages.</summary>
+    public string? AppliedLsn { get; init; }
+
+    /// <summary>Volume durable LSN, as far as the segment knows it.</summary>
+    public string? Vdl { get; init; }
+
+    /// <summary>One of <see cref="SegmentStates"/>.</summary>
+    public string? State { get; init; }
+
+    /// <summary>Why it is not complete; empty when it is.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>The segment has taken itself out of service because its disk corrupts data.</summary>
+    public bool Quarantined { get; init; }
+
+    /// <summary>Progress of a restore; null when the segment has all pages.</summary>
+    public HydrationReport? Hydrating { get; init; }
+
+    /// <summary>The group's archive; null when there is none.</summary>
+    public ArchiveReport? Archive { get; init; }
+
+    /// <summary>Id of the disk, by which configurations name the member.</summary>
+    public string? Disk { get; init; }
+
+    /// <summary>Generation of the stored configuration; 0 without one.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>One of <see cref="MembershipStates"/>; null from a release without configurations.</summary>
+    public string? Membership { get; init; }
+}

@@ -1,0 +1,23 @@
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Redoubt.Control.Status;
+
+/// <summary>The JSON form of the <c>/status</c> documents. Readers ignore unknown members, so releases can be mixed in an upgrade.</summary>
+public static partial class StatusJson
+{
+    /// <summary>A storage process's document; null members are written.</summary>
+    public static JsonTypeInfo<StorageReport> Storage => StorageContext.Default.StorageReport;
+
+    /// <summary>A compute's document; null members are left out.</summary>
+    public static JsonTypeInfo<ComputeReport> Compute => ComputeContext.Default.ComputeReport;
+
+    [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+    [JsonSerializable(typeof(StorageReport))]
+    private sealed partial class StorageContext : JsonSerializerContext;
+
+    [JsonSourceGenerationOptions(
+        PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+    [JsonSerializable(typeof(ComputeReport))]
+    private sealed partial class ComputeContext : JsonSerializerContext;
+}

@@ -1,0 +1,23 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>The <c>/status</c> document of a storage process. A member that its release does not have is null or 0.</summary>
+public sealed record StorageReport
+{
+    /// <summary>Name of the process.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>Its zone.</summary>
+    public string? Zone { get; init; }
+
+    /// <summary>Which copy it holds, from 0.</summary>
+    public int Index { get; init; }
+
+    /// <summary>See <see cref="ProcessStates"/>.</summary>
+    public string? State { get; init; }
+
+    /// <summary>One segment for each protection group.</summary>
+    public IReadOnlyList<SegmentReport> Segments { get; init => field = value ?? []; } = [];
+
+    /// <summary>Free space on its disk.</summary>
+    public DiskReport? Disk { get; init; }
+}
