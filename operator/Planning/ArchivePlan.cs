@@ -1,5 +1,6 @@
 using System.Globalization;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
@@ -187,7 +188,7 @@ internal static class ComputePlan
     {
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name)?.Compute;
         var since = pod.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime ?? pod.Status?.StartTime ?? pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now;
-        var left = since + (report?.State == "importing" ? LongImport : LongStart) - draft.Snapshot.Now;
+        var left = since + (report?.State == ProcessStates.Importing ? LongImport : LongStart) - draft.Snapshot.Now;
         if (left > TimeSpan.Zero)
         {
             draft.CheckAgain(left);
@@ -236,7 +237,7 @@ internal static class ComputePlan
         }
 
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
-        draft.RestartFor = report is { IsReachable: true, Compute: { State: "ready" } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
+        draft.RestartFor = report is { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
         return draft.RestartFor is { } pending && !ReplicaPlan.GoFirst(draft)
             ? ("ParametersNeedRestart", $"{string.Join(", ", pending)} take effect only with a new start", false)
             : null;
@@ -251,7 +252,7 @@ internal static class ComputePlan
         }
 
         var ready = draft.Copies.Count(c => c.IsReady);
-        if (ready >= draft.Shape.Write)
+        if (ready >= draft.Shape.WriteQuorum)
         {
             return true;
         }

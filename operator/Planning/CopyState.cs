@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning;
 
@@ -25,11 +26,11 @@ public sealed record CopyState(
     public bool IsComplete(int groups) => IsReady && Enumerable.Range(0, groups).All(SegmentIsComplete);
 
     /// <summary>Whether the segment of one group is complete, by its own word and the writer's.</summary>
-    private bool SegmentIsComplete(int group) => Segment(group)?.State == "complete" && !Lagging.Contains(group);
+    private bool SegmentIsComplete(int group) => Segment(group)?.State == SegmentStates.Complete && !Lagging.Contains(group);
 
 
     /// <summary>Whether the segment of a group takes log.</summary>
     /// <param name="group">The group.</param>
     /// <param name="isNew">Whether no writer has opened the volume yet: then the segments still wait to join it.</param>
-    public bool TakesLog(int group, bool isNew) => IsReady && (Segment(group)?.State is "complete" or "behind" || (isNew && Segment(group)?.State == "repairing"));
+    public bool TakesLog(int group, bool isNew) => IsReady && (Segment(group)?.State is SegmentStates.Complete or SegmentStates.Behind || (isNew && Segment(group)?.State == SegmentStates.Repairing));
 }

@@ -19,6 +19,6 @@ internal static class DrainPlan
         var cannotReturn = draft.Copies.Any(c => c.Pod?.Trouble() is { Reason: "Unschedulable" } && draft.SomeNodeIsCordoned);
 
         // The budget counts the pods of an earlier volume too, from which pages are still copied.
-        return (cannotReturn ? draft.Shape.Write : draft.Shape.Copies - 1) + draft.OtherStoragePods.Count(p => !p.IsTerminating());
+        return (cannotReturn ? draft.Shape.WriteQuorum : draft.Shape.Copies - 1) + draft.OtherStoragePods.Count(p => !p.IsTerminating());
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using k8s.Models;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning;
 

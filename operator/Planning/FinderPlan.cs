@@ -1,5 +1,7 @@
 using Redoubt.Control.Resources;
+using Redoubt.Control.Restores;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
 
@@ -13,7 +15,7 @@ internal static class FinderPlan
     /// <param name="restore">What is looked for.</param>
     /// <param name="blocks">Whether the cluster cannot get on without.</param>
     /// <returns>Null while there is no answer; the plan says why.</returns>
-    public static FoundMoment? Find(PlanDraft draft, RestoreSpec restore, bool blocks)
+    public static LocatedTarget? Find(PlanDraft draft, RestoreSpec restore, bool blocks)
     {
         string field = blocks || draft.IsFollowing ? "spec.bootstrap.restore" : "spec.restoreTo";
         var wanted = ObjectStoreParts.Finder(draft.Cluster, restore, draft.Snapshot.Options.RunAsUser, draft.StorageImage);
@@ -43,7 +45,7 @@ internal static class FinderPlan
         {
             draft.Problems.Add(new Problem(trouble.Reason, trouble.Message, blocks));
         }
-        else if (pod.Ended() is { ExitCode: 0 } answer && FoundMoment.Read(answer.Message) is { } found)
+        else if (pod.Ended() is { ExitCode: 0 } answer && LocatedTarget.TryParse(answer.Message) is { } found)
         {
             return found;
         }
@@ -64,6 +66,10 @@ internal static class FinderPlan
 
         return null;
     }
+
+    /// <summary>What the resource's status keeps of an answer.</summary>
+    public static RestoreStatus StatusOf(LocatedTarget found) =>
+        new() { VolumeId = found.Volume, Lsn = found.Lsn, Time = found.Time, Base = new Lsn(found.Archive.Base).ToString() };
 
     /// <summary>The sentence of before out of a condition, which may hold others too.</summary>
     private static string? Before(string? message, string end) =>

@@ -1,4 +1,5 @@
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
@@ -55,7 +56,7 @@ internal static class FollowPlan
     {
         if (draft.Restore!.Until is not { } until)
         {
-            var archive = new RestoreSpec { ObjectStore = draft.Spec.Bootstrap.Restore!.ObjectStore, VolumeId = draft.Restore.VolumeId };
+            var archive = new RestoreSpec { ObjectStore = draft.Origin.Store!, VolumeId = draft.Restore.VolumeId };
             if (FinderPlan.Find(draft, archive, blocks: false) is { } end)
             {
                 draft.Restore = draft.Restore.With(r => r.Until = end.Lsn);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
@@ -20,7 +21,7 @@ internal static class InPlacePlan
     private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// The cluster as the builders are to see it: with the groups that its volume has, and made from the moment that it was put back to, whatever it began with. Claims tell which volume is the
+    /// The cluster as the builders are to see it: with the groups and the generation that its volume has. Claims tell which volume is the
     /// newest when the status was lost with the cluster's object.
     /// </summary>
     public static ClusterSnapshot View(ClusterSnapshot snapshot)
@@ -47,13 +48,7 @@ internal static class InPlacePlan
             return snapshot with { Cluster = seen };
         }
 
-        seen.Spec.Bootstrap = new BootstrapSpec
-        {
-            InitDb = seen.Spec.Bootstrap.InitDb,
-            Restore = restore.ObjectStore is { } store ? new RestoreSpec { ObjectStore = store } : null,
-            Snapshot = restore.ObjectStore is null ? new SnapshotSourceSpec { Name = restore.Id } : null,
-        };
-        return snapshot with { Cluster = seen, SourceCluster = restore.ObjectStore is null ? Earlier(cluster, restore.VolumeId, restore.StorageGeneration, snapshot.Claims) : null };
+        return snapshot with { Cluster = seen, SourceCluster = VolumeOrigin.Of(seen) is VolumeOrigin.Snapshot ? Earlier(cluster, restore.VolumeId, restore.StorageGeneration, snapshot.Claims) : null };
     }
 
     /// <summary>A cluster as it was with a volume that it had before; as it is when it has that one now, or has it no more.</summary>
@@ -184,7 +179,7 @@ internal static class InPlacePlan
     /// <summary>Looks after volumes that the cluster had before: those that pages are copied from run, the others lie still, and one without any snapshot goes.</summary>
     public static void KeepEarlier(PlanDraft draft)
     {
-        var sources = draft.Snapshot.CopiedByOthers.Concat(draft.Restore is { Copied: false, Id: not null, ObjectStore: null } own ? [own] : [])
+        var sources = draft.Snapshot.CopiedByOthers.Concat(draft is { Origin: VolumeOrigin.Snapshot { IsInPlace: true }, Restore: { Copied: false } own } ? [own] : [])
             .Where(r => r.VolumeId != draft.VolumeId).DistinctBy(r => r.VolumeId).Select(r => Earlier(draft.Cluster, r.VolumeId, r.StorageGeneration, draft.Snapshot.Claims)).ToList();
         foreach (var pod in draft.OtherStoragePods.Where(p => sources.All(s => Names.StorageGeneration(s) != Generation(draft, p.Metadata))))
         {
@@ -261,7 +256,7 @@ internal static class InPlacePlan
             return null;
         }
 
-        var moment = found.ToStatus();
+        var moment = FinderPlan.StatusOf(found);
         moment.ObjectStore = store;
         return moment;
     }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using k8s.Models;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
@@ -35,7 +36,7 @@ internal static class ParametersPlan
     public static IReadOnlyList<RejectedParameter>? Rejected(PlanDraft draft, PodReport? report)
     {
         var own = ParameterText.Of(draft.Spec.Postgres).Rejected;
-        if (report is { IsReachable: true, Compute: { } compute } && IsAboutThese(draft, compute) && (compute.ParametersRejected is not null || compute.State == "ready"))
+        if (report is { IsReachable: true, Compute: { } compute } && IsAboutThese(draft, compute) && (compute.ParametersRejected is not null || compute.State == ProcessStates.Ready))
         {
             return [.. own, .. compute.ParametersRejected ?? []];
         }

@@ -14,7 +14,7 @@ internal static class PlacementPlan
         }
 
         var crowded = draft.Copies.GroupBy(c => c.Pod!.Spec.NodeName).MaxBy(g => g.Count())!;
-        if (crowded.Count() > draft.Shape.Copies - draft.Shape.Write)
+        if (crowded.Count() > draft.Shape.Copies - draft.Shape.WriteQuorum)
         {
             draft.Problems.Add(new Problem(
                 "Placement",

@@ -1,7 +1,10 @@
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Runtime;
+using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning;
 
@@ -14,7 +17,7 @@ public sealed class PlanDraft
     public PlanDraft(ClusterSnapshot snapshot)
     {
         Snapshot = snapshot;
-        Shape = QuorumShape.For(Spec.Storage.Copies);
+        Shape = VolumeShape.ForCopies(Spec.Storage.Copies) with { Groups = Spec.Storage.Groups };
         nodes = snapshot.Nodes.ToDictionary(n => n.Metadata.Name);
         nodeNames = [.. nodes.Keys];
 
@@ -69,7 +72,10 @@ public sealed class PlanDraft
 
     /// <summary>Storage pods of volumes that the cluster had before.</summary>
     public IEnumerable<V1Pod> OtherStoragePods => Snapshot.Pods.Where(p => p.Role() == Names.Storage && !IsHere(p.Metadata.Name));
-    public QuorumShape Shape { get; }
+    public VolumeShape Shape { get; }
+
+    /// <summary>What the current volume begins with.</summary>
+    public VolumeOrigin Origin => VolumeOrigin.Of(Cluster);
     public int Groups => Spec.Storage.Groups;
     public string VolumeId { get; }
     public IReadOnlyList<string> KnownZones { get; }
@@ -143,7 +149,7 @@ public sealed class PlanDraft
 
     /// <summary>Whether the primary's pod is, or is about to be, a replica that becomes it.</summary>
     public bool IsPromoting => Primary is not null && !IsFollowing
-        && (Replicas.Any(r => r.Metadata.Name == Primary) || Snapshot.Reports.GetValueOrDefault(Primary)?.Compute?.Role == "replica");
+        && (Replicas.Any(r => r.Metadata.Name == Primary) || Snapshot.Reports.GetValueOrDefault(Primary)?.Compute?.Role == ProcessRoles.Replica);
 
     /// <summary>Changed by <see cref="ImageFallback"/>: what last served, and the image that the spec names and that is of no use.</summary>
     public ComputeImages? LastGoodComputeImages { get; set; }
@@ -157,7 +163,7 @@ public sealed class PlanDraft
 
     /// <summary>Groups with fewer segments that take log than a write quorum, with their number.</summary>
     public IEnumerable<(int Group, int Count)> GroupsWithoutWriteQuorum() =>
-        Enumerable.Range(0, Groups).Select(g => (Group: g, Count: Copies.Count(c => c.TakesLog(g, !WasOpened) || Remembered(c, g) is "complete" or "behind"))).Where(g => g.Count < Shape.Write);
+        Enumerable.Range(0, Groups).Select(g => (Group: g, Count: Copies.Count(c => c.TakesLog(g, !WasOpened) || Remembered(c, g) is SegmentStates.Complete or SegmentStates.Behind))).Where(g => g.Count < Shape.WriteQuorum);
 
     /// <summary>
     /// The state of a segment in the old status, while its ready pod has not been asked yet: an operator that has just started

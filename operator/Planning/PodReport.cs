@@ -1,3 +1,4 @@
+using Redoubt.Control.Status;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
@@ -18,7 +19,7 @@ public sealed record PodReport(StorageReport? Storage, ComputeReport? Compute, D
     /// </summary>
     public IEnumerable<(string Name, int Group)> Lagging()
     {
-        if (!IsReachable || Compute is not { State: "ready", Segments: { } segments })
+        if (!IsReachable || Compute is not { State: ProcessStates.Ready, Segments: { } segments })
         {
             yield break;
         }

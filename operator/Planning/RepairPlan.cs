@@ -24,13 +24,13 @@ internal static class RepairPlan
     {
         var others = draft.Copies.Where(c => c.Index != copy.Index).ToList();
         int complete = others.Count(c => c.IsComplete(draft.Groups));
-        return !draft.CopyGoes && draft.Shape.Copies > 1 && complete >= (copy.IsReady ? others.Count : draft.Shape.Write);
+        return !draft.CopyGoes && draft.Shape.Copies > 1 && complete >= (copy.IsReady ? others.Count : draft.Shape.WriteQuorum);
     }
 
     /// <summary>Why the volume of a copy is of no use for good; null while it is, or may be again.</summary>
     public static string? Finding(PlanDraft draft, CopyState copy)
     {
-        if (copy.Answers && copy.Report!.Storage!.Segments.Any(s => s.IsQuarantined))
+        if (copy.Answers && copy.Report!.Storage!.Segments.Any(s => s.Quarantined))
         {
             return $"the disk of {copy.Name} gives back other bytes than were written";
         }

@@ -1,9 +1,10 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Control.Replicas;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
-using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
 
@@ -14,7 +15,7 @@ namespace Redoubt.Operator.Planning;
 internal static class ReplicaPlan
 {
     /// <summary>Beyond this a replica is left out for those who read, and below half of it taken in again.</summary>
-    private const double MostLagMs = 10_000;
+    private const double MostLagMs = ReplicaChoice.MaxReadLagMs;
 
     /// <summary>So long a planned restart of the primary waits for a replica that could take over.</summary>
     private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(60);
@@ -58,11 +59,9 @@ internal static class ReplicaPlan
     }
 
     /// <summary>The one that takes over best: the one that was asked for, as the spec wants it, on a node that stays, and with the most of the log. Null when none can.</summary>
-    public static V1Pod? Successor(PlanDraft draft) => Living(draft)
-        .Where(p => CanTakeOver(draft, p))
-        .OrderByDescending(p => IsAsked(draft, p)).ThenBy(p => IsOutdated(draft, p)).ThenBy(p => draft.IsCordoned(p))
-        .ThenByDescending(p => Lsn.TryParse(Report(draft, p)?.Compute?.ReplayLsn, out var lsn) ? lsn.Value : 0)
-        .FirstOrDefault();
+    public static V1Pod? Successor(PlanDraft draft) => ReplicaChoice.ForPromotion(
+        Living(draft).Where(p => CanTakeOver(draft, p)),
+        p => new ReplicaCandidate(Report(draft, p)?.Compute, IsAsked(draft, p), IsOutdated(draft, p), draft.IsCordoned(p)));
 
     /// <summary>
     /// Whether the primary stays until a replica can take over from it that is as the spec wants it: replicas restart first. That is also the order in which
@@ -94,7 +93,7 @@ internal static class ReplicaPlan
 
     /// <summary>A starved machine lets a probe or a question time out now and then: one of both is enough.</summary>
     private static bool CanTakeOver(PlanDraft draft, V1Pod pod) => !draft.IsFollowing && draft.NodeTrouble(pod) is null
-        && Report(draft, pod) switch { null => pod.IsReady(), { Compute: { State: "ready", Role: "replica" } } r => r.IsReachable || pod.IsReady(), _ => false };
+        && Report(draft, pod) switch { null => pod.IsReady(), { Compute: { State: ProcessStates.Ready, Role: ProcessRoles.Replica } } r => r.IsReachable || pod.IsReady(), _ => false };
 
     /// <summary>What the status says of each.</summary>
     public static IList<ReplicaStatus> Status(PlanDraft draft) =>
@@ -106,7 +105,7 @@ internal static class ReplicaPlan
             {
                 Name = pod.Metadata.Name,
                 Node = pod.Spec?.NodeName,
-                State = report is { IsReachable: false } ? "unreachable" : !pod.IsReady() ? "starting" : pod.Metadata.Label(Names.FreshLabel) == "no" ? "lagging" : "ready",
+                State = report is { IsReachable: false } ? ProcessStates.Unreachable : !pod.IsReady() ? ProcessStates.Starting : pod.Metadata.Label(Names.FreshLabel) == "no" ? ProcessStates.Lagging : ProcessStates.Ready,
                 ReplayLsn = report?.Compute?.ReplayLsn,
                 LagBytes = report?.Compute?.LagBytes,
                 LagMs = (long?)report?.Compute?.LagMs,

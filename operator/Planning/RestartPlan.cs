@@ -1,4 +1,5 @@
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning;
 
@@ -19,7 +20,7 @@ internal static class RestartPlan
             return told; // an epoch that is new by itself is that of a new primary
         }
 
-        var reopened = report.State == "ready" && draft.OldStatus.Epoch is { } before && report.Epoch > before
+        var reopened = report.State == ProcessStates.Ready && draft.OldStatus.Epoch is { } before && report.Epoch > before
             && draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         if (reopened || words != told)
         {

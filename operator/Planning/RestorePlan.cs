@@ -1,5 +1,7 @@
-using System.Text.Json;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Restores;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Wal;
 
@@ -17,12 +19,12 @@ internal static class RestorePlan
     /// <returns>Whether storage may start.</returns>
     public static bool Plan(PlanDraft draft)
     {
-        if (draft.Spec.Bootstrap is { Restore: null, Snapshot: null })
+        if (draft.Origin is VolumeOrigin.New)
         {
             return true;
         }
 
-        if (draft.Spec.Bootstrap.Restore?.Follow == true && draft.OldStatus.Restore is null && draft.Claims.Count > 0)
+        if (draft.Origin is VolumeOrigin.Following && draft.OldStatus.Restore is null && draft.Claims.Count > 0)
         {
             return TakeFollower(draft);
         }
@@ -31,19 +33,23 @@ internal static class RestorePlan
         draft.Restore = draft.OldStatus.Restore ?? (draft.VolumeId == draft.Cluster.Metadata.Uid || draft.Claims.Count == 0 ? null : new RestoreStatus { VolumeId = draft.VolumeId, Copied = true });
         if (draft.Restore is null)
         {
-            if (draft.Spec.Bootstrap.Snapshot is { } snapshot)
+            switch (draft.Origin)
             {
-                Take(draft, snapshot.Name);
-            }
-            else if (FinderPlan.Find(draft, draft.Spec.Bootstrap.Restore!, blocks: true) is { } found)
-            {
-                Take(draft, found);
+                case VolumeOrigin.Snapshot snapshot:
+                    Take(draft, snapshot.Name);
+                    break;
+                case VolumeOrigin.Archive archive:
+                    Take(draft, archive.Source);
+                    break;
+                case VolumeOrigin.Following following:
+                    Take(draft, following.Source);
+                    break;
             }
 
             return false;
         }
 
-        if (!draft.Restore.Copied && draft.Copies.All(c => c.IsComplete(draft.Groups) && Enumerable.Range(0, draft.Groups).All(g => c.Segment(g)!.Copying is null)))
+        if (!draft.Restore.Copied && draft.Copies.All(c => c.IsComplete(draft.Groups) && Enumerable.Range(0, draft.Groups).All(g => c.Segment(g)!.Hydrating is null)))
         {
             draft.Restore = draft.Restore.With(r => r.Copied = true);
             draft.Event("Restored", draft.IsFollowing ? $"All pages are copied; the cluster goes on following {SourceOf(draft)}" : $"All pages are copied; the cluster needs {SourceOf(draft)} no more");
@@ -64,11 +70,16 @@ internal static class RestorePlan
     /// <summary>How far the copying of pages is, in words; null: there is none.</summary>
     public static string? Progress(PlanDraft draft)
     {
-        var copying = draft.Copies.SelectMany(c => Enumerable.Range(0, draft.Groups).Select(g => c.Segment(g)?.Copying)).OfType<CopyingReport>().ToList();
+        var copying = draft.Copies.SelectMany(c => Enumerable.Range(0, draft.Groups).Select(g => c.Segment(g)?.Hydrating)).OfType<HydrationReport>().ToList();
         return copying.Count == 0 ? null : $"pages are being copied from {SourceOf(draft)}";
     }
 
-    public static string? SourceOf(PlanDraft draft) => draft.Spec.Bootstrap.Restore?.ObjectStore.Url ?? (draft.Restore?.Id is null ? draft.Restore?.Cluster : "its earlier volume");
+    public static string? SourceOf(PlanDraft draft) => draft.Origin switch
+    {
+        VolumeOrigin.Snapshot { IsInPlace: true } => "its earlier volume",
+        VolumeOrigin.Snapshot => draft.Restore?.Cluster,
+        var origin => origin.Store?.Url,
+    };
 
     /// <summary>
     /// Volumes that a cluster left which followed an archive. Whether it was promoted, they do not tell: going on with the archive would spoil them if it was, and becoming the primary would be a promotion
@@ -91,12 +102,12 @@ internal static class RestorePlan
         return false;
     }
 
-    private static void Take(PlanDraft draft, FoundMoment found)
+    private static void Take(PlanDraft draft, RestoreSpec source)
     {
-        if (!Differs(draft, "The archive is", found.PgVersion, found.Groups))
+        if (FinderPlan.Find(draft, source, blocks: true) is { } found && !Differs(draft, "The archive is", found.PgVersion, found.Groups))
         {
-            draft.Restore = found.ToStatus();
-            draft.Restore.Follows = draft.Spec.Bootstrap.Restore!.Follow == true ? true : null;
+            draft.Restore = FinderPlan.StatusOf(found);
+            draft.Restore.Follows = draft.Origin is VolumeOrigin.Following ? true : null;
             Begin(draft);
         }
     }
@@ -142,23 +153,20 @@ internal static class RestorePlan
     }
 
     /// <summary>What storage reads (docs/processes.md); null: the source is gone.</summary>
-    private static string? FileOf(PlanDraft draft)
+    private static RestoreDocument? FileOf(PlanDraft draft)
     {
         var status = draft.Restore!;
         if (status.Copied)
         {
-            return JsonSerializer.Serialize(new { volume = status.VolumeId, done = true });
+            return RestoreDocument.Finished(status.VolumeId);
         }
 
-        if (draft.Spec.Bootstrap.Restore is { } restore)
+        return draft.Origin switch
         {
-            var (url, keyFile) = ObjectStoreParts.Source(restore.ObjectStore);
-            return JsonSerializer.Serialize(new { volume = status.VolumeId, archive = new { url, keyFile, @base = Lsn.Parse(status.Base!).Value, at = Lsn.Parse(status.Lsn).Value } });
-        }
-
-        return draft.Snapshot.SourceCluster is not { } source || source.Status?.VolumeId != status.VolumeId ? null : JsonSerializer.Serialize(new
-        {
-            volume = status.VolumeId, pin = status.Pin, snapshot = draft.Spec.Bootstrap.Snapshot!.Name, segments = PodParts.Endpoints(source), tlsDir = ObjectStoreParts.SourceFolder, groups = source.Spec.Storage.Groups,
-        });
+            { Store: { } store } => RestoreDocument.FromArchive(status.VolumeId, ObjectStoreParts.Point(store, Lsn.Parse(status.Base!), Lsn.Parse(status.Lsn))),
+            VolumeOrigin.Snapshot snapshot when draft.Snapshot.SourceCluster is { } source && source.Status?.VolumeId == status.VolumeId => RestoreDocument.FromSnapshot(
+                status.VolumeId, status.Pin, snapshot.Name, PodParts.Endpoints(source), ObjectStoreParts.SourceFolder, source.Spec.Storage.Groups),
+            _ => null,
+        };
     }
 }

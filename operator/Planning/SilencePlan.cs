@@ -21,7 +21,7 @@ internal static class SilencePlan
     public static bool IsOver(PlanDraft draft, V1Pod pod)
     {
         if (draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name) is not { UnreachableSince: { } since, Compute: not null }
-            || draft.Copies.Count(c => c.Answers) < draft.Shape.Write)
+            || draft.Copies.Count(c => c.Answers) < draft.Shape.WriteQuorum)
         {
             return false;
         }

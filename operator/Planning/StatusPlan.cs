@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Operator.Planning;
@@ -11,11 +12,11 @@ internal static class StatusPlan
     public static ClusterPlan Finish(PlanDraft draft)
     {
         var segments = Segments(draft);
-        var complete = segments.Count(s => s.State == "complete");
+        var complete = segments.Count(s => s.State == SegmentStates.Complete);
         var primaryPod = draft.ComputePods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
         var report = draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
         var deleting = draft.Cluster.Metadata.DeletionTimestamp is not null;
-        var ready = !deleting && primaryPod is not null && primaryPod.IsReady() && !draft.IsPromoting && (report?.State is null or "ready");
+        var ready = !deleting && primaryPod is not null && primaryPod.IsReady() && !draft.IsPromoting && (report?.State is null or ProcessStates.Ready);
         var restart = RestartPlan.Tell(draft, report);
         var rejected = ParametersPlan.Rejected(draft, draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary));
         if (!deleting)
@@ -36,9 +37,9 @@ internal static class StatusPlan
         var lacking = draft.GroupsWithoutWriteQuorum().ToList();
         conditions.Set(ConditionTypes.WriteQuorum, lacking.Count == 0, lacking.Count == 0 ? "QuorumReached" : "QuorumMissing", lacking.Count == 0
             ? "Every group has a write quorum"
-            : string.Join("; ", lacking.Select(l => $"group {l.Group} has {l.Count} of the {draft.Shape.Write} segments that a commit needs")));
+            : string.Join("; ", lacking.Select(l => $"group {l.Group} has {l.Count} of the {draft.Shape.WriteQuorum} segments that a commit needs")));
 
-        var bad = segments.Where(s => s.State != "complete").ToList();
+        var bad = segments.Where(s => s.State != SegmentStates.Complete).ToList();
         conditions.Set(ConditionTypes.StorageHealthy, bad.Count == 0, bad.Count == 0 ? "AllComplete" : "SegmentsIncomplete", bad.Count == 0
             ? "All segments are complete" + ZoneRemark(draft)
             : "Not complete: " + string.Join(", ", bad.Select(s => $"{s.Name} {(draft.Groups > 1 ? $"group {s.Group} " : "")}({s.State})")));
@@ -93,7 +94,7 @@ internal static class StatusPlan
             Service = Names.ReadWriteService(draft.Name),
             Replicas = replicas.Count,
             Selector = string.Join(',', Names.Selector(draft.Name, Names.Replica).Select(l => $"{l.Key}={l.Value}")),
-            ReplicasReady = $"{replicas.Count(r => r.State is "ready" or "lagging")}/{draft.Spec.Replicas}",
+            ReplicasReady = $"{replicas.Count(r => r.State is ProcessStates.Ready or ProcessStates.Lagging)}/{draft.Spec.Replicas}",
             ReplicaPods = replicas.Count > 0 ? replicas : null,
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
@@ -125,11 +126,11 @@ internal static class StatusPlan
 
     private static string State(PlanDraft draft, CopyState copy, int group, SegmentReport? segment) => copy switch
     {
-        { Pod: null } => draft.WasOpened ? "missing" : "starting",
-        { Report: { UnreachableSince: not null, Storage: not null } } when copy.Pod!.IsReady() => "unreachable",
-        { IsReady: false } => segment?.State == "failed" ? "failed" : "starting",
-        _ when segment is { State: "complete" } && copy.Lagging.Contains(segment.Group) => "behind",
-        _ => segment?.State ?? draft.Remembered(copy, group) ?? "starting",
+        { Pod: null } => draft.WasOpened ? SegmentStates.Missing : SegmentStates.Starting,
+        { Report: { UnreachableSince: not null, Storage: not null } } when copy.Pod!.IsReady() => SegmentStates.Unreachable,
+        { IsReady: false } => segment?.State == SegmentStates.Failed ? SegmentStates.Failed : SegmentStates.Starting,
+        _ when segment is { State: SegmentStates.Complete } && copy.Lagging.Contains(segment.Group) => SegmentStates.Behind,
+        _ => segment?.State ?? draft.Remembered(copy, group) ?? SegmentStates.Starting,
     };
 
     private static void Activities(PlanDraft draft, bool ready, int complete, int all, ComputeReport? report)
@@ -156,7 +157,7 @@ internal static class StatusPlan
         if (rejected is { Count: > 0 })
         {
             // A new cluster has no set that was ever in force, and waits for one.
-            draft.Problems.Add(new Problem("ParametersInvalid", RejectionSentence(rejected), Blocks: report?.State == "failed"));
+            draft.Problems.Add(new Problem("ParametersInvalid", RejectionSentence(rejected), Blocks: report?.State == ProcessStates.Failed));
         }
 
         if (!string.IsNullOrEmpty(report?.AdministrationProblem))
@@ -188,34 +189,34 @@ internal static class StatusPlan
     {
         if (draft.Cluster.Metadata.DeletionTimestamp is not null)
         {
-            return draft.Problems.Count > 0 ? Phases.Of("Deleting", draft.Problems[0].Reason) : "Deleting";
+            return draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Deleting, draft.Problems[0].Reason) : ClusterPhases.Deleting;
         }
 
         var upgrade = draft.Activities.FirstOrDefault(a => a.StartsWith("Upgrading storage", StringComparison.Ordinal));
         if (ready)
         {
-            return draft.Problems.FirstOrDefault(p => p.Reason is not ("Placement" or "CopySlow")) is { } problem ? Phases.Of("Degraded", problem.Reason)
-                : upgrade is not null ? "Upgrading" + upgrade["Upgrading storage".Length..].Replace(" pods done", "", StringComparison.Ordinal)
-                : incomplete ? Phases.Of("Degraded", "SegmentsIncomplete")
-                : draft.Problems.Count > 0 ? Phases.Of("Degraded", draft.Problems[0].Reason)
-                : draft.IsFollowing ? "Following"
-                : "Ready";
+            return draft.Problems.FirstOrDefault(p => p.Reason is not ("Placement" or "CopySlow")) is { } problem ? Phases.Of(ClusterPhases.Degraded, problem.Reason)
+                : upgrade is not null ? ClusterPhases.Upgrading + upgrade["Upgrading storage".Length..].Replace(" pods done", "", StringComparison.Ordinal)
+                : incomplete ? Phases.Of(ClusterPhases.Degraded, "SegmentsIncomplete")
+                : draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Degraded, draft.Problems[0].Reason)
+                : draft.IsFollowing ? ClusterPhases.Following
+                : ClusterPhases.Ready;
         }
 
         if (Hindrance(draft) is { } hindrance && (hindrance.Blocks || !LacksQuorum(draft)))
         {
-            return Phases.Of(draft.WasOpened ? "Unavailable" : "Waiting", hindrance.Reason);
+            return Phases.Of(draft.WasOpened ? ClusterPhases.Unavailable : ClusterPhases.Waiting, hindrance.Reason);
         }
 
         if (LacksQuorum(draft))
         {
-            return "Unavailable: quorum";
+            return $"{ClusterPhases.Unavailable}: quorum";
         }
 
-        return draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? "Restoring"
-            : draft.WasOpened ? "Recovering"
-            : draft.Primary is not null ? "Starting"
-            : $"Creating ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";
+        return draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
+            : draft.WasOpened ? ClusterPhases.Recovering
+            : draft.Primary is not null ? ClusterPhases.Starting
+            : $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";
     }
 
     private static bool LacksQuorum(PlanDraft draft) => draft.WasOpened && draft.GroupsWithoutWriteQuorum().Any();
@@ -245,7 +246,7 @@ internal static class StatusPlan
 
         if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().FirstOrDefault() is { Count: var count } lacking && lacking != default)
         {
-            return $"Unavailable: {count} of the {draft.Shape.Write} storage segments that a commit needs";
+            return $"Unavailable: {count} of the {draft.Shape.WriteQuorum} storage segments that a commit needs";
         }
 
         return draft.Activities.FirstOrDefault() ?? "Creating";
@@ -254,7 +255,7 @@ internal static class StatusPlan
     /// <summary>The problem that keeps the cluster from getting on: any that blocks, or any at all while storage is short of a write quorum.</summary>
     private static Problem? Hindrance(PlanDraft draft) =>
         draft.Problems.FirstOrDefault(p => p.Blocks)
-        ?? (draft.Copies.Count(c => c.IsReady) < draft.Shape.Write ? draft.Problems.FirstOrDefault() : null);
+        ?? (draft.Copies.Count(c => c.IsReady) < draft.Shape.WriteQuorum ? draft.Problems.FirstOrDefault() : null);
 
     private static string ReasonNotReady(PlanDraft draft, bool deleting) =>
         deleting ? "Deleting"

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
@@ -144,7 +145,7 @@ internal static class StoragePlan
         {
             PendingPlan.Check(draft, pod, copy.Claim);
         }
-        else if (copy.Answers && copy.Report!.Storage!.Segments.FirstOrDefault(s => s.State == "failed") is { } failed)
+        else if (copy.Answers && copy.Report!.Storage!.Segments.FirstOrDefault(s => s.State == SegmentStates.Failed) is { } failed)
         {
             draft.Problems.Add(new Problem("SegmentFailed", $"{copy.Name} group {failed.Group} has failed: {failed.Message}"));
         }

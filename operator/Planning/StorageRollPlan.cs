@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning;
 
@@ -44,8 +45,8 @@ internal static class StorageRollPlan
     private static bool AwaitsConfiguration(PlanDraft draft, CopyState copy)
     {
         var segments = Enumerable.Range(0, draft.Groups).Select(copy.Segment).ToList();
-        int learners = segments.Count(s => s is { State: "repairing", Membership: "learner" });
-        return copy.IsReady && learners > 0 && learners + segments.Count(s => s?.State == "complete") == draft.Groups
+        int learners = segments.Count(s => s is { State: SegmentStates.Repairing, Membership: MembershipStates.Learner });
+        return copy.IsReady && learners > 0 && learners + segments.Count(s => s?.State == SegmentStates.Complete) == draft.Groups
             && draft.Copies.Any(c => c.Segment(0) is { Membership: null });
     }
 }

@@ -3,7 +3,9 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
@@ -43,7 +45,7 @@ public sealed class ClusterReconciler(
         using var activity = Tracing.StartActivity("reconcile");
         activity?.SetTag("redoubt.cluster", key.ToString());
         var pods = caches.Pods.OwnedBy(key);
-        var source = cluster.Spec.Bootstrap.Snapshot is { } from ? caches.Snapshots.Get(new ObjectKey(key.Namespace, from.Name)) : null;
+        var source = VolumeOrigin.Of(cluster) is VolumeOrigin.Snapshot { IsInPlace: false } from ? caches.Snapshots.Get(new ObjectKey(key.Namespace, from.Name)) : null;
         var snapshot = new ClusterSnapshot
         {
             SourceSnapshot = source,
@@ -180,19 +182,17 @@ public sealed class ClusterReconciler(
         expectations.Forget(key);
         caches.ForgetSecrets(key);
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);
-        foreach (var state in SegmentStates)
+        foreach (var state in SegmentStates.All)
         {
             metrics.ClusterSegments.RemoveLabelled(key.Namespace, key.Name, state);
         }
     }
 
-    private static readonly string[] SegmentStates = ["complete", "behind", "repairing", "failed", "starting", "missing", "unreachable"];
-
     private void Measure(ObjectKey key, DatabaseClusterStatus status)
     {
         var ready = status.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         metrics.ClusterReady.WithLabels(key.Namespace, key.Name).Set(ready ? 1 : 0);
-        foreach (var state in SegmentStates)
+        foreach (var state in SegmentStates.All)
         {
             metrics.ClusterSegments.WithLabels(key.Namespace, key.Name, state).Set(status.Segments?.Count(s => s.State == state) ?? 0);
         }

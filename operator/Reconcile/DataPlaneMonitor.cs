@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json;
 using k8s.Models;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 
@@ -52,7 +53,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             wanted[id] = target;
 
             // Clients wait for a replica that becomes the primary.
-            target.Period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == "replica" ? Hurried : busy ? Busy : Quiet;
+            target.Period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
         }
 
         if (clusters.TryRemove(cluster, out var before))
@@ -152,8 +153,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             limit.CancelAfter(TimeSpan.FromSeconds(2));
             if (target.IsCompute)
             {
-                var compute = await http.GetFromJsonAsync<ComputeReport>(target.Address, limit.Token);
-                if (compute is { State: "failed", Message.Length: > 0 })
+                var compute = await http.GetFromJsonAsync(target.Address, StatusJson.Compute, limit.Token);
+                if (compute is { State: ProcessStates.Failed, Message.Length: > 0 })
                 {
                     // It starts again within a second, and what it said is gone then.
                     target.LastFailure = compute.Message;
@@ -164,7 +165,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             }
             else
             {
-                var storage = await http.GetFromJsonAsync<StorageReport>(target.Address, limit.Token);
+                var storage = await http.GetFromJsonAsync(target.Address, StatusJson.Storage, limit.Token);
                 target.Report = new PodReport(storage, null, null, AckMs: target.Acks.Milliseconds);
             }
 
@@ -205,7 +206,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     {
         null => "",
         { Compute: { } c } => $"{report.IsReachable} {c.Role} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {c.AdministrationProblem} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.State} {g.Message} {g.Copying is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base}")),
+        { Storage: { } s } => $"{report.IsReachable} {s.State} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base}")),
         _ => "unreachable",
     };
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
@@ -51,7 +52,7 @@ public sealed class MembershipController(
         var segments = reports.Where(r => r is { IsReachable: true }).SelectMany(r => r!.Storage?.Segments ?? []).ToList();
 
         // A lost record is rebuilt at once: that needs a write quorum, which may be gone by the time a disk has to be replaced.
-        return segments.Exists(s => s.Membership is not null && (s.Membership != "member" || !hasRecord))
+        return segments.Exists(s => s.Membership is not null && (s.Membership != MembershipStates.Member || !hasRecord))
             || segments.DistinctBy(s => s.Generation).Count() > 1;
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
@@ -113,7 +114,7 @@ public sealed class ObjectCaches
         {
             var snapshot = ObjectKey.Of((now ?? old)!);
             clusterChanged(new ObjectKey(snapshot.Namespace, (now ?? old)!.Spec.Cluster));
-            foreach (var waiting in Clusters.All.Where(c => c.Spec.Bootstrap.Snapshot?.Name == snapshot.Name && c.Metadata.NamespaceProperty == snapshot.Namespace && c.Status?.Restore is null))
+            foreach (var waiting in Clusters.All.Where(c => VolumeOrigin.Of(c) is VolumeOrigin.Snapshot from && from.Name == snapshot.Name && c.Metadata.NamespaceProperty == snapshot.Namespace && c.Status?.Restore is null))
             {
                 clusterChanged(ObjectKey.Of(waiting));
             }

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Reconcile;
@@ -180,7 +181,7 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         catch (Exception e) when (e is RpcException or TlsFilesException)
         {
             compared.TryRemove(key, out _);
-            string why = e is RpcException rpc ? rpc.Status.Detail : e.Message;
+            string why = e is RpcException rpc ? rpc.Reason() : e.Message;
             foreach (var snapshot in left)
             {
                 await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, $"Storage of {key.Name} does not make it yet: {why}", view.Now), cancel);

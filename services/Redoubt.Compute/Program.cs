@@ -7,6 +7,7 @@ using Redoubt.Compute;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Http;
 using Redoubt.Compute.Life;
+using Redoubt.Control.Status;
 using Redoubt.Hosting;
 using Redoubt.Processes;
 
@@ -117,7 +118,7 @@ try
 }
 catch (Exception e)
 {
-    status.Set("failed", $"an error that nobody expected: {e.Message}");
+    status.Set(ProcessStates.Failed, $"an error that nobody expected: {e.Message}");
     logger.Unexpected(e);
     exitStatus = 1;
 }

@@ -1,3 +1,5 @@
+using Redoubt.Processes;
+
 namespace Redoubt.Protocol;
 
 /// <summary>How many copies a volume keeps and how many must answer. Fixed when the volume is made.</summary>
@@ -46,5 +48,5 @@ public readonly record struct VolumeShape(int Copies, int WriteQuorum, int ReadQ
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Copies} copies, write quorum {WriteQuorum}, read quorum {ReadQuorum}, {Groups} group(s)";
+    public override string ToString() => $"{Plural.Of(Copies, "copy", "copies")}, write quorum {WriteQuorum}, read quorum {ReadQuorum}, {Plural.Of(Groups, "group")}";
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Redoubt.Control.Environments;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
@@ -131,13 +132,13 @@ public sealed record StorageOptions
         var volume = VolumeSettings.Read(s);
         return new StorageOptions
         {
-            Name = s.Required("REDOUBT_NAME"),
+            Name = s.Required(Variables.Name),
             Volume = volume.Volume,
-            DataDir = Path.GetFullPath(s.Required("REDOUBT_DATA_DIR")),
-            Index = s.Number("REDOUBT_INDEX", 0, volume.Shape.Copies - 1),
-            Zone = s.Optional("REDOUBT_ZONE") ?? "",
-            Listen = s.EndPoint("REDOUBT_LISTEN"),
-            HttpListen = s.EndPoint("REDOUBT_HTTP_LISTEN"),
+            DataDir = Path.GetFullPath(s.Required(Variables.DataDir)),
+            Index = s.Number(Variables.Index, 0, volume.Shape.Copies - 1),
+            Zone = s.Optional(Variables.Zone) ?? "",
+            Listen = s.EndPoint(Variables.Listen),
+            HttpListen = s.EndPoint(Variables.HttpListen),
             Shape = volume.Shape,
             PgVersion = volume.PgVersion,
             Segments = [.. volume.Segments.Select(segment => segment.Address)],
@@ -152,15 +153,15 @@ public sealed record StorageOptions
             QuarantineAfter = s.Number("REDOUBT_QUARANTINE_AFTER", 0, 1000, 6),
             MaxConnections = s.Number("REDOUBT_MAX_CONNECTIONS", 16, 1 << 20, 4096),
             MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),
-            RestoreFile = s.Optional("REDOUBT_RESTORE_FILE"),
-            Archive = s.Optional("REDOUBT_ARCHIVE") is { } archive
-                ? new ArchiveOptions(archive, s.Optional("REDOUBT_ARCHIVE_KEY_FILE"))
+            RestoreFile = s.Optional(Variables.RestoreFile),
+            Archive = s.Optional(Variables.Archive) is { } archive
+                ? new ArchiveOptions(archive, s.Optional(Variables.ArchiveKeyFile))
                 {
                     BaseBytes = (long)s.Number("REDOUBT_ARCHIVE_BASE_MB", 1, 1 << 20, 256) << 20,
-                    Retention = TimeSpan.FromHours(s.Number("REDOUBT_ARCHIVE_RETENTION_HOURS", 0, 1 << 20, 0)),
+                    Retention = TimeSpan.FromHours(s.Number(Variables.ArchiveRetentionHours, 0, 1 << 20, 0)),
                 }.Validate()
                 : null,
-            Drills = s.Optional("REDOUBT_DRILLS") == "1",
+            Drills = s.Optional(Variables.Drills) == "1",
             JsonLogs = s.JsonLogs,
             OtlpEndpoint = Uri.TryCreate(s.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"), UriKind.Absolute, out var otlp) ? otlp : null,
         };

@@ -1,5 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Restores;
 using Redoubt.Storage.Restore;
 using Redoubt.Wal;
 

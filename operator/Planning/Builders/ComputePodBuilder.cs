@@ -1,4 +1,6 @@
 using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
@@ -131,7 +133,7 @@ public static class ComputePodBuilder
         }, spec.Compute.PodTemplate);
     }
 
-    private static bool Follows(DatabaseCluster cluster) => cluster.Spec.Bootstrap.Restore?.Follow == true;
+    private static bool Follows(DatabaseCluster cluster) => VolumeOrigin.Of(cluster) is VolumeOrigin.Following;
 
     private static V1DownwardAPIVolumeFile LabelFile(string path, string label) =>
         new() { Path = path, FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = $"metadata.labels['{label}']" } };
@@ -149,46 +151,42 @@ public static class ComputePodBuilder
         VolumeMounts = [PodParts.Mount(AgentVolume, "/agent")],
     };
 
-    /// <summary>Only what differs from the agent's own choice, which needs no telling.</summary>
-    private static IEnumerable<V1EnvVar> InitDb(InitDbSpec spec) =>
-        new (string Name, string? Value)[]
-        {
-            ("ENCODING", spec.Encoding == "UTF8" ? null : spec.Encoding), ("LOCALE", spec.Locale), ("PROVIDER", spec.LocaleProvider), ("PROVIDER_LOCALE", spec.ProviderLocale),
-        }
-        .Where(v => v.Value is not null).Select(v => PodParts.Env("REDOUBT_INITDB_" + v.Name, v.Value!));
-
     private static List<V1EnvVar> Env(DatabaseCluster cluster, string volumeId, ComputeImages images)
     {
         var spec = cluster.Spec;
         var prefetch = Math.Max(1, (long)(new ResourceQuantity(spec.Compute.PrefetchMemory).ToDecimal() / (1024 * 1024)));
+        var settings = new ComputeEnvironment
+        {
+            RoleFile = PodFolder + "/role",
+            FollowFile = Follows(cluster) ? PodFolder + "/follow" : null,
+            DataDir = "/var/lib/redoubt/data",
+            HttpListen = $"$(POD_IP):{Ports.ComputeHttp}",
+
+            // Where it is in an image that somebody else has built, agent.sh finds out.
+            PgBin = images.Agent is null ? $"/usr/lib/postgresql/{spec.Postgres.Version}/bin" : null,
+            Shim = AgentFolder + "/pgshim.so",
+            Port = Ports.Postgres,
+            ListenAddresses = "$(POD_IP),127.0.0.1",
+            ParametersFile = "/etc/redoubt/postgres/" + PostgresConfigBuilder.ParametersKey,
+            HbaFile = "/etc/redoubt/postgres/" + PostgresConfigBuilder.HbaKey,
+            ServerTlsDir = ServerTlsFolder,
+            SuperuserPasswordFile = "/etc/redoubt/superuser/password",
+            AppDatabase = spec.Database.Name,
+            AppUser = spec.Database.Owner,
+            AppPasswordFile = "/etc/redoubt/app/password",
+            DeclaredFile = "/etc/redoubt/postgres/" + PostgresConfigBuilder.DeclaredKey,
+            RolePasswordsDir = RolesFolder,
+            CacheSizeMb = prefetch,
+            DiskSizeFile = "/etc/redoubt/postgres/" + PostgresConfigBuilder.CacheSizeKey,
+            InitDb = ComputeEnvironment.InitDbVariables(spec.Bootstrap.InitDb),
+        };
         return
         [
             .. PodParts.SharedEnv(cluster, volumeId),
 
             // Storage keeps what each replica reads by its name.
-            new V1EnvVar { Name = "REDOUBT_NAME", ValueFrom = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.name" } } },
-            PodParts.Env("REDOUBT_ROLE_FILE", PodFolder + "/role"),
-            .. Follows(cluster) ? [PodParts.Env("REDOUBT_FOLLOW_FILE", PodFolder + "/follow"), .. ObjectStoreParts.Followed(cluster)] : (IEnumerable<V1EnvVar>)[],
-            PodParts.Env("REDOUBT_DATA_DIR", "/var/lib/redoubt/data"),
-            PodParts.Env("REDOUBT_HTTP_LISTEN", $"$(POD_IP):{Ports.ComputeHttp}"),
-
-            // Where it is in an image that somebody else has built, agent.sh finds out.
-            .. images.Agent is null ? (V1EnvVar[])[PodParts.Env("REDOUBT_PG_BIN", $"/usr/lib/postgresql/{spec.Postgres.Version}/bin")] : [],
-            PodParts.Env("REDOUBT_SHIM", AgentFolder + "/pgshim.so"),
-            PodParts.Env("REDOUBT_PORT", Ports.Postgres.ToString()),
-            PodParts.Env("REDOUBT_LISTEN_ADDRESSES", "$(POD_IP),127.0.0.1"),
-            PodParts.Env("REDOUBT_PARAMETERS_FILE", "/etc/redoubt/postgres/" + PostgresConfigBuilder.ParametersKey),
-            PodParts.Env("REDOUBT_HBA_FILE", "/etc/redoubt/postgres/" + PostgresConfigBuilder.HbaKey),
-            PodParts.Env("REDOUBT_SERVER_TLS_DIR", ServerTlsFolder),
-            PodParts.Env("REDOUBT_SUPERUSER_PASSWORD_FILE", "/etc/redoubt/superuser/password"),
-            PodParts.Env("REDOUBT_APP_DATABASE", spec.Database.Name),
-            PodParts.Env("REDOUBT_APP_USER", spec.Database.Owner),
-            PodParts.Env("REDOUBT_APP_PASSWORD_FILE", "/etc/redoubt/app/password"),
-            PodParts.Env("REDOUBT_DECLARED_FILE", "/etc/redoubt/postgres/" + PostgresConfigBuilder.DeclaredKey),
-            PodParts.Env("REDOUBT_ROLE_PASSWORDS_DIR", RolesFolder),
-            PodParts.Env("REDOUBT_CACHE_SIZE_MB", prefetch.ToString()),
-            PodParts.Env("REDOUBT_DISK_SIZE_FILE", "/etc/redoubt/postgres/" + PostgresConfigBuilder.CacheSizeKey),
-            .. InitDb(spec.Bootstrap.InitDb),
+            new V1EnvVar { Name = Variables.Name, ValueFrom = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.name" } } },
+            .. PodParts.Env(settings.WithFollowed(cluster).ToVariables()),
         ];
     }
 }

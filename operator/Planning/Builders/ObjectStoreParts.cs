@@ -1,6 +1,10 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Restores;
+using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning.Builders;
 
@@ -17,43 +21,20 @@ public static class ObjectStoreParts
     private const string RestoreFolder = "/etc/redoubt/restore";
     private const string RestoreFile = "restore.json";
 
-    /// <summary>Where what is committed goes.</summary>
-    public static IEnumerable<V1EnvVar> Archive(DatabaseClusterSpec spec)
+    /// <summary>A storage process's settings, with the archive that it writes and the source of its volume.</summary>
+    public static StorageEnvironment WithStores(this StorageEnvironment settings, DatabaseCluster cluster)
     {
-        if (spec.ObjectStore is { } store)
+        settings = settings with { RestoreFile = VolumeOrigin.Of(cluster) is VolumeOrigin.New ? null : $"{RestoreFolder}/{RestoreFile}" };
+        return cluster.Spec.ObjectStore is not { } store ? settings : settings with
         {
-            foreach (var variable in Place(store, ArchiveFolder))
-            {
-                yield return variable;
-            }
-
-            if (spec.Retention is { } retention)
-            {
-                yield return PodParts.Env("REDOUBT_ARCHIVE_RETENTION_HOURS", Hours(retention).ToString(CultureInfo.InvariantCulture));
-            }
-        }
+            Archive = Url(store, ArchiveFolder),
+            ArchiveKeyFile = KeyFile(store, ArchiveFolder),
+            ArchiveRetentionHours = cluster.Spec.Retention is { } retention ? Hours(retention) : null,
+        };
     }
 
-    /// <summary>What the volume is made from.</summary>
-    public static IEnumerable<V1EnvVar> Restored(DatabaseClusterSpec spec) =>
-        spec.Bootstrap is { Restore: null, Snapshot: null } ? [] : [PodParts.Env("REDOUBT_RESTORE_FILE", $"{RestoreFolder}/{RestoreFile}")];
-
-    public static IEnumerable<V1VolumeMount> Mounts(DatabaseClusterSpec spec)
-    {
-        if (spec.ObjectStore is { } archive && NeedsFiles(archive))
-        {
-            yield return PodParts.Mount("archive", ArchiveFolder, readOnly: true);
-        }
-
-        if (spec.Bootstrap is not { Restore: null, Snapshot: null })
-        {
-            yield return PodParts.Mount("restore", RestoreFolder, readOnly: true);
-            if (spec.Bootstrap.Restore is null || NeedsFiles(spec.Bootstrap.Restore.ObjectStore))
-            {
-                yield return PodParts.Mount("source", SourceFolder, readOnly: true);
-            }
-        }
-    }
+    public static IEnumerable<V1VolumeMount> Mounts(DatabaseCluster cluster) =>
+        Volumes(cluster).Select(v => PodParts.Mount(v.Name, v.Name switch { "archive" => ArchiveFolder, "restore" => RestoreFolder, _ => SourceFolder }, readOnly: true));
 
     public static IEnumerable<V1Volume> Volumes(DatabaseCluster cluster)
     {
@@ -62,19 +43,20 @@ public static class ObjectStoreParts
             yield return Files("archive", archive);
         }
 
-        if (cluster.Spec.Bootstrap is { Restore: null, Snapshot: null })
+        var origin = VolumeOrigin.Of(cluster);
+        if (origin is VolumeOrigin.New)
         {
             yield break;
         }
 
         yield return new V1Volume { Name = "restore", ConfigMap = new V1ConfigMapVolumeSource { Name = Names.RestoreObject(cluster.Metadata.Name, Names.StorageGeneration(cluster)) } };
-        if (cluster.Spec.Bootstrap.Restore is not { } restore)
+        if (origin is VolumeOrigin.Snapshot snapshot)
         {
-            yield return PodParts.SourceTlsFiles("source", cluster.Status?.Restore?.Cluster ?? "", cluster.Status?.Restore?.StorageGeneration ?? 1);
+            yield return PodParts.SourceTlsFiles("source", snapshot.Holder ?? "", cluster.Status?.Restore?.StorageGeneration ?? 1);
         }
-        else if (NeedsFiles(restore.ObjectStore))
+        else if (origin.Store is { } store && NeedsFiles(store))
         {
-            yield return Files("source", restore.ObjectStore);
+            yield return Files("source", store);
         }
     }
 
@@ -108,13 +90,14 @@ public static class ObjectStoreParts
                         TerminationMessagePolicy = "FallbackToLogsOnError",
                         Env =
                         [
-                            .. Place(restore.ObjectStore, SourceFolder),
-                            .. Optional("REDOUBT_RESTORE_VOLUME", restore.VolumeId),
-                            .. Optional("REDOUBT_RESTORE_LSN", restore.Lsn),
-                            .. Optional("REDOUBT_RESTORE_TIME", restore.Time),
-                            .. Optional("REDOUBT_RESTORE_FOLLOW", restore.Follow == true ? "on" : null),
-                            PodParts.Env("REDOUBT_ANSWER_FILE", "/dev/termination-log"),
-                            PodParts.Env("REDOUBT_LOG_FORMAT", "json"),
+                            PodParts.Env(Variables.Archive, Url(restore.ObjectStore, SourceFolder)),
+                            .. Optional(Variables.ArchiveKeyFile, KeyFile(restore.ObjectStore, SourceFolder)),
+                            .. Optional(Variables.RestoreVolume, restore.VolumeId),
+                            .. Optional(Variables.RestoreLsn, restore.Lsn),
+                            .. Optional(Variables.RestoreTime, restore.Time),
+                            .. Optional(Variables.RestoreFollow, restore.Follow == true ? "on" : null),
+                            PodParts.Env(Variables.AnswerFile, "/dev/termination-log"),
+                            PodParts.Env(Variables.LogFormat, "json"),
                             PodParts.Env("DOTNET_EnableDiagnostics", "0"),
                         ],
                         Resources = PodParts.Resources(cluster.Spec.Storage.Resources),
@@ -128,41 +111,35 @@ public static class ObjectStoreParts
     }
 
     /// <summary>The file from which storage learns what the volume is made from; see docs/processes.md.</summary>
-    public static V1ConfigMap RestoreMap(DatabaseCluster cluster, string contents) => new()
+    public static V1ConfigMap RestoreMap(DatabaseCluster cluster, RestoreDocument document) => new()
     {
         Metadata = Owners.Owned(cluster, Names.RestoreObject(cluster.Metadata.Name, Names.StorageGeneration(cluster))),
-        Data = new Dictionary<string, string> { [RestoreFile] = contents },
+        Data = new Dictionary<string, string> { [RestoreFile] = document.ToJson() },
     };
 
-    /// <summary>The store of a restore, as the pods reach it.</summary>
-    public static (string Url, string? KeyFile) Source(ObjectStoreSpec store) =>
-        (Url(store, SourceFolder), store.EncryptionSecretName is null ? null : $"{SourceFolder}/key");
+    /// <summary>A recovery target in the store of a restore, as the pods reach it.</summary>
+    public static ArchivePoint Point(ObjectStoreSpec store, Lsn @base, Lsn at) =>
+        new(Url(store, SourceFolder), KeyFile(store, SourceFolder), @base.Value, at.Value);
 
     /// <summary>Hours of a time such as <c>35d</c> or <c>12h</c>.</summary>
     private static int Hours(string text) => int.Parse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture) * (text[^1] == 'd' ? 24 : 1);
 
     /// <summary>What computes are told of the archive that the cluster follows, or followed: whether it does, a label says.</summary>
-    public static IEnumerable<V1EnvVar> Followed(DatabaseCluster cluster)
-    {
-        if (cluster.Spec.Bootstrap.Restore is { Follow: true, ObjectStore: { } store })
+    public static ComputeEnvironment WithFollowed(this ComputeEnvironment settings, DatabaseCluster cluster) =>
+        VolumeOrigin.Of(cluster) is not VolumeOrigin.Following { Store: { } store } ? settings : settings with
         {
-            yield return PodParts.Env("REDOUBT_FOLLOW", Url(store, SourceFolder));
-            yield return PodParts.Env("REDOUBT_FOLLOW_VOLUME", cluster.Status?.Restore?.VolumeId ?? "");
-            if (store.EncryptionSecretName is not null)
-            {
-                yield return PodParts.Env("REDOUBT_FOLLOW_KEY_FILE", SourceFolder + "/key");
-            }
-        }
-    }
+            Follow = Url(store, SourceFolder),
+            FollowVolume = cluster.Status?.Restore?.VolumeId ?? "",
+            FollowKeyFile = KeyFile(store, SourceFolder),
+        };
 
     /// <summary>The keys for it.</summary>
     public static IEnumerable<V1Volume> FollowedKeys(DatabaseCluster cluster) =>
-        cluster.Spec.Bootstrap.Restore is { Follow: true, ObjectStore: { } store } && NeedsFiles(store) ? [Files("source", store)] : [];
+        VolumeOrigin.Of(cluster) is VolumeOrigin.Following { Store: { } store } && NeedsFiles(store) ? [Files("source", store)] : [];
 
     private static bool NeedsFiles(ObjectStoreSpec store) => store.SecretName is not null || store.EncryptionSecretName is not null;
 
-    private static IEnumerable<V1EnvVar> Place(ObjectStoreSpec store, string folder) =>
-        [PodParts.Env("REDOUBT_ARCHIVE", Url(store, folder)), .. Optional("REDOUBT_ARCHIVE_KEY_FILE", store.EncryptionSecretName is null ? null : $"{folder}/key")];
+    private static string? KeyFile(ObjectStoreSpec store, string folder) => store.EncryptionSecretName is null ? null : $"{folder}/key";
 
     private static IEnumerable<V1EnvVar> Optional(string name, string? value) => value is null ? [] : [PodParts.Env(name, value)];
 

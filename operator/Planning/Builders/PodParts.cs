@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 using System.Text;
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Builders;
@@ -31,6 +33,8 @@ public static class PodParts
     };
 
     public static V1EnvVar Env(string name, string value) => new() { Name = name, Value = value };
+
+    public static IEnumerable<V1EnvVar> Env(IEnumerable<KeyValuePair<string, string>> variables) => variables.Select(v => Env(v.Key, v.Value));
 
     /// <summary>The pod's own address; later variables refer to it as <c>$(POD_IP)</c>.</summary>
     public static V1EnvVar PodIp() => new()
@@ -229,19 +233,16 @@ public static class PodParts
     /// <summary>Shape variables that both processes get; see docs/processes.md.</summary>
     public static IEnumerable<V1EnvVar> SharedEnv(DatabaseCluster cluster, string volumeId)
     {
-        var storage = cluster.Spec.Storage;
-        var shape = QuorumShape.For(storage.Copies);
-        yield return PodIp();
-        yield return Env("REDOUBT_VOLUME", volumeId);
-        yield return Env("REDOUBT_COPIES", shape.Copies.ToString());
-        yield return Env("REDOUBT_WRITE_QUORUM", shape.Write.ToString());
-        yield return Env("REDOUBT_READ_QUORUM", shape.Read.ToString());
-        yield return Env("REDOUBT_GROUPS", storage.Groups.ToString());
-        yield return Env("REDOUBT_PG_VERSION", cluster.Spec.Postgres.Version.ToString());
-        yield return Env("REDOUBT_SEGMENTS", Segments(cluster));
-        yield return Env("REDOUBT_TLS_DIR", TlsFolder);
-        yield return Env("REDOUBT_LOG_FORMAT", "json");
-        yield return Env("DOTNET_EnableDiagnostics", "0");
+        var settings = new VolumeEnvironment
+        {
+            Volume = volumeId,
+            Shape = VolumeShape.ForCopies(cluster.Spec.Storage.Copies) with { Groups = cluster.Spec.Storage.Groups },
+            PgVersion = cluster.Spec.Postgres.Version,
+            Endpoints = Endpoints(cluster),
+            TlsDir = TlsFolder,
+            LogFormat = "json",
+        };
+        return [PodIp(), .. Env(settings.ToVariables()), Env("DOTNET_EnableDiagnostics", "0")];
     }
 
     /// <summary>Where the storage processes of a cluster are, in the order of the copies.</summary>
@@ -253,6 +254,4 @@ public static class PodParts
                 $"https://{Names.StoragePod(cluster.Metadata.Name, i, Names.StorageGeneration(cluster))}.{Names.StorageService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc:{Ports.StorageGrpc}"),
         ];
     }
-
-    private static string Segments(DatabaseCluster cluster) => string.Join(',', Endpoints(cluster).Select((e, i) => $"storage-{i}={e}"));
 }

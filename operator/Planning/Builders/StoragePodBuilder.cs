@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
@@ -51,18 +52,7 @@ public static class StoragePodBuilder
                         ImagePullPolicy = spec.Images.PullPolicy,
                         Command = ["/redoubt/Redoubt.Storage"],
                         TerminationMessagePolicy = "FallbackToLogsOnError",
-                        Env =
-                        [
-                            .. PodParts.SharedEnv(cluster, volumeId),
-                            PodParts.Env("REDOUBT_NAME", $"storage-{index}"),
-                            PodParts.Env("REDOUBT_INDEX", index.ToString()),
-                            PodParts.Env("REDOUBT_ZONE", zone ?? "none"),
-                            PodParts.Env("REDOUBT_DATA_DIR", "/var/lib/redoubt/data"),
-                            PodParts.Env("REDOUBT_LISTEN", $"$(POD_IP):{Ports.StorageGrpc}"),
-                            PodParts.Env("REDOUBT_HTTP_LISTEN", $"$(POD_IP):{Ports.StorageHttp}"),
-                            .. ObjectStoreParts.Archive(spec),
-                            .. ObjectStoreParts.Restored(spec),
-                        ],
+                        Env = [.. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone).ToVariables())],
                         Ports =
                         [
                             new V1ContainerPort { Name = "grpc", ContainerPort = Ports.StorageGrpc, Protocol = "TCP" },
@@ -78,7 +68,7 @@ public static class StoragePodBuilder
                             PodParts.Mount("data", "/var/lib/redoubt"),
                             PodParts.Mount("tls", PodParts.TlsFolder, readOnly: true),
                             PodParts.Mount("tmp", "/tmp"),
-                            .. ObjectStoreParts.Mounts(spec),
+                            .. ObjectStoreParts.Mounts(cluster),
                         ],
                     },
                 ],
@@ -96,6 +86,15 @@ public static class StoragePodBuilder
             },
         }, spec.Storage.PodTemplate);
     }
+
+    private static StorageEnvironment Settings(DatabaseCluster cluster, int index, string? zone) => new StorageEnvironment
+    {
+        Index = index,
+        Zone = zone ?? "none",
+        DataDir = "/var/lib/redoubt/data",
+        Listen = $"$(POD_IP):{Ports.StorageGrpc}",
+        HttpListen = $"$(POD_IP):{Ports.StorageHttp}",
+    }.WithStores(cluster);
 
     private static V1Affinity? Affinity(DatabaseCluster cluster, string? zone)
     {

@@ -1,6 +1,7 @@
 using Redoubt.Archive;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Control.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Cli.Archives;
@@ -30,7 +31,7 @@ internal static class ArchiveRestore
     public static void Write(ClusterPaths paths, ClusterSpec spec, ArchiveLocator archive, RestorePoint point)
     {
         Directory.CreateDirectory(paths.Logs);
-        RestoreFiles.Write(paths, new RestoreDocument(archive.Archive.Volume, null, null, null, null, new ArchivePoint(archive.Url, archive.KeyFile, point.Base.At, point.At)));
+        RestoreFiles.Write(paths, RestoreDocument.FromArchive(archive.Archive.Volume, new ArchivePoint(archive.Url, archive.KeyFile, point.Base.At, point.At)));
         spec.Save(paths.Spec);
     }
 }

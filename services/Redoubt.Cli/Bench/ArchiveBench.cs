@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Archive;
 using Redoubt.Cli.Archives;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Cli.Bench;
 
@@ -140,9 +141,9 @@ internal static class ArchiveBench
         double whole = clock.Elapsed.TotalSeconds, megabytes = await SizeAsync(restored, cancellation) / 1e6;
 
         // What arrived is measured as it stands on the disk: pages are compressed there, and in the store.
-        double arrived = (await restored.StatusAsync()).Processes.Where(p => p.Role == "storage").Sum(p => RepairBench.PagesIn(p.DataDir)) / 1e6;
+        double arrived = (await restored.StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Storage).Sum(p => RepairBench.PagesIn(p.DataDir)) / 1e6;
         options.Say($"it answered after {readable:0.0} s and was whole after {whole:0.0} s");
-        double copied = await TransferProbe.CopyAsync(folder, (long)(arrived * 1e6), (await restored.StatusAsync()).Processes.First(p => p.Role == "storage").DataDir, cancellation);
+        double copied = await TransferProbe.CopyAsync(folder, (long)(arrived * 1e6), (await restored.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Storage).DataDir, cancellation);
         report.Add("restore until it answers", "s", readable);
         report.Add("restore until all pages are there", "s", whole);
         report.Add("pages restored, all copies together", "MB/s", arrived / whole, copied, "the archive's objects copied to this disk, durably");

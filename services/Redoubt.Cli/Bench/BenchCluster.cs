@@ -7,6 +7,7 @@ using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Status;
 using Redoubt.Protocol.Tls;
 using Redoubt.Wal;
 
@@ -85,8 +86,8 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     public async Task<IReadOnlyList<ProcessRoot>> ProcessesAsync() =>
         [.. (await StatusAsync()).Processes.Where(p => p.Pid is not null).Select(p => new ProcessRoot(p.Pid!.Value, p.Role switch
         {
-            "storage" => _ => Roles.Storage,
-            "replica" => _ => Roles.Replicas,
+            ProcessRoles.Storage => _ => Roles.Storage,
+            ProcessRoles.Replica => _ => Roles.Replicas,
             _ => Roles.OfCompute,
         }))];
 
@@ -105,7 +106,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
 
     /// <summary>Its snapshots.</summary>
     public SnapshotClient OpenSnapshots() =>
-        new(_spec, Status.Processes.Where(p => p.Role == "storage").Select(p => (p.Name, p.Endpoint!)), Identity);
+        new(_spec, Status.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => (p.Name, p.Endpoint!)), Identity);
 
     /// <summary>Adds a replica, which answers when this returns.</summary>
     /// <returns>Npgsql's, to it.</returns>
@@ -119,7 +120,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <summary>Removes all replicas.</summary>
     public async Task RemoveReplicasAsync()
     {
-        foreach (var replica in (await StatusAsync()).Processes.Where(p => p.Role == "replica"))
+        foreach (var replica in (await StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Replica))
         {
             await _supervisor.RemoveReplicaAsync(replica.Name);
         }
@@ -142,7 +143,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         while (clock.Elapsed < TimeSpan.FromMinutes(10))
         {
             var member = (await StatusAsync()).Processes.First(p => p.Name == name);
-            if (member is { State: "ready", Segments: { Count: > 0 } segments } && segments.All(s => s.State == "complete" && Lsn.Parse(s.AppliedLsn) >= at))
+            if (member is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.State == SegmentStates.Complete && Lsn.Parse(s.AppliedLsn) >= at))
             {
                 return;
             }
@@ -159,7 +160,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         var clock = Stopwatch.StartNew();
         while (clock.Elapsed < TimeSpan.FromMinutes(60))
         {
-            if ((await StatusAsync()).Processes.Where(p => p.Role == "storage").All(p => p is { State: "ready", Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null)))
+            if ((await StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Storage).All(p => p is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null)))
             {
                 return;
             }
@@ -188,7 +189,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         var clock = Stopwatch.StartNew();
         while (clock.Elapsed < TimeSpan.FromMinutes(2))
         {
-            if ((await StatusAsync()).Processes.First(p => p.Role == "primary") is { State: "ready", StartedMs: { } stages })
+            if ((await StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Primary) is { State: ProcessStates.Ready, StartedMs: { } stages })
             {
                 return stages;
             }
@@ -203,14 +204,14 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     public async Task<Dictionary<string, double>> MetricsAsync(CancellationToken cancellation)
     {
         using var http = new HttpClient();
-        return MetricsText.Parse(await http.GetStringAsync(Status.Processes.First(p => p.Role == "primary").Metrics, cancellation));
+        return MetricsText.Parse(await http.GetStringAsync(Status.Processes.First(p => p.Role == ProcessRoles.Primary).Metrics, cancellation));
     }
 
     /// <summary>Memory of the agent, and of the storage process that has most, in MiB: <c>VmRSS</c> (now) or <c>VmHWM</c> (most since it started).</summary>
     public async Task<(double Agent, double Storage)> MemoryAsync(string field)
     {
         var status = await StatusAsync();
-        return (ProcFile.MemoryMiB(status.Processes.First(p => p.Role == "primary").Pid, field), status.Processes.Where(p => p.Role == "storage").Max(p => ProcFile.MemoryMiB(p.Pid, field)));
+        return (ProcFile.MemoryMiB(status.Processes.First(p => p.Role == ProcessRoles.Primary).Pid, field), status.Processes.Where(p => p.Role == ProcessRoles.Storage).Max(p => ProcFile.MemoryMiB(p.Pid, field)));
     }
 
     /// <inheritdoc/>
@@ -227,12 +228,12 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         while (clock.Elapsed < TimeSpan.FromMinutes(2))
         {
             var status = await supervisor.StatusAsync();
-            if (status.Phase == "Ready")
+            if (status.Phase == ClusterPhases.Ready)
             {
                 return status;
             }
 
-            if (status.Phase == "Failed")
+            if (status.Phase == ClusterPhases.Failed)
             {
                 throw new CliException($"The cluster did not start: {status.Message}");
             }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Spectre.Console;
 
@@ -20,7 +21,7 @@ internal static class ClusterStart
         await PrepareAsync(spec, paths, cancellation);
         StoredFormats.RemoveSharedSecret(paths);
         spec.Save(paths.Spec);
-        return detach ? await DetachAsync(paths, cancellation) : await FollowAsync(spec, paths, cancellation);
+        return detach ? await DetachAsync(spec, paths, cancellation) : await FollowAsync(spec, paths, cancellation);
     }
 
     private static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
@@ -34,7 +35,8 @@ internal static class ClusterStart
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException($"The folder {paths.Folder} cannot be made ({e.Message.TrimEnd('.')}); choose another one with --dir.");
+            throw new CliException(
+                $"The folder {paths.Folder} cannot be made ({e.Message.TrimEnd('.')}); choose another one with --dir.");
         }
 
         string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, Console.WriteLine, cancellation);
@@ -46,7 +48,8 @@ internal static class ClusterStart
                 string[] test = [.. account.Prefix(), "test", "-x", folder];
                 if ((await Tool.RunAsync(test[0], test[1..], cancellation: cancellation)).ExitCode != 0)
                 {
-                    throw new CliException($"PostgreSQL runs as {account.Name}, who cannot enter {folder}; choose a folder that every user can enter with --dir, or set REDOUBT_HOME to one.");
+                    throw new CliException($"PostgreSQL runs as {account.Name}, who cannot enter {folder}; "
+                        + "choose a folder that every user can enter with --dir, or set REDOUBT_HOME to one.");
                 }
             }
         }
@@ -55,7 +58,7 @@ internal static class ClusterStart
         _ = RepositoryLayout.Service("Redoubt.Compute");
     }
 
-    private static async Task<int> DetachAsync(ClusterPaths paths, CancellationToken cancellation)
+    private static async Task<int> DetachAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
         // The shell lets go of the supervisor: a session of its own, no terminal, output into its log.
         string log = paths.LogOf("supervisor");
@@ -76,7 +79,7 @@ internal static class ClusterStart
         var status = await WaitUntilReadyAsync(
             async () => (await ControlClient.TryAskAsync(paths, new ControlRequest("starting"), cancellation))?.Status,
             () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } said ? said : null,
-            paths,
+            $"see {paths.Logs}. Its supervisor still runs; stop it with ./redoubt down {paths.Options(spec.Name)}",
             cancellation);
         return Print(status);
     }
@@ -89,7 +92,8 @@ internal static class ClusterStart
         bool wasReady = false;
         try
         {
-            _ = Print(await WaitUntilReadyAsync(async () => await supervisor.StartingAsync(end.Token), () => null, paths, end.Token));
+            _ = Print(await WaitUntilReadyAsync(
+                async () => await supervisor.StartingAsync(end.Token), () => null, $"see {paths.Logs}. It is stopped.", end.Token));
             wasReady = true;
             Console.WriteLine("Ctrl-C stops it.");
             if (spec.RestoredFrom is not null)
@@ -107,22 +111,25 @@ internal static class ClusterStart
         return wasReady ? 0 : CliException.Failed;
     }
 
-    private static async Task<ClusterStatus> WaitUntilReadyAsync(Func<Task<ClusterStatus?>> read, Func<string?> complaint, ClusterPaths paths, CancellationToken cancellation)
+    private static async Task<ClusterStatus> WaitUntilReadyAsync(
+        Func<Task<ClusterStatus?>> read, Func<string?> complaint, string remedy, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
         string? said = null;
         while (clock.Elapsed < ReadyDeadline)
         {
             var status = await read();
-            // All copies, or after a while those that there are.
-            if (status is { Phase: "Ready" } || (status is { Phase: "Degraded" } && clock.Elapsed > DegradedTimeout))
+
+            // All processes; after a while, or when the others cannot start, those that there are.
+            if (status is { Phase: ClusterPhases.Ready }
+                || (status is { Phase: ClusterPhases.Degraded } && (clock.Elapsed > DegradedTimeout || IsSettled(status))))
             {
                 return status;
             }
 
-            if (status is { Phase: "Failed" })
+            if (status is { Phase: ClusterPhases.Failed })
             {
-                throw new CliException($"The cluster did not start: {status.Message}");
+                throw new CliException($"The cluster did not start: {status.Message?.TrimEnd('.')}; {remedy}");
             }
 
             if (status is null && complaint() is { } words)
@@ -141,8 +148,14 @@ internal static class ClusterStart
             }
         }
 
-        throw new CliException($"The cluster was not ready within {ReadyDeadline.TotalMinutes:0} minutes; see {paths.Logs}.");
+        throw new CliException(
+            $"The cluster was not ready within {ReadyDeadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}; {remedy}");
     }
+
+    /// <summary>Whether some processes have failed and all others are ready: waiting longer changes nothing.</summary>
+    private static bool IsSettled(ClusterStatus status) =>
+        status.Processes.Any(p => p.State == ProcessStates.Failed)
+        && status.Processes.All(p => p.State is ProcessStates.Ready or ProcessStates.Failed);
 
     private static string ReadFrom(string file, long offset)
     {
@@ -157,7 +170,20 @@ internal static class ClusterStart
     /// <summary>Says how it is, and what of the manifest is not in force: then the exit status is 1.</summary>
     public static int Print(ClusterStatus status)
     {
-        AnsiConsole.MarkupLineInterpolated($"[green]{status.Name} is {status.Phase.ToLowerInvariant()}[/]: PostgreSQL {status.Postgres}, {status.Copies} copies, epoch {status.Epoch}");
+        if (status.Phase == ClusterPhases.Failed && Refused(status) == 0)
+        {
+            throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}; fix that, then run ./redoubt down and up.");
+        }
+
+        bool isReady = status.Phase == ClusterPhases.Ready;
+        string state = Markup.Escape($"{status.Name} is {status.Phase.ToLowerInvariant()}");
+        string shape = $"PostgreSQL {status.Postgres}, {Plural.Of(status.Copies, "copy", "copies")}, epoch {status.Epoch}";
+        AnsiConsole.MarkupLine($"[{(isReady ? "green" : "yellow")}]{state}[/]: {shape}");
+        if (!isReady && status.Message is { } message)
+        {
+            Console.Error.WriteLine(message);
+        }
+
         Console.WriteLine(status.Endpoints?.Primary);
         if (status.Endpoints is { Ro: { } reads, Replicas.Count: > 0 })
         {
@@ -179,7 +205,8 @@ internal static class ClusterStart
             return 0;
         }
 
-        Console.Error.WriteLine("PostgreSQL goes on with the parameters it had; put the manifest right and run ./redoubt up -f again.");
+        Console.Error.WriteLine(
+            "PostgreSQL goes on with the parameters it had; put the manifest right and run ./redoubt up -f again.");
         return CliException.Failed;
     }
 }

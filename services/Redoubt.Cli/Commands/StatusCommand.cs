@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Status;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands;
@@ -73,7 +74,7 @@ internal static class StatusCommand
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
         return new ClusterStatus
         {
-            Name = spec.Name, Phase = "Stopped", Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,
+            Name = spec.Name, Phase = ClusterPhases.Stopped, Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,
         };
     }
 
@@ -101,7 +102,7 @@ internal static class StatusCommand
                 member.Zone ?? "",
                 member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 Markup.Escape(member.Message is { } message ? $"{member.State}: {message}" : member.State),
-                Each(s => s.State == "complete" ? s.Scl : $"{s.Scl} ({s.State})"),
+                Each(s => s.State == SegmentStates.Complete ? s.Scl : $"{s.Scl} ({s.State})"),
                 Each(s => s.AppliedLsn),
                 member.Restarts.ToString(CultureInfo.InvariantCulture));
         }

@@ -1,4 +1,7 @@
 using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Origins;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
@@ -20,16 +23,17 @@ internal static class ClusterDefinition
         string scheme = spec.WithoutTls ? "http" : "https";
         int[] ports = FreePorts.Take((2 * spec.Copies) + 1);
         string[] endpoints = [.. Enumerable.Range(0, spec.Copies).Select(i => $"127.0.0.1:{ports[2 * i]}")];
-        var common = new Dictionary<string, string>
+        var volume = new VolumeEnvironment
         {
-            ["REDOUBT_VOLUME"] = spec.Volume.ToString(),
-            ["REDOUBT_COPIES"] = $"{spec.Copies}",
-            ["REDOUBT_WRITE_QUORUM"] = $"{spec.WriteQuorum}",
-            ["REDOUBT_READ_QUORUM"] = $"{spec.ReadQuorum}",
-            ["REDOUBT_GROUPS"] = $"{spec.Groups}",
-            ["REDOUBT_PG_VERSION"] = $"{spec.Postgres}",
-            ["REDOUBT_SEGMENTS"] = string.Join(',', endpoints.Select((endpoint, i) => $"storage-{i}={scheme}://{endpoint}")),
-            ["REDOUBT_TLS"] = spec.WithoutTls ? "off" : "on",
+            Volume = spec.Volume.ToString(),
+            Shape = spec.Shape,
+            PgVersion = spec.Postgres,
+            Endpoints = [.. endpoints.Select(endpoint => $"{scheme}://{endpoint}")],
+            Tls = !spec.WithoutTls,
+            Drills = true,
+        };
+        var runtime = new Dictionary<string, string>
+        {
             ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
             ["DOTNET_TieredPGO"] = "0",
 
@@ -46,39 +50,33 @@ internal static class ClusterDefinition
         var all = new List<ManagedProcess.Definition>();
         for (int i = 0; i < spec.Copies; i++)
         {
-            string name = $"storage-{i}", folder = paths.Process(spec.Folders?.GetValueOrDefault(name) ?? name), zone = Zones[i % Zones.Length], http = $"127.0.0.1:{ports[(2 * i) + 1]}";
+            string name = StorageEnvironment.NameOf(i);
+
+            // Empty, not null: the user's own environment may have such variables.
+            var storage = new StorageEnvironment
+            {
+                Index = i,
+                Zone = Zones[i % Zones.Length],
+                DataDir = paths.Process(spec.Folders?.GetValueOrDefault(name) ?? name),
+                Listen = endpoints[i],
+                HttpListen = $"127.0.0.1:{ports[(2 * i) + 1]}",
+                Archive = spec.Archive ?? "",
+                ArchiveKeyFile = spec.ArchiveKey ?? "",
+                ArchiveRetentionHours = spec.ArchiveHours,
+                RestoreFile = spec.RestoredFrom is null ? "" : paths.Restore,
+            };
             all.Add(new ManagedProcess.Definition(
-                name, "storage", zone, folder, http, $"{scheme}://{endpoints[i]}", RepositoryLayout.Service("Redoubt.Storage"), [],
-                new Dictionary<string, string>(common)
-                {
-                    ["REDOUBT_NAME"] = name,
-                    ["REDOUBT_DATA_DIR"] = folder,
-                    ["REDOUBT_HTTP_LISTEN"] = http,
-                    ["REDOUBT_INDEX"] = $"{i}",
-                    ["REDOUBT_ZONE"] = zone,
-                    ["REDOUBT_LISTEN"] = endpoints[i],
-                    ["REDOUBT_TLS_DIR"] = spec.WithoutTls ? "" : paths.TlsOf(ClusterPaths.StorageRole),
-                    ["REDOUBT_RESTORE_FILE"] = spec.RestoredFrom is null ? "" : paths.Restore,
-                    ["REDOUBT_ARCHIVE"] = spec.Archive ?? "",
-                    ["REDOUBT_ARCHIVE_RETENTION_HOURS"] = $"{spec.ArchiveHours}",
-                    ["REDOUBT_ARCHIVE_KEY_FILE"] = spec.ArchiveKey ?? "",
-                    ["REDOUBT_DRILLS"] = "1",
-                }));
+                name, ProcessRoles.Storage, storage.Zone, storage.DataDir, storage.HttpListen, volume.Endpoints[i], RepositoryLayout.Service("Redoubt.Storage"), [],
+                Merge(runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.StorageRole) }).ToVariables(), storage.ToVariables())));
         }
 
-        foreach (var (key, value) in spec.InitDb ?? new Dictionary<string, string>())
-        {
-            common[key] = value;
-        }
-
+        var compute = Settings(spec.Primary, spec.Origin is VolumeOrigin.Following ? ProcessRoles.Replica : ProcessRoles.Primary, ports[^1], port, spec, paths, pgBin, shim);
         if (spec.Follows is { } followed)
         {
-            common["REDOUBT_FOLLOW"] = followed.Url;
-            common["REDOUBT_FOLLOW_VOLUME"] = followed.Volume.ToString("D");
-            common["REDOUBT_FOLLOW_KEY_FILE"] = followed.KeyFile ?? "";
+            compute = compute with { Follow = followed.Url, FollowVolume = followed.Volume.ToString("D"), FollowKeyFile = followed.KeyFile ?? "" };
         }
 
-        all.Add(Compute(spec.Primary, spec.Follows is null ? "primary" : "replica", $"127.0.0.1:{ports[^1]}", port, spec, paths, pgBin, shim, common));
+        all.Add(Compute(compute, Merge(runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables())));
         return all;
     }
 
@@ -90,34 +88,48 @@ internal static class ClusterDefinition
     /// <param name="primary">The primary: all that is not of one process is the same.</param>
     public static ManagedProcess.Definition Replica(ReplicaSpec replica, int port, ClusterSpec spec, ClusterPaths paths, ManagedProcess.Definition primary) =>
         Compute(
-            replica.Name, "replica", $"127.0.0.1:{FreePorts.Take(1)[0]}", port, spec, paths, primary.Environment["REDOUBT_PG_BIN"], primary.Environment["REDOUBT_SHIM"],
-            new Dictionary<string, string>(primary.Environment) { ["REDOUBT_AS_OF"] = replica.AsOf ?? "", ["REDOUBT_FOLLOW"] = "" });
+            Settings(replica.Name, ProcessRoles.Replica, FreePorts.Take(1)[0], port, spec, paths, primary.Environment[Variables.PgBin], primary.Environment[Variables.Shim])
+                with { AsOf = replica.AsOf ?? "" },
+            primary.Environment);
 
-    private static ManagedProcess.Definition Compute(
-        string name, string role, string http, int port, ClusterSpec spec, ClusterPaths paths, string pgBin, string shim, Dictionary<string, string> common) =>
-        new(
-            name, role, null, paths.Process(name), http, null, RepositoryLayout.Service("Redoubt.Compute"), [],
-            new Dictionary<string, string>(common)
-            {
-                ["REDOUBT_NAME"] = name,
-                ["REDOUBT_ROLE"] = role,
-                ["REDOUBT_DATA_DIR"] = paths.Process(name),
-                ["REDOUBT_HTTP_LISTEN"] = http,
-                ["REDOUBT_TLS_DIR"] = spec.WithoutTls ? "" : paths.TlsOf(ClusterPaths.ComputeRole),
-                ["REDOUBT_SERVER_TLS_DIR"] = spec.WithoutTls ? "" : paths.TlsOf(ClusterPaths.ServerRole),
-                ["REDOUBT_PG_BIN"] = pgBin,
-                ["REDOUBT_SHIM"] = shim,
-                ["REDOUBT_PORT"] = $"{port}",
-                ["REDOUBT_LISTEN_ADDRESSES"] = "127.0.0.1",
-                [OsAccount.Variable] = OsAccount.ForPostgres().Name,
-                ["REDOUBT_DISK_SIZE_FILE"] = paths.CacheSize,
-                ["REDOUBT_PARAMETERS_FILE"] = paths.Parameters,
-                ["REDOUBT_HBA_FILE"] = paths.Hba,
-                ["REDOUBT_DECLARED_FILE"] = paths.Declared,
-                ["REDOUBT_VOLUME_MARKER_FILE"] = paths.VolumeMarker,
-                ["REDOUBT_LEASE_MS"] = $"{spec.LeaseMs}",
-                ["REDOUBT_APP_DATABASE"] = spec.AppDatabase ?? "",
-                ["REDOUBT_APP_USER"] = spec.AppUser ?? "",
-                ["REDOUBT_DRILLS"] = "1",
-            });
+    private static ComputeEnvironment Settings(string name, string role, int httpPort, int port, ClusterSpec spec, ClusterPaths paths, string pgBin, string shim) => new()
+    {
+        Name = name,
+        Role = role,
+        Follow = "",
+        DataDir = paths.Process(name),
+        HttpListen = $"127.0.0.1:{httpPort}",
+        PgBin = pgBin,
+        Shim = shim,
+        Port = port,
+        ListenAddresses = "127.0.0.1",
+        ParametersFile = paths.Parameters,
+        HbaFile = paths.Hba,
+        ServerTlsDir = TlsDir(spec, paths, ClusterPaths.ServerRole),
+        AppDatabase = spec.AppDatabase ?? "",
+        AppUser = spec.AppUser ?? "",
+        DeclaredFile = paths.Declared,
+        DiskSizeFile = paths.CacheSize,
+        VolumeMarkerFile = paths.VolumeMarker,
+        LeaseMs = spec.LeaseMs,
+        InitDb = spec.InitDb,
+    };
+
+    private static ManagedProcess.Definition Compute(ComputeEnvironment settings, IReadOnlyDictionary<string, string> common) => new(
+        settings.Name!, settings.Role!, null, settings.DataDir, settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Compute"), [],
+        Merge(common, settings.ToVariables(), [new(OsAccount.Variable, OsAccount.ForPostgres().Name)]));
+
+    private static string TlsDir(ClusterSpec spec, ClusterPaths paths, string role) => spec.WithoutTls ? "" : paths.TlsOf(role);
+
+    /// <summary>Later values replace earlier ones.</summary>
+    private static Dictionary<string, string> Merge(params IEnumerable<KeyValuePair<string, string>>[] parts)
+    {
+        var all = new Dictionary<string, string>();
+        foreach (var (name, value) in parts.SelectMany(part => part))
+        {
+            all[name] = value;
+        }
+
+        return all;
+    }
 }

@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Control.Origins;
+using Redoubt.Protocol;
 
 namespace Redoubt.Cli.Local;
 
@@ -87,10 +89,18 @@ public sealed record ClusterSpec
     public FollowedArchive? Follows { get; init; }
 
     /// <summary>Copies that must have a record before it counts: 4 of 6, 2 of 3, 1 of 1.</summary>
-    public int WriteQuorum => Copies switch { 6 => 4, 3 => 2, _ => 1 };
+    public int WriteQuorum => Shape.WriteQuorum;
 
     /// <summary>Copies that recovery must reach: 3 of 6, 2 of 3, 1 of 1.</summary>
-    public int ReadQuorum => Copies switch { 6 => 3, 3 => 2, _ => 1 };
+    public int ReadQuorum => Shape.ReadQuorum;
+
+    /// <summary>Copies, quorums and protection groups.</summary>
+    /// <exception cref="CliException">No quorum is safe for that number of copies.</exception>
+    internal VolumeShape Shape => Copies is 1 or 3 or 6 ? VolumeShape.ForCopies(Copies) with { Groups = Groups }
+        : throw new CliException($"{Name} cannot have {Copies} copies; use 6, 3 or 1.", CliException.WrongUsage);
+
+    /// <summary>The source that the cluster still depends on; a cluster that has all its pages and a primary counts as new.</summary>
+    internal VolumeOrigin Origin => Follows?.Origin ?? RestoredFrom?.Origin ?? new VolumeOrigin.New();
 
     /// <summary>How JSON is written everywhere in this program.</summary>
     public static JsonSerializerOptions Json { get; } = new(JsonSerializerDefaults.Web)

@@ -1,4 +1,5 @@
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Cli.Local;
 
@@ -54,19 +55,10 @@ public sealed record ClusterStatus
     public sealed record Traffic(long LogBytesSent, long PageBytesReceived);
 
     /// <summary>One copy of one protection group.</summary>
-    public sealed record Segment(uint Group, string Scl, string AppliedLsn, string State, string? Message, Hydration? Hydrating = null, ArchiveState? Archive = null);
+    public sealed record Segment(uint Group, string Scl, string AppliedLsn, string State, string? Message, HydrationReport? Hydrating = null, ArchiveState? Archive = null);
 
     /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, and why it does not get on.</summary>
     public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem);
-
-    /// <summary>An archive that is followed: all that was in it so long ago is here, and why it does not get on.</summary>
-    public sealed record Following(string Place, long LagMs, string? Problem);
-
-    /// <summary>Pages copied from the snapshot that the cluster is made from, and how many there are, about.</summary>
-    public sealed record Hydration(long Pages, long Of, string? Problem = null);
-
-    /// <summary>Room on the disk of storage (bytes); <c>ample</c>, <c>low</c>, <c>tight</c> (tables do not grow) or <c>full</c> (commits wait), and a sentence.</summary>
-    public sealed record DiskRoom(long Total, long Free, string State, string? Message);
 
     /// <summary>One process.</summary>
     public sealed record Member
@@ -117,7 +109,7 @@ public sealed record ClusterStatus
         public double? LagMs { get; init; }
 
         /// <summary>The archive that compute follows instead of having a primary.</summary>
-        public Following? Follows { get; init; }
+        public FollowReport? Follows { get; init; }
 
         /// <summary>gRPC address of storage.</summary>
         public string? Endpoint { get; init; }
@@ -126,13 +118,16 @@ public sealed record ClusterStatus
         public IReadOnlyList<Segment>? Segments { get; init; }
 
         /// <summary>Room on the disk of storage.</summary>
-        public DiskRoom? Disk { get; init; }
+        public DiskReport? Disk { get; init; }
 
         /// <summary>Parameters that compute did not take.</summary>
         public IReadOnlyList<RejectedParameter>? ParametersRejected { get; init; }
 
         /// <summary>SHA-256 of the parameters file that compute has judged, in hexadecimal digits.</summary>
         public string? ParametersHash { get; init; }
+
+        /// <summary>Whether it is a storage process that exits instead of starting: one that answers has segments.</summary>
+        internal bool CannotStart => this is { State: ProcessStates.Failed, Segments.Count: 0 };
 
         /// <summary>What the last start took, of compute: milliseconds by stage.</summary>
         public IReadOnlyDictionary<string, double>? StartedMs { get; init; }

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Redoubt.Cli.Snapshots;
 
 namespace Redoubt.Cli.Local;
 
@@ -113,7 +112,6 @@ internal sealed record ControlAnswer(string? Error, int ExitCode, ClusterStatus?
 [JsonSerializable(typeof(ControlRequest))]
 [JsonSerializable(typeof(ControlAnswer))]
 [JsonSerializable(typeof(ClusterSpec))]
-[JsonSerializable(typeof(RestoreDocument))]
 internal sealed partial class ControlJson : JsonSerializerContext
 {
     /// <summary>One line a document.</summary>

@@ -1,3 +1,6 @@
+using Redoubt.Control.Origins;
+using Redoubt.Control.Resources;
+
 namespace Redoubt.Cli.Local;
 
 /// <summary>The archive whose log a cluster applies, instead of having a primary.</summary>
@@ -8,4 +11,8 @@ public sealed record FollowedArchive(string Url, Guid Volume, string? KeyFile)
 {
     /// <summary>The store without how it is reached, for people.</summary>
     public string Place => Url.Split('?')[0];
+
+    /// <summary>The origin of a cluster that follows it.</summary>
+    internal VolumeOrigin Origin => new VolumeOrigin.Following(
+        new RestoreSpec { ObjectStore = new ObjectStoreSpec { Url = Url }, VolumeId = Volume.ToString("D"), Follow = true });
 }

@@ -8,17 +8,15 @@ internal sealed class LogFile(string path) : IDisposable
     private FileStream _file = Open(path);
 
     /// <summary>Copies a stream of a child to its end.</summary>
-    /// <returns>Its last line; null when there was none.</returns>
-    public async Task<string?> CopyAsync(Stream from)
+    /// <param name="from">The stream.</param>
+    /// <param name="onLine">Gets each line too.</param>
+    public async Task CopyAsync(StreamReader from, Action<string>? onLine = null)
     {
-        byte[] buffer = new byte[16 << 10];
-        int got, last = 0;
-        while ((got = await from.ReadAsync(buffer)) > 0)
+        while (await from.ReadLineAsync() is { } line)
         {
-            Write(buffer.AsSpan(0, last = got));
+            Write(System.Text.Encoding.UTF8.GetBytes(line + "\n"));
+            onLine?.Invoke(line);
         }
-
-        return System.Text.Encoding.UTF8.GetString(buffer, 0, last).Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault();
     }
 
     /// <summary>Adds a line of the supervisor itself.</summary>

@@ -1,5 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
@@ -7,8 +9,11 @@ namespace Redoubt.Cli.Local;
 /// <summary>What the supervisor knows of one process of the cluster.</summary>
 internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawner spawner, LogFile log)
 {
+    public const string Running = "running";
+    public const string Waiting = "waiting";
     private const int ExitConfiguration = 2;
     private const int ExitFenced = 3;
+    private const int ExitKilled = 137;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Healthy = TimeSpan.FromSeconds(20);
@@ -16,7 +21,9 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     private TimeSpan _pause = FirstPause;
     private CancellationTokenSource _wanted = new();
     private Process? _process;
-    private Task<string?> _lastError = Task.FromResult<string?>(null);
+    private readonly ExitRecord _exits = new();
+    private Task _errors = Task.CompletedTask;
+    private long _started;
     private Task _running = Task.CompletedTask;
 
     /// <summary>How a process is started and reached.</summary>
@@ -34,7 +41,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
         IReadOnlyDictionary<string, string> Environment)
     {
         /// <summary>The moment that it shows; null: it is no replica of the past.</summary>
-        public string? AsOf => Environment.GetValueOrDefault("REDOUBT_AS_OF") is { Length: > 0 } moment ? moment : null;
+        public string? AsOf => Environment.GetValueOrDefault(Variables.AsOf) is { Length: > 0 } moment ? moment : null;
     }
 
     public Definition Is { get; private set; } = definition;
@@ -52,10 +59,29 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     public int Restarts { get; private set; }
 
     /// <summary><c>stopped</c> (by request), <c>running</c>, <c>waiting</c> (dead, starts again soon), <c>failed</c>, <c>fenced</c> (both until started by hand).</summary>
-    public string State { get; private set; } = "stopped";
+    public string State { get; private set; } = ProcessStates.Stopped;
 
-    /// <summary>The last line that a process in the state <c>failed</c> wrote to standard error, which says why; else null.</summary>
-    public string? Failure => State == "failed" && _lastError.IsCompletedSuccessfully ? _lastError.Result : null;
+    /// <summary>Why it cannot start, in its own words: it has given up, or keeps exiting in the same way. Otherwise null.</summary>
+    public string? Failure => State is ProcessStates.Failed or ProcessStates.Fenced || (IsKeptAlive && _exits.IsCrashLoop && !HasRunLong) ? _exits.Reason : null;
+
+    /// <summary>For a process that does not listen, the likely reason: its last warning, or why it exited last.</summary>
+    public string? Problem => State switch
+    {
+        ProcessStates.Stopped => null,
+        Running => _exits.Warning ?? _exits.Reason,
+        _ => _exits.Reason,
+    };
+
+    private bool HasRunLong => State == Running && Stopwatch.GetElapsedTime(_started) > Healthy;
+
+    /// <summary>It has been seen ready, so earlier exits no longer count.</summary>
+    public void MarkReady()
+    {
+        if (Pid is not null)
+        {
+            _exits.Clear();
+        }
+    }
 
     /// <summary>Whether it runs or is about to; a kill that is under way is waited for.</summary>
     public async Task<bool> IsKeptAliveAsync()
@@ -66,7 +92,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
         return isKept;
     }
 
-    private bool IsKeptAlive => State is "running" or "waiting";
+    private bool IsKeptAlive => State is Running or Waiting;
 
     /// <summary>Begins to keep the process alive.</summary>
     public async Task StartAsync()
@@ -82,6 +108,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
             await _running;
             _wanted = new CancellationTokenSource();
             _pause = FirstPause;
+            _exits.Clear();
             await LaunchAsync();
             _running = KeepAsync(_wanted.Token);
         }
@@ -114,7 +141,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
             await _running;
             CleanUp();
-            State = "stopped";
+            State = ProcessStates.Stopped;
         }
         finally
         {
@@ -139,7 +166,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
             await _running;
             CleanUp();
-            State = "stopped";
+            State = ProcessStates.Stopped;
             if (wipe)
             {
                 Folders.Empty(Is.DataDir);
@@ -149,6 +176,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
             if (wanted && !stay)
             {
                 Restarts++;
+                _exits.Clear();
                 _wanted = new CancellationTokenSource();
                 await LaunchAsync();
                 _running = KeepAsync(_wanted.Token);
@@ -164,12 +192,14 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     {
         Directory.CreateDirectory(Is.DataDir);
         CleanUp();
-        _process = await spawner.StartAsync(Is.Program, Is.Arguments, "/", Is.Environment, ownSession: Is.Role != "storage");
+        _process = await spawner.StartAsync(Is.Program, Is.Arguments, "/", Is.Environment, ownSession: Is.Role != ProcessRoles.Storage);
         _process.StandardInput.Close();
-        _ = log.CopyAsync(_process.StandardOutput.BaseStream);
-        _lastError = log.CopyAsync(_process.StandardError.BaseStream);
+        _started = Stopwatch.GetTimestamp();
+        _exits.Started();
+        _ = log.CopyAsync(_process.StandardOutput);
+        _errors = log.CopyAsync(_process.StandardError, _exits.Read);
         log.Note($"started, pid {_process.Id}");
-        State = "running";
+        State = Running;
     }
 
     /// <summary>Starts the process again whenever it ends unasked.</summary>
@@ -177,7 +207,6 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
     {
         while (true)
         {
-            long started = Stopwatch.GetTimestamp();
             await _process!.WaitForExitAsync(CancellationToken.None);
             int status = _process.ExitCode;
             if (wanted.IsCancellationRequested)
@@ -185,22 +214,28 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
                 return;
             }
 
+            // A child that it has left may hold the pipe open. A process that was killed has no more to say, and is restarted at once.
+            await Task.WhenAny(_errors, Task.Delay(status == ExitKilled ? TimeSpan.Zero : TimeSpan.FromSeconds(1), CancellationToken.None));
             log.Note($"ended with status {status}");
-            if (status is ExitConfiguration or ExitFenced)
+            if (wanted.IsCancellationRequested)
             {
-                // A child that it has left may hold the pipe open.
-                await Task.WhenAny(_lastError, Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None));
-                if (wanted.IsCancellationRequested)
-                {
-                    return;
-                }
-
-                State = status == ExitFenced ? "fenced" : "failed";
                 return;
             }
 
-            State = "waiting";
-            _pause = Stopwatch.GetElapsedTime(started) > Healthy ? FirstPause : _pause;
+            if (HasRunLong)
+            {
+                _pause = FirstPause;
+                _exits.Clear();
+            }
+
+            _exits.Exited(status);
+            if (status is ExitConfiguration or ExitFenced)
+            {
+                State = status == ExitFenced ? ProcessStates.Fenced : ProcessStates.Failed;
+                return;
+            }
+
+            State = Waiting;
             if (!await StartAgainAsync(wanted))
             {
                 return;
@@ -227,6 +262,8 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or Win32Exception)
             {
                 log.Note($"could not be started: {e.Message}");
+                _exits.Read(e.Message);
+                _exits.Exited(1);
                 continue;
             }
 

@@ -2,8 +2,11 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
 
@@ -21,9 +24,9 @@ internal sealed class StatusReader : IDisposable
     /// <param name="port">Where PostgreSQL listens.</param>
     public async Task<ClusterStatus> ReadAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port)
     {
-        var asked = replicas.Select(AskAsync).ToArray();
-        var status = Assemble(spec, processes, port, await Task.WhenAll(processes.Select(AskAsync)));
-        return WithReplicas(status, replicas, await Task.WhenAll(asked));
+        var asked = replicas.Select(ObserveAsync).ToArray();
+        var status = Assemble(spec, port, await Task.WhenAll(processes.Select(ObserveAsync)));
+        return WithReplicas(status, await Task.WhenAll(asked));
     }
 
     /// <summary>
@@ -32,53 +35,56 @@ internal sealed class StatusReader : IDisposable
     /// </summary>
     public async Task<ClusterStatus> ReadStartingAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port)
     {
-        var compute = await IsListeningAsync(processes[^1]) ? await AskAsync(processes[^1]) : null;
-        bool ready = Text(compute, "state") == "ready";
-        if (ready && (replicas.Count > 0 || !AllCopiesFollow(compute!, spec)))
+        var compute = await ObserveAsync(processes[^1]);
+        bool ready = compute.Compute?.State == ProcessStates.Ready;
+        if (ready && (replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec)))
         {
             return await ReadAsync(spec, processes, replicas, port);
         }
 
-        return Assemble(spec, processes, port, [.. processes.SkipLast(1).Select(_ => ready ? new JsonObject { ["state"] = "ready" } : null), compute]);
+        var storage = await Task.WhenAll(processes.SkipLast(1).Select(async process =>
+            ready ? new Observation(process, new StorageReport { State = ProcessStates.Ready })
+            : process.Problem is null ? new Observation(process)
+            : await ObserveAsync(process)));
+        return Assemble(spec, port, [.. storage, compute]);
     }
 
-    /// <summary>The role that a process says it has, and its state; null: it does not answer.</summary>
+    /// <summary>The role that a compute says it has, and its state; null: it does not answer.</summary>
     public async Task<(string? Role, string? State)?> SaysAsync(ManagedProcess process) =>
-        await IsListeningAsync(process) && await AskAsync(process) is { } document ? (Text(document, "role"), Text(document, "state")) : null;
+        (await ObserveAsync(process)).Compute is { } report ? (report.Role, report.State) : null;
 
-    /// <summary>Why a process says that it failed; null: it does not.</summary>
+    /// <summary>Why a compute says that it failed; null: it does not.</summary>
     public async Task<string?> FailureAsync(ManagedProcess process) =>
-        await IsListeningAsync(process) && await AskAsync(process) is { } document && Text(document, "state") == "failed" ? Text(document, "message") : null;
+        (await ObserveAsync(process)).Compute is { State: ProcessStates.Failed } report ? Text(report.Message) : null;
 
-    /// <summary>Bytes that a replica is behind; null: it does not say.</summary>
-    public async Task<long?> LagAsync(ManagedProcess replica) =>
-        await AskAsync(replica) is { } document && Text(document, "state") == "ready" ? (long)Number(document, "lagBytes") : null;
+    /// <summary>A compute's status; null: it does not answer.</summary>
+    public Task<ComputeReport?> AskComputeAsync(ManagedProcess process) => AskAsync(process, StatusJson.Compute);
 
     /// <summary>Milliseconds that a replica is behind; null: it is not ready.</summary>
     public async Task<double?> LagMsAsync(ManagedProcess replica) =>
-        await AskAsync(replica) is { } document && Text(document, "state") == "ready" && document["lagMs"] is JsonValue lag && lag.TryGetValue(out double ms) ? ms : null;
+        await AskComputeAsync(replica) is { State: ProcessStates.Ready } report ? report.LagMs : null;
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
     /// <summary>True when every copy of every group has all of the log, in the eyes of compute.</summary>
-    private static bool AllCopiesFollow(JsonObject compute, ClusterSpec spec) =>
-        compute["segments"] is JsonArray segments && segments.Count == spec.Copies * spec.Groups
-        && segments.All(s => s!["connected"]?.GetValue<bool>() == true && (spec.Groups > 1 || Text(s.AsObject(), "scl") == Text(compute, "vdl")));
+    private static bool AllCopiesFollow(ComputeReport compute, ClusterSpec spec) =>
+        compute.Segments is { } segments && segments.Count == spec.Copies * spec.Groups
+        && segments.All(s => s.Connected && (spec.Groups > 1 || s.Scl == compute.Vdl));
 
-    private static ClusterStatus Assemble(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, int port, JsonObject?[] documents)
+    private static ClusterStatus Assemble(ClusterSpec spec, int port, Observation[] observed)
     {
-        var compute = documents[processes.Count - 1];
+        var compute = observed[^1].Compute;
         var cutOff = CutOff(compute);
-        var members = processes.Select((process, i) => Describe(process, documents[i], cutOff)).ToList();
+        var members = observed.Select(o => Describe(o, cutOff)).ToList();
         var (phase, message) = Judge(spec, members);
         return new ClusterStatus
         {
             Name = spec.Name,
             Phase = phase,
             Message = message,
-            Epoch = Number(compute, "epoch"),
-            Vdl = Text(compute, "vdl"),
+            Epoch = (ulong)(compute?.Epoch ?? 0),
+            Vdl = Text(compute?.Vdl),
             SupervisorPid = Environment.ProcessId,
             Postgres = spec.Postgres,
             Copies = spec.Copies,
@@ -87,25 +93,25 @@ internal sealed class StatusReader : IDisposable
             Groups = spec.Groups,
             Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri($"{port}"), []),
             Processes = [members[^1], .. members[..^1]],
-            Network = new ClusterStatus.Traffic((long)Number(compute, "logBytesSent"), (long)Number(compute, "pageBytesReceived")),
+            Network = new ClusterStatus.Traffic(compute?.LogBytesSent ?? 0, compute?.PageBytesReceived ?? 0),
         };
     }
 
     /// <summary>Adds the replicas. One that is not ready makes a cluster degraded that is ready otherwise.</summary>
-    private static ClusterStatus WithReplicas(ClusterStatus status, IReadOnlyList<ManagedProcess> replicas, JsonObject?[] documents)
+    private static ClusterStatus WithReplicas(ClusterStatus status, Observation[] replicas)
     {
-        if (replicas.Count == 0)
+        if (replicas.Length == 0)
         {
             return status;
         }
 
-        var members = replicas.Select((replica, i) => Describe(replica, documents[i], [])).ToList();
-        var missing = members.Where(m => m.State != "ready").ToList();
+        var members = replicas.Select(replica => Describe(replica, [])).ToList();
+        var missing = members.Where(m => m.State != ProcessStates.Ready).ToList();
         return status with
         {
-            Phase = status.Phase == "Ready" && missing.Count > 0 ? "Degraded" : status.Phase,
-            Message = status.Phase == "Ready" && missing.Count > 0 ? string.Join("; ", missing.Select(m => $"{m.Name} is {m.State}{(m.Message is { } why ? $": {why}" : "")}")) : status.Message,
-            Endpoints = status.Endpoints! with { Replicas = [.. replicas.Select(r => LocalDatabase.Uri(r.Is.Environment["REDOUBT_PORT"]))] },
+            Phase = status.Phase == ClusterPhases.Ready && missing.Count > 0 ? ClusterPhases.Degraded : status.Phase,
+            Message = status.Phase == ClusterPhases.Ready && missing.Count > 0 ? string.Join("; ", missing.Select(m => $"{m.Name} is {m.State}{(m.Message is { } why ? $": {why}" : "")}")) : status.Message,
+            Endpoints = status.Endpoints! with { Replicas = [.. replicas.Select(r => LocalDatabase.Uri(r.Process.Is.Environment[Variables.Port]))] },
             Processes = [status.Processes[0], .. members, .. status.Processes.Skip(1)],
         };
     }
@@ -125,7 +131,26 @@ internal sealed class StatusReader : IDisposable
         return attempt.SocketError == SocketError.Success;
     }
 
-    private async Task<JsonObject?> AskAsync(ManagedProcess process)
+    private async Task<Observation> ObserveAsync(ManagedProcess process)
+    {
+        if (!await IsListeningAsync(process))
+        {
+            return new Observation(process, Problem: process.Problem);
+        }
+
+        var observed = process.Is.Role == ProcessRoles.Storage
+            ? new Observation(process, Storage: await AskAsync(process, StatusJson.Storage))
+            : new Observation(process, Compute: await AskComputeAsync(process));
+        if (observed.State == ProcessStates.Ready)
+        {
+            process.MarkReady();
+        }
+
+        return observed;
+    }
+
+    private async Task<T?> AskAsync<T>(ManagedProcess process, JsonTypeInfo<T> document)
+        where T : class
     {
         if (process.Pid is null)
         {
@@ -134,7 +159,7 @@ internal sealed class StatusReader : IDisposable
 
         try
         {
-            return JsonNode.Parse(await _http.GetByteArrayAsync($"http://{process.Is.Http}/status"))?.AsObject();
+            return JsonSerializer.Deserialize(await _http.GetByteArrayAsync($"http://{process.Is.Http}/status"), document);
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException or JsonException or IOException)
         {
@@ -142,12 +167,15 @@ internal sealed class StatusReader : IDisposable
         }
     }
 
-    private static ClusterStatus.Member Describe(ManagedProcess process, JsonObject? document, HashSet<(string Name, uint Group)> cutOff)
+    private static ClusterStatus.Member Describe(Observation observed, HashSet<(string Name, int Group)> cutOff)
     {
+        var (process, storage, compute, problem) = observed;
+        string? failure = observed.State is null ? process.Failure : null;
         string state = process.State switch
         {
-            "running" => document is null ? "starting" : Text(document, "state") ?? "starting",
-            "waiting" => "restarting",
+            ManagedProcess.Running or ManagedProcess.Waiting when failure is not null => ProcessStates.Failed,
+            ManagedProcess.Running => observed.State ?? ProcessStates.Starting,
+            ManagedProcess.Waiting => ProcessStates.Restarting,
             var other => other,
         };
         return new ClusterStatus.Member
@@ -156,77 +184,76 @@ internal sealed class StatusReader : IDisposable
             Role = process.Is.Role,
             Zone = process.Is.Zone,
             Pid = process.Pid,
-            PostgresPid = document?["postgresPid"] is JsonValue pid && pid.TryGetValue(out int value) && value > 0 ? value : null,
+            PostgresPid = compute is { PostgresPid: > 0 } ? compute.PostgresPid : null,
             State = state,
-            Message = Text(document, "message") ?? process.Failure,
+            Message = Text(compute?.Message) ?? failure ?? problem
+                ?? Text(storage?.Segments.FirstOrDefault(s => s.State == SegmentStates.Failed)?.Message),
             Restarts = process.Restarts,
             DataDir = process.Is.DataDir,
-            Uri = process.Is.Role == "replica" ? LocalDatabase.Uri(process.Is.Environment["REDOUBT_PORT"]) : null,
+            Uri = process.Is.Role == ProcessRoles.Replica ? LocalDatabase.Uri(process.Is.Environment[Variables.Port]) : null,
             AsOf = process.Is.AsOf,
-            ReplayLsn = Text(document, "replayLsn"),
-            LagBytes = document?["lagBytes"] is JsonValue ? (long)Number(document, "lagBytes") : null,
-            LagMs = document?["lagMs"] is JsonValue lag && lag.TryGetValue(out double ms) ? ms : null,
-            Follows = document?["follow"] is JsonObject follow ? new ClusterStatus.Following(Text(follow, "place") ?? "", (long)Number(follow, "lagMs"), Text(follow, "problem")) : null,
+            ReplayLsn = Text(compute?.ReplayLsn),
+            LagBytes = compute?.LagBytes,
+            LagMs = compute?.LagMs,
+            Follows = compute?.Follow,
             Metrics = $"http://{process.Is.Http}/metrics",
             Endpoint = process.Is.Endpoint,
-            Segments = process.Is.Role != "storage" ? null
-                : document?["segments"]?.AsArray().Select(s => DescribeSegment(process.Is.Name, s!.AsObject(), cutOff)).ToList() ?? [],
-            Disk = document?["disk"] is JsonObject disk
-                ? new ClusterStatus.DiskRoom((long)Number(disk, "total"), (long)Number(disk, "free"), Text(disk, "state") ?? "ample", Text(disk, "message")) : null,
-            ParametersRejected = document?["parametersRejected"] is JsonArray { Count: > 0 } rejected ? [.. rejected.Select(r => DescribeRejected(r!.AsObject()))] : null,
-            ParametersHash = Text(document, "parametersHash"),
-            StartedMs = document?["startedMs"] is JsonObject stages
-                ? stages.Where(s => s.Value is JsonValue v && v.TryGetValue(out double _)).ToDictionary(s => s.Key, s => s.Value!.GetValue<double>())
-                : null,
+            Segments = process.Is.Role != ProcessRoles.Storage ? null : [.. (storage?.Segments ?? []).Select(s => DescribeSegment(process.Is.Name, s, cutOff))],
+            Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
+            ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
+            ParametersHash = Text(compute?.ParametersHash),
+            StartedMs = compute?.StartedMs?.ToDictionary(stage => stage.Key, stage => (double)stage.Value),
         };
     }
 
-    private static RejectedParameter DescribeRejected(JsonObject parameter) =>
-        new(Text(parameter, "name") ?? "", Text(parameter, "value") ?? "", Text(parameter, "reason") ?? "");
-
-    private static ClusterStatus.Segment DescribeSegment(string process, JsonObject segment, HashSet<(string Name, uint Group)> cutOff)
+    private static ClusterStatus.Segment DescribeSegment(string process, SegmentReport segment, HashSet<(string Name, int Group)> cutOff)
     {
-        uint group = (uint)Number(segment, "group");
-        string state = Text(segment, "state") ?? "failed";
+        string state = segment.State ?? SegmentStates.Failed;
 
         // A copy that is cut off does not know what it misses.
-        bool unheard = state == "complete" && cutOff.Contains((process, group));
+        bool unheard = state == SegmentStates.Complete && cutOff.Contains((process, segment.Group));
         return new ClusterStatus.Segment(
-            group, Text(segment, "scl") ?? "0/0", Text(segment, "appliedLsn") ?? "0/0", unheard ? "behind" : state, unheard ? Unreached : Text(segment, "message"),
-            segment["hydrating"] is JsonObject hydrating ? new ClusterStatus.Hydration((long)Number(hydrating, "pages"), (long)Number(hydrating, "of"), Text(hydrating, "problem")) : null,
-            segment["archive"] is JsonObject archive
-                ? new ClusterStatus.ArchiveState(Text(archive, "end") ?? "0/0", archive["isWriter"]?.GetValue<bool>() == true, (long)Number(archive, "lagMs"), Text(archive, "problem")) : null);
+            (uint)segment.Group, segment.Scl ?? "0/0", segment.AppliedLsn ?? "0/0", unheard ? SegmentStates.Behind : state, unheard ? Unreached : Text(segment.Message),
+            segment.Hydrating,
+            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem)) : null);
     }
 
     /// <summary>The copies that a ready compute has no stream to.</summary>
-    private static HashSet<(string Name, uint Group)> CutOff(JsonObject? compute) =>
-        Text(compute, "state") == "ready" && compute!["segments"] is JsonArray segments
-            ? [.. segments.Where(s => s!["connected"]?.GetValue<bool>() == false).Select(s => (Text(s!.AsObject(), "name") ?? "", (uint)Number(s.AsObject(), "group")))]
-            : [];
+    private static HashSet<(string Name, int Group)> CutOff(ComputeReport? compute) =>
+        compute is { State: ProcessStates.Ready, Segments: { } segments } ? [.. segments.Where(s => !s.Connected).Select(s => (s.Name, s.Group))] : [];
 
     private static (string Phase, string? Message) Judge(ClusterSpec spec, List<ClusterStatus.Member> members)
     {
         var compute = members[^1];
         var storage = members[..^1];
-        var down = storage.Where(s => s.State != "ready").Select(s => s.Disk is { State: "full", Message: { } why } ? $"{s.Name} ({why})" : s.Name).ToList();
-        down.AddRange(storage.Where(m => m.State == "ready" && m.Segments?.Any(s => s.Message == Unreached) == true).Select(m => $"{m.Name} ({Unreached})"));
+        var down = storage.Where(s => s.State != ProcessStates.Ready).Select(s => (s.Disk is { State: DiskStates.Full } ? s.Disk.Message : s.Message) is { } why ? $"{s.Name} ({why})" : s.Name).ToList();
+        down.AddRange(storage.Where(m => m.State == ProcessStates.Ready && m.Segments?.Any(s => s.Message == Unreached) == true).Select(m => $"{m.Name} ({Unreached})"));
         bool quorum = storage.Count - down.Count >= spec.WriteQuorum;
-        if (compute.State is "failed" or "fenced")
+        var failed = storage.FindAll(s => s.CannotStart);
+        if (compute.State != ProcessStates.Ready && storage.Count - failed.Count < spec.WriteQuorum)
         {
-            return ("Failed", $"compute is {compute.State}: {compute.Message ?? "see its log"}");
+            return (ClusterPhases.Failed, Reasons(failed, " cannot start"));
         }
 
-        if (compute.State == "ready")
+        if (compute.State is ProcessStates.Failed or ProcessStates.Fenced)
         {
-            return !quorum ? ("Unavailable", $"{compute.Message ?? $"commits wait for {spec.WriteQuorum} copies"}; down: {string.Join(", ", down)}")
-                : down.Count > 0 ? ("Degraded", $"down: {string.Join(", ", down)}")
-                : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != "complete") is { Name: { } name } found
-                    ? ("Degraded", $"{name} is {found.Segment.State} in group {found.Segment.Group}{(found.Segment.Message is { } why ? $": {why}" : "")}")
-                : storage.FirstOrDefault(s => s.Disk?.Message is not null) is { } crowded ? ("Degraded", $"{crowded.Name}: {crowded.Disk!.Message}")
-                : ("Ready", string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
+            return (ClusterPhases.Failed, $"compute is {compute.State}: {compute.Message ?? "see its log"}");
         }
 
-        return (compute.State is "stopped" or "isolated" ? "Unavailable" : "Starting", compute.Message ?? $"compute is {compute.State}");
+        if (compute.State == ProcessStates.Ready)
+        {
+            return !quorum ? (ClusterPhases.Unavailable, $"{compute.Message ?? $"commits wait for {Plural.Of(spec.WriteQuorum, "copy", "copies")}"}; down: {string.Join(", ", down)}")
+                : down.Count > 0 ? (ClusterPhases.Degraded, $"down: {string.Join(", ", down)}")
+                : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != SegmentStates.Complete) is { Name: { } name } found
+                    ? (ClusterPhases.Degraded, $"{name} is {found.Segment.State} in group {found.Segment.Group}{(found.Segment.Message is { } why ? $": {why}" : "")}")
+                : storage.FirstOrDefault(s => s.Disk?.Message is not null) is { } crowded ? (ClusterPhases.Degraded, $"{crowded.Name}: {crowded.Disk!.Message}")
+                : (ClusterPhases.Ready, string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
+        }
+
+        string doing = compute.Message ?? $"compute is {compute.State}";
+        return (
+            compute.State is ProcessStates.Stopped or ProcessStates.Isolated ? ClusterPhases.Unavailable : ClusterPhases.Starting,
+            Reasons(storage.Where(s => s.Message is not null), "") is { Length: > 0 } reasons ? $"{reasons}; {doing}" : doing);
     }
 
     /// <summary>What a cluster without a primary follows; null: it has one.</summary>
@@ -236,7 +263,7 @@ internal sealed class StatusReader : IDisposable
     /// <summary>How far a cluster that is made from a snapshot is; null: it is whole.</summary>
     private static string? Copying(List<ClusterStatus.Member> storage)
     {
-        var missing = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Hydrating).OfType<ClusterStatus.Hydration>().ToList();
+        var missing = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Hydrating).OfType<HydrationReport>().ToList();
         return missing.Count == 0 ? null : $"copying pages of what it is made from: {100 * missing.Sum(h => h.Pages) / Math.Max(1, missing.Sum(h => h.Of))} %"
             + (missing.Select(h => h.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"; it does not get on: {problem}" : "");
     }
@@ -245,7 +272,15 @@ internal sealed class StatusReader : IDisposable
     private static string? NotArchiving(List<ClusterStatus.Member> storage) =>
         storage.SelectMany(m => m.Segments ?? []).Select(s => s.Archive?.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"nothing is archived: {problem}" : null;
 
-    private static string? Text(JsonObject? document, string name) => document?[name] is JsonValue value && value.TryGetValue(out string? text) && text.Length > 0 ? text : null;
+    /// <summary>Processes with their messages; those with the same message are named together.</summary>
+    private static string Reasons(IEnumerable<ClusterStatus.Member> members, string verb) =>
+        string.Join("; ", members.GroupBy(m => m.Message).Select(same => $"{string.Join(", ", same.Select(m => m.Name))}{verb}: {same.Key?.TrimEnd('.')}"));
 
-    private static ulong Number(JsonObject? document, string name) => document?[name] is JsonValue value && value.TryGetValue(out ulong number) ? number : 0;
+    private static string? Text(string? text) => string.IsNullOrEmpty(text) ? null : text;
+
+    /// <summary>What a process has answered, or why it does not listen.</summary>
+    private sealed record Observation(ManagedProcess Process, StorageReport? Storage = null, ComputeReport? Compute = null, string? Problem = null)
+    {
+        public string? State => Storage?.State ?? Compute?.State;
+    }
 }

@@ -1,6 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
 using Npgsql;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
@@ -56,7 +59,7 @@ internal sealed partial class Supervisor
             }
 
             var (was, becomes) = (old.Is, next.Is);
-            await File.WriteAllTextAsync(Path.Combine(becomes.DataDir, "promote"), was.Environment["REDOUBT_PORT"]);
+            await File.WriteAllTextAsync(Path.Combine(becomes.DataDir, "promote"), was.Environment[Variables.Port]);
             next.Become(InRole(becomes, was));
             AskToPromote(next);
             old.Become(InRole(was, becomes));
@@ -93,8 +96,8 @@ internal sealed partial class Supervisor
             Change(_spec with { Follows = null });
             compute.Become(compute.Is with
             {
-                Role = "primary",
-                Environment = new Dictionary<string, string>(compute.Is.Environment) { ["REDOUBT_ROLE"] = "primary", ["REDOUBT_FOLLOW"] = "" },
+                Role = ProcessRoles.Primary,
+                Environment = new Dictionary<string, string>(compute.Is.Environment) { [Variables.Role] = "primary", [Variables.Follow] = "" },
             });
             File.Delete(Path.Combine(compute.Is.DataDir, "promote"));
             AskToPromote(compute);
@@ -111,7 +114,7 @@ internal sealed partial class Supervisor
     private static ManagedProcess.Definition InRole(ManagedProcess.Definition process, ManagedProcess.Definition other) => process with
     {
         Role = other.Role,
-        Environment = new Dictionary<string, string>(process.Environment) { ["REDOUBT_ROLE"] = other.Role, ["REDOUBT_PORT"] = other.Environment["REDOUBT_PORT"] },
+        Environment = new Dictionary<string, string>(process.Environment) { [Variables.Role] = other.Role, [Variables.Port] = other.Environment[Variables.Port] },
     };
 
     private static bool Follows(ManagedProcess replica) => replica.Is.AsOf is null;
@@ -125,14 +128,15 @@ internal sealed partial class Supervisor
             return await named.IsKeptAliveAsync() ? named : throw new CliException($"{to} is {named.State}, so the primary stays; start it with ./redoubt drill start {to}.");
         }
 
-        var lags = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Runs: await r.IsKeptAliveAsync(), Lag: await LagAsync(r))));
-        return lags.Where(l => l.Runs).OrderBy(l => l.Lag ?? long.MaxValue).Select(l => l.Replica).FirstOrDefault();
+        var seen = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Runs: await r.IsKeptAliveAsync(), Report: await ReportAsync(r))));
+        var reports = seen.ToDictionary(s => s.Replica, s => s.Report);
+        return ReplicaChoice.ForPromotion(seen.Where(s => s.Runs).Select(s => s.Replica), r => new ReplicaCandidate(reports[r]));
     }
 
     /// <summary>A primary that is well goes only for a replica that answers.</summary>
     private async Task RequireReadyAsync(ManagedProcess replica)
     {
-        for (long began = Environment.TickCount64; await _status.SaysAsync(replica) is not ("replica", "ready"); await Task.Delay(LookPause, _stop.Token))
+        for (long began = Environment.TickCount64; await _status.SaysAsync(replica) is not (ProcessRoles.Replica, ProcessStates.Ready); await Task.Delay(LookPause, _stop.Token))
         {
             if (Environment.TickCount64 - began > AnswerPatience.TotalMilliseconds)
             {
@@ -141,11 +145,11 @@ internal sealed partial class Supervisor
         }
     }
 
-    private async Task<long?> LagAsync(ManagedProcess replica)
+    private async Task<ComputeReport?> ReportAsync(ManagedProcess replica)
     {
         try
         {
-            return await _status.LagAsync(replica).WaitAsync(ChoicePatience);
+            return await _status.AskComputeAsync(replica).WaitAsync(ChoicePatience);
         }
         catch (TimeoutException)
         {
@@ -156,7 +160,7 @@ internal sealed partial class Supervisor
     /// <summary>What two servers would have to write when they stop, clients would wait for.</summary>
     private async Task WritePagesAsync(ManagedProcess primary, ManagedProcess replica)
     {
-        static string Address(ManagedProcess process) => LocalDatabase.ConnectionString(int.Parse(process.Is.Environment["REDOUBT_PORT"], CultureInfo.InvariantCulture));
+        static string Address(ManagedProcess process) => LocalDatabase.ConnectionString(int.Parse(process.Is.Environment[Variables.Port], CultureInfo.InvariantCulture));
         try
         {
             await Checkpoints.WriteAsync(Address(primary), Address(replica), _stop.Token).WaitAsync(WritePatience);
@@ -178,7 +182,7 @@ internal sealed partial class Supervisor
     /// <summary>Waits until PostgreSQL has ended, and nothing more is written; the rest of the process's end takes as long again.</summary>
     private async Task WaitUntilStoppedAsync(ManagedProcess process, Task ended)
     {
-        while (!ended.IsCompleted && await _status.SaysAsync(process) is not (_, "stopped"))
+        while (!ended.IsCompleted && await _status.SaysAsync(process) is not (_, ProcessStates.Stopped))
         {
             await Task.WhenAny(ended, Task.Delay(LookPause, _stop.Token));
         }
@@ -190,11 +194,13 @@ internal sealed partial class Supervisor
         {
             switch (await _status.SaysAsync(process))
             {
-                case ("primary", "ready"):
+                case (ProcessRoles.Primary, ProcessStates.Ready):
                     return;
-                case ("replica", _):
+                case (ProcessRoles.Replica, _):
                     AskToPromote(process); // it was being started as one when it was asked, and without a primary it may not be ready as one for long
                     break;
+                case null when process.Failure is { } failure:
+                    throw new CliException($"{process.Is.Name} cannot start as the primary: {failure.TrimEnd('.')}; see {_paths.LogOf(process.Is.Name)}.");
             }
         }
 

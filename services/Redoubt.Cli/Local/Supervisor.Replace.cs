@@ -1,3 +1,6 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+
 namespace Redoubt.Cli.Local;
 
 /// <content>A storage process gives its place to a new one at another address, with another folder (docs/decisions/0115).</content>
@@ -12,7 +15,7 @@ internal sealed partial class Supervisor
     /// <exception cref="CliException">No such process, another one is being replaced, or the new one fails: then nothing has changed.</exception>
     public async Task<string> ReplaceAsync(string target)
     {
-        var old = Only(Find(target), "storage", "replace");
+        var old = Only(Find(target), ProcessRoles.Storage, "replace");
         if (_spec.Copies == 1)
         {
             throw new CliException("The only copy cannot be replaced: there is nobody to copy from; make a snapshot and restore it.");
@@ -44,7 +47,7 @@ internal sealed partial class Supervisor
             {
                 process.Become(process.Is with
                 {
-                    Environment = new Dictionary<string, string>(process.Is.Environment) { ["REDOUBT_SEGMENTS"] = next.Environment["REDOUBT_SEGMENTS"] },
+                    Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = next.Environment[Variables.Segments] },
                 });
             }
 
@@ -121,10 +124,10 @@ internal sealed partial class Supervisor
             Endpoint = endpoint,
             Environment = new Dictionary<string, string>(old.Environment)
             {
-                ["REDOUBT_DATA_DIR"] = folder,
-                ["REDOUBT_HTTP_LISTEN"] = http,
-                ["REDOUBT_LISTEN"] = listen,
-                ["REDOUBT_SEGMENTS"] = old.Environment["REDOUBT_SEGMENTS"].Replace($"{old.Name}={old.Endpoint}", $"{old.Name}={endpoint}", StringComparison.Ordinal),
+                [Variables.DataDir] = folder,
+                [Variables.HttpListen] = http,
+                [Variables.Listen] = listen,
+                [Variables.Segments] = old.Environment[Variables.Segments].Replace($"{old.Name}={old.Endpoint}", $"{old.Name}={endpoint}", StringComparison.Ordinal),
             },
         };
     }
@@ -133,7 +136,7 @@ internal sealed partial class Supervisor
     {
         // In this order: a successor is among the processes before it stops being one.
         var successor = _successor;
-        return (_processes.FindAll(p => p.Is.Role == "storage"), successor);
+        return (_processes.FindAll(p => p.Is.Role == ProcessRoles.Storage), successor);
     }
 
     private async Task AwaitMemberAsync(ManagedProcess process)
@@ -142,9 +145,9 @@ internal sealed partial class Supervisor
         {
             while (!await _issuer.IsMemberAsync(process, _stop.Token))
             {
-                if (process.State == "failed")
+                if (process.Failure is { } failure)
                 {
-                    throw new CliException($"The process that is to have the place does not start; see {_paths.LogOf(Path.GetFileName(process.Is.DataDir))}");
+                    throw new CliException($"The new {process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_paths.LogOf(Path.GetFileName(process.Is.DataDir))}");
                 }
 
                 await Task.Delay(AskAgain, _stop.Token);

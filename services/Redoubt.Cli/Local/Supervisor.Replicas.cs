@@ -1,3 +1,7 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Status;
+
 namespace Redoubt.Cli.Local;
 
 /// <content>Replicas: they come and go while the cluster runs, and are kept in <c>cluster.json</c>.</content>
@@ -5,14 +9,13 @@ internal sealed partial class Supervisor
 {
     private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(10);
-    private const double MostLagMs = 10_000; // as the operator has it for the Service NAME-ro
     private readonly SemaphoreSlim _changing = new(1);
     private volatile IReadOnlyList<ManagedProcess> _replicas = [];
 
     private IReadOnlyList<ManagedProcess> Replicas => _replicas;
 
     /// <summary>Where the PostgreSQL of a replica listens, or the primary's.</summary>
-    public string PortOf(string? replica) => (replica is null ? _processes[^1] : Find(replica)[0]).Is.Environment["REDOUBT_PORT"];
+    public string PortOf(string? replica) => (replica is null ? _processes[^1] : Find(replica)[0]).Is.Environment[Variables.Port];
 
     /// <summary>Adds a replica and waits until it answers.</summary>
     /// <param name="asOf">The moment that it shows, an LSN or a time; null: it follows the primary.</param>
@@ -36,15 +39,20 @@ internal sealed partial class Supervisor
 
         for (long began = Environment.TickCount64; Environment.TickCount64 - began < AnswerPatience.TotalMilliseconds; await Task.Delay(LookPause, _stop.Token))
         {
-            if (await _status.SaysAsync(replica) is ("replica", "ready"))
+            if (await _status.SaysAsync(replica) is (ProcessRoles.Replica, ProcessStates.Ready))
             {
-                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.Uri(replica.Is.Environment["REDOUBT_PORT"])}";
+                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.Uri(replica.Is.Environment[Variables.Port])}";
             }
 
             if (asOf is not null && await _status.FailureAsync(replica) is { } problem)
             {
                 await RemoveReplicaAsync(replica.Is.Name);
                 throw new CliException($"{asOf} cannot be shown: {problem}");
+            }
+
+            if (replica.Failure is { } failure)
+            {
+                throw new CliException($"{replica.Is.Name} cannot start: {failure.TrimEnd('.')}; ./redoubt replica remove {replica.Is.Name} {_paths.Options(_spec.Name)} removes it.");
             }
         }
 
@@ -77,7 +85,7 @@ internal sealed partial class Supervisor
     private async Task<int[]> FreshReplicasAsync()
     {
         var lags = await Task.WhenAll(_replicas.Where(Follows).Select(async r => (Replica: r, Lag: await _status.LagMsAsync(r))));
-        return [.. lags.Where(l => l.Lag < MostLagMs).Select(l => int.Parse(l.Replica.Is.Environment["REDOUBT_PORT"], System.Globalization.CultureInfo.InvariantCulture))];
+        return [.. lags.Where(l => l.Lag < ReplicaChoice.MaxReadLagMs).Select(l => int.Parse(l.Replica.Is.Environment[Variables.Port], System.Globalization.CultureInfo.InvariantCulture))];
     }
 
     private ManagedProcess MakeReplica(ReplicaSpec replica)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
@@ -107,7 +108,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         while (true)
         {
             var status = WithPorts(await _status.ReadStartingAsync(_spec, _processes, Replicas, _port));
-            if (status.Phase is "Ready" or "Failed" || clock.Elapsed > StartingPatience)
+            if (status.Phase is ClusterPhases.Ready or ClusterPhases.Failed || clock.Elapsed > StartingPatience)
             {
                 return status;
             }
@@ -122,7 +123,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Makes the primary and the replicas read the parameters file again.</summary>
     public string Reload()
     {
-        foreach (var process in _processes.Concat(Replicas).Where(p => p.Is.Role != "storage" && p.Pid is not null))
+        foreach (var process in _processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage && p.Pid is not null))
         {
             _ = ProcessTree.Signal(process.Pid!.Value, ProcessTree.Hangup);
         }
@@ -139,12 +140,12 @@ internal sealed partial class Supervisor : IAsyncDisposable
     {
         if (kind == "archive")
         {
-            if (_spec is { Archive: null, RestoredFrom: null, Follows: null })
+            if (_spec is { Archive: null, Origin.Store: null })
             {
                 throw new CliException($"{_spec.Name} has no archive; start it with ./redoubt up {_paths.Options(_spec.Name)} --archive URL.", CliException.WrongUsage);
             }
 
-            await Task.WhenAll(_processes.Where(p => p.Is.Role == "storage" && p.Pid is not null).Select(p => PostAsync(p, $"archive?fault={target}")));
+            await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage && p.Pid is not null).Select(p => PostAsync(p, $"archive?fault={target}")));
             return target == "none" ? "the archive's store works again" : $"the archive's store is {target}; ./redoubt drill archive none ends it";
         }
 
@@ -164,23 +165,23 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 await Task.WhenAll(targets.Select(t => Task.Run(() => t.KillAsync(stay: false, wipe: true))));
                 return $"wiped {Names(targets)}";
             case "corrupt":
-                var victim = Only(targets, "storage", kind);
+                var victim = Only(targets, ProcessRoles.Storage, kind);
                 return $"{Corruption.Flip(victim.Is.DataDir, amount)} of {victim.Is.Name}";
-            case "partition" or "heal" when targets.Exists(t => t.Is.Role == "replica"):
+            case "partition" or "heal" when targets.Exists(t => t.Is.Role == ProcessRoles.Replica):
                 throw new CliException($"drill {kind} takes compute, storage or a zone; ./redoubt drill stop {target} takes a replica away.", CliException.WrongUsage);
             case "partition" or "heal":
                 // Storage keeps the switch: compute is cut off when no copy hears it.
-                var switches = targets.SelectMany(t => t.Is.Role == "storage" ? [t] : _processes.Where(p => p.Is.Role == "storage")).Distinct();
+                var switches = targets.SelectMany(t => t.Is.Role == ProcessRoles.Storage ? [t] : _processes.Where(p => p.Is.Role == ProcessRoles.Storage)).Distinct();
                 await Task.WhenAll(switches.Where(t => t.Pid is not null).Select(t => PostAsync(t, kind)));
                 return $"{kind}ed {Names(targets)}";
             case "slow":
-                await PostAsync(Only(targets, "storage", kind), $"slow?ms={amount}");
+                await PostAsync(Only(targets, ProcessRoles.Storage, kind), $"slow?ms={amount}");
                 return $"{Names(targets)} answers {amount} ms late";
             case "flap":
-                await Task.WhenAll(targets.Select(t => PostAsync(Only([t], "storage", kind), $"flap?ms={amount}")));
+                await Task.WhenAll(targets.Select(t => PostAsync(Only([t], ProcessRoles.Storage, kind), $"flap?ms={amount}")));
                 return $"the link of {Names(targets)} goes down and up every {amount} ms; ./redoubt drill heal {target} ends it";
             case "fill":
-                await PostAsync(Only(targets, "storage", kind), "fill");
+                await PostAsync(Only(targets, ProcessRoles.Storage, kind), "fill");
                 return $"the disk of {Names(targets)} is full; ./redoubt drill heal {target} empties it";
             default:
                 throw new CliException($"There is no drill '{kind}'.", CliException.WrongUsage);
@@ -191,8 +192,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _reads.DisposeAsync();
-        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != "storage").Select(p => p.StopAsync(ComputePatience)));
-        await Task.WhenAll(_processes.Where(p => p.Is.Role == "storage").Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
+        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)));
+        await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage).Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
         await _stop.CancelAsync();
         await _certificates;
         await _hydration;

@@ -1,4 +1,6 @@
 using Redoubt.Cli.Local;
+using Redoubt.Control.Origins;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Cli.Snapshots;
 
@@ -22,8 +24,8 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
             {
                 try
                 {
-                    var storage = (await status()).Processes.Where(p => p.Role == "storage").ToList();
-                    if (storage.All(p => p is { State: "ready", Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null && s.State == "complete")))
+                    var storage = (await status()).Processes.Where(p => p.Role == ProcessRoles.Storage).ToList();
+                    if (storage.All(p => p is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null && s.State == SegmentStates.Complete)))
                     {
                         await LetGoAsync(from, cancellation);
                         return;
@@ -54,9 +56,9 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
 
     private async Task FollowAsync(RestoredFrom from, CancellationToken cancellation)
     {
-        if (from.Folder is { } folder && await ControlClient.TryAskAsync(new ClusterPaths(folder), new ControlRequest("status"), cancellation) is { Status: { } source })
+        if (from.Origin is VolumeOrigin.Snapshot { Holder: { } folder } && await ControlClient.TryAskAsync(new ClusterPaths(folder), new ControlRequest("status"), cancellation) is { Status: { } source })
         {
-            RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == "storage").Select(p => p.Endpoint!));
+            RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => p.Endpoint!));
         }
     }
 
@@ -69,18 +71,18 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
         }
 
         (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
-        log.Note($"all pages of {(from.Folder is null ? "" : "snapshot ")}{from.Snapshot} of {from.Cluster} are copied: the cluster stands alone");
+        log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster stands alone");
     }
 
     /// <returns>Why not; null: it is done, or the source is gone.</returns>
     private static async Task<string?> ReleaseAsync(string name, RestoredFrom from, CancellationToken cancellation)
     {
-        if (from.Folder is null)
+        if (from.Origin is not VolumeOrigin.Snapshot { Holder: { } folder })
         {
             return null;
         }
 
-        var source = new ClusterPaths(from.Folder);
+        var source = new ClusterPaths(folder);
         if (ClusterSpec.Load(source.Spec)?.Volume != from.Volume)
         {
             return null;

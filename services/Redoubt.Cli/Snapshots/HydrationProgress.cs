@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Status;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Snapshots;
@@ -62,15 +63,15 @@ internal static class HydrationProgress
         long total = 1;
         while (true)
         {
-            var storage = (await read()).Processes.Where(p => p.Role == "storage").ToList();
+            var storage = (await read()).Processes.Where(p => p.Role == ProcessRoles.Storage).ToList();
             var segments = storage.SelectMany(p => p.Segments ?? []).ToList();
-            if (segments.Count > 0 && storage.All(p => p is { State: "ready", Segments.Count: > 0 }) && segments.All(s => s.Hydrating is null))
+            if (segments.Count > 0 && storage.All(p => p is { State: ProcessStates.Ready, Segments.Count: > 0 }) && segments.All(s => s.Hydrating is null))
             {
                 yield break;
             }
 
             // A segment that is done says nothing any more.
-            var copying = segments.Select(s => s.Hydrating).OfType<ClusterStatus.Hydration>().ToList();
+            var copying = segments.Select(s => s.Hydrating).OfType<HydrationReport>().ToList();
             total = Math.Max(total, copying.Sum(h => h.Of));
             yield return (Math.Clamp(total - copying.Sum(h => h.Of - h.Pages), 0, total), total);
             await Task.Delay(LookEvery, cancellation);

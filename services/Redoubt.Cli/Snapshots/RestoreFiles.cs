@@ -1,5 +1,6 @@
-using System.Text.Json;
+using System.Text;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Restores;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Cli.Snapshots;
@@ -56,12 +57,12 @@ internal static class RestoreFiles
 
     /// <summary>Writes where the source's storage processes are, whole or not at all, when that has changed.</summary>
     public static void Write(ClusterPaths restored, RestoredFrom from, bool withoutTls, IEnumerable<string> endpoints) =>
-        Write(restored, new RestoreDocument(from.Volume.ToString("D"), from.Pin, from.Snapshot, [.. endpoints], withoutTls ? null : restored.TlsOf(ClusterPaths.SourceRole), Groups: from.Groups));
+        Write(restored, RestoreDocument.FromSnapshot(from.Volume.ToString("D"), from.Pin, from.Snapshot, endpoints, withoutTls ? null : restored.TlsOf(ClusterPaths.SourceRole), from.Groups));
 
     /// <summary>Writes of what the cluster is made, whole or not at all, when that has changed.</summary>
     public static void Write(ClusterPaths restored, RestoreDocument document)
     {
-        byte[] text = JsonSerializer.SerializeToUtf8Bytes(document, ControlJson.Indented.RestoreDocument);
+        byte[] text = Encoding.UTF8.GetBytes(document.ToJson());
         if (File.Exists(restored.Restore) && File.ReadAllBytes(restored.Restore).AsSpan().SequenceEqual(text))
         {
             return;
@@ -72,9 +73,3 @@ internal static class RestoreFiles
         File.Move(temporary, restored.Restore, overwrite: true);
     }
 }
-
-/// <summary>The file that <c>REDOUBT_RESTORE_FILE</c> names.</summary>
-internal sealed record RestoreDocument(string Volume, string? Pin, string? Snapshot, IReadOnlyList<string>? Segments, string? TlsDir, ArchivePoint? Archive = null, int Groups = 0);
-
-/// <summary>A moment in an archive, in that file.</summary>
-internal sealed record ArchivePoint(string Url, string? KeyFile, ulong Base, ulong At);

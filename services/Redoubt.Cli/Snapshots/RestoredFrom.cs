@@ -1,3 +1,6 @@
+using Redoubt.Control.Origins;
+using Redoubt.Control.Resources;
+
 namespace Redoubt.Cli.Snapshots;
 
 /// <summary>What a cluster is being made from, as long as pages are missing.</summary>
@@ -8,4 +11,9 @@ namespace Redoubt.Cli.Snapshots;
 /// <param name="Pin">Id of the pin that keeps its versions for this cluster.</param>
 /// <param name="PinName">Name of that pin.</param>
 /// <param name="Groups">How many protection groups that cluster has; 0: as many as this one.</param>
-public sealed record RestoredFrom(string Cluster, string? Folder, Guid Volume, string Snapshot, string? Pin, string? PinName, int Groups = 0);
+public sealed record RestoredFrom(string Cluster, string? Folder, Guid Volume, string Snapshot, string? Pin, string? PinName, int Groups = 0)
+{
+    /// <summary>Which kind of source it is.</summary>
+    internal VolumeOrigin Origin => Folder is not null ? new VolumeOrigin.Snapshot(Snapshot, Folder)
+        : new VolumeOrigin.Archive(new RestoreSpec { ObjectStore = new ObjectStoreSpec { Url = Cluster }, VolumeId = Volume.ToString("D"), Lsn = Snapshot });
+}

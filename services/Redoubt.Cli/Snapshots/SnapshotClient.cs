@@ -1,6 +1,8 @@
 using Grpc.Core;
 using Grpc.Net.Client;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Status;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
@@ -31,7 +33,7 @@ internal sealed class SnapshotClient : IDisposable
     {
         var status = await ControlClient.StatusAsync(paths, cancellation);
         var spec = ClusterSpec.Load(paths.Spec)!;
-        return new SnapshotClient(spec, status.Processes.Where(p => p is { Role: "storage", Pid: not null }).Select(p => (p.Name, p.Endpoint!)), paths.Identity(spec));
+        return new SnapshotClient(spec, status.Processes.Where(p => p is { Role: ProcessRoles.Storage, Pid: not null }).Select(p => (p.Name, p.Endpoint!)), paths.Identity(spec));
     }
 
     /// <summary>Makes a snapshot.</summary>
@@ -69,7 +71,7 @@ internal sealed class SnapshotClient : IDisposable
             catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
             {
                 cancellation.ThrowIfCancellationRequested();
-                problem = $"{name}: {e.Status.Detail}";
+                problem = $"{name}: {e.Reason()}";
             }
             catch (RpcException e)
             {

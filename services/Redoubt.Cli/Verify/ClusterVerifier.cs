@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using Npgsql;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
@@ -32,9 +33,9 @@ internal sealed class ClusterVerifier : IDisposable
     {
         _say = say;
         _groups = [.. Enumerable.Range(0, status.Groups).Select(g => new SegmentId { Volume = spec.Volume.ToString(), Group = (uint)g })];
-        _storage = [.. status.Processes.Where(p => p.Role == "storage" && p.Pid is not null).Select(p => new StorageClient(p.Name, p.Endpoint!, identity))];
+        _storage = [.. status.Processes.Where(p => p.Role == ProcessRoles.Storage && p.Pid is not null).Select(p => new StorageClient(p.Name, p.Endpoint!, identity))];
         var past = spec.Replicas.Where(r => r.AsOf is not null).Select(r => r.Name).ToHashSet(); // they have what storage's newest pages lack
-        _computes = [.. status.Processes.Where(p => p.Role is "primary" or "replica" && p.State == "ready" && !past.Contains(p.Name))];
+        _computes = [.. status.Processes.Where(p => p.Role is ProcessRoles.Primary or ProcessRoles.Replica && p.State == ProcessStates.Ready && !past.Contains(p.Name))];
         _connectionString = LocalDatabase.ConnectionString(status);
     }
 
@@ -100,11 +101,11 @@ internal sealed class ClusterVerifier : IDisposable
                 }
                 catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
                 {
-                    _say($"{client.Name} does not answer for group {group}: {e.Status.Detail}");
+                    _say($"{client.Name} does not answer for group {group}: {e.Reason()}");
                 }
             }
 
-            var complete = states.Where(s => s.State.State == "complete").ToList();
+            var complete = states.Where(s => s.State.State == SegmentStates.Complete).ToList();
             ulong epoch = complete.Count == 0 ? 0 : complete.Max(s => s.State.Epoch);
             complete.RemoveAll(s => s.State.Epoch != epoch);
             bool quiet = complete.Count == states.Count && complete.Count > 0 && complete.All(s => s.State.Applied == s.State.Scl && s.State.Scl == complete[0].State.Scl);
@@ -122,7 +123,7 @@ internal sealed class ClusterVerifier : IDisposable
     private async Task CompareCopiesAsync(int group, GroupPoint point, CancellationToken cancellation)
     {
         var copies = await Task.WhenAll(point.Copies.Select(client => client.ChecksumsAsync(_groups[group], point.Epoch, point.At, cancellation)));
-        _say($"group {group} at {new Lsn(point.At.At)}: {copies[0].Count} pages on each of {copies.Length} copies");
+        _say($"group {group} at {new Lsn(point.At.At)}: {copies[0].Count} pages on {(copies.Length == 1 ? "the only copy" : $"each of {copies.Length} copies")}");
         PagesCompared += copies.Sum(copy => (long)copy.Count);
         for (int i = 1; i < copies.Length; i++)
         {

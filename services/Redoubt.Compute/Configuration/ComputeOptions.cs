@@ -1,5 +1,7 @@
 using System.Net;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
@@ -109,17 +111,17 @@ public sealed record ComputeOptions
     public static ComputeOptions Read(Settings s)
     {
         var volume = VolumeSettings.Read(s);
-        string? roleFile = s.ExistingFile("REDOUBT_ROLE_FILE");
-        string? followFile = s.ExistingFile("REDOUBT_FOLLOW_FILE");
-        string role = s.Optional("REDOUBT_ROLE") ?? "primary";
-        bool isReplica = roleFile is null ? role == "replica"
+        string? roleFile = s.ExistingFile(Variables.RoleFile);
+        string? followFile = s.ExistingFile(Variables.FollowFile);
+        string role = s.Optional(Variables.Role) ?? ProcessRoles.Primary;
+        bool isReplica = roleFile is null ? role == ProcessRoles.Replica
             : Configuration.RoleFile.IsReplica(roleFile, followFile) ?? throw new ConfigurationException($"REDOUBT_ROLE_FILE names '{roleFile}', which must say 'replica' or 'compute'.");
-        if (role is not ("primary" or "replica"))
+        if (role is not (ProcessRoles.Primary or ProcessRoles.Replica))
         {
             throw new ConfigurationException($"REDOUBT_ROLE must be 'primary' or 'replica', not '{role}'.");
         }
 
-        string pgBin = s.Required("REDOUBT_PG_BIN");
+        string pgBin = s.Required(Variables.PgBin);
         foreach (string tool in (string[])["postgres", "initdb"])
         {
             if (!File.Exists(Path.Combine(pgBin, tool)))
@@ -128,7 +130,7 @@ public sealed record ComputeOptions
             }
         }
 
-        string shim = s.Required("REDOUBT_SHIM");
+        string shim = s.Required(Variables.Shim);
         if (!File.Exists(shim))
         {
             throw new ConfigurationException($"REDOUBT_SHIM names '{shim}', which does not exist; build services/pgshim first.");
@@ -136,45 +138,45 @@ public sealed record ComputeOptions
 
         return new ComputeOptions
         {
-            Name = s.Optional("REDOUBT_NAME") ?? "compute",
+            Name = s.Optional(Variables.Name) ?? "compute",
             IsReplica = isReplica,
             RoleFile = roleFile,
-            AsOf = s.Optional("REDOUBT_AS_OF") is { } asOf ? Moment.Parse(asOf) : null,
+            AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,
             FollowFile = followFile,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
             Volume = volume.Volume,
-            DataDir = Path.GetFullPath(s.Required("REDOUBT_DATA_DIR")),
-            HttpListen = s.EndPoint("REDOUBT_HTTP_LISTEN"),
+            DataDir = Path.GetFullPath(s.Required(Variables.DataDir)),
+            HttpListen = s.EndPoint(Variables.HttpListen),
             Shape = volume.Shape,
             PgVersion = volume.PgVersion,
             Segments = volume.Segments,
             Tls = volume.Tls,
-            ServerTlsDir = s.Optional("REDOUBT_SERVER_TLS_DIR"),
+            ServerTlsDir = s.Optional(Variables.ServerTlsDir),
             PgBin = Path.GetFullPath(pgBin),
             Shim = Path.GetFullPath(shim),
-            Port = s.Number("REDOUBT_PORT", 1, 65535, 5432),
-            ListenAddresses = s.Optional("REDOUBT_LISTEN_ADDRESSES") ?? "127.0.0.1",
+            Port = s.Number(Variables.Port, 1, 65535, 5432),
+            ListenAddresses = s.Optional(Variables.ListenAddresses) ?? "127.0.0.1",
             OsUser = s.Optional("REDOUBT_OS_USER") ?? "postgres",
-            ParametersFile = s.Optional("REDOUBT_PARAMETERS_FILE"),
-            HbaFile = s.ExistingFile("REDOUBT_HBA_FILE"),
-            SuperuserPasswordFile = s.ExistingFile("REDOUBT_SUPERUSER_PASSWORD_FILE"),
-            AppDatabase = s.Optional("REDOUBT_APP_DATABASE"),
-            AppUser = s.Optional("REDOUBT_APP_USER"),
-            AppPasswordFile = s.ExistingFile("REDOUBT_APP_PASSWORD_FILE"),
-            InitDbEncoding = s.Optional("REDOUBT_INITDB_ENCODING"),
-            InitDbLocale = s.Optional("REDOUBT_INITDB_LOCALE"),
-            InitDbProvider = s.Optional("REDOUBT_INITDB_PROVIDER"),
-            InitDbProviderLocale = s.Optional("REDOUBT_INITDB_PROVIDER_LOCALE"),
-            DeclaredFile = s.Optional("REDOUBT_DECLARED_FILE"),
-            RolePasswordsDir = s.Optional("REDOUBT_ROLE_PASSWORDS_DIR"),
+            ParametersFile = s.Optional(Variables.ParametersFile),
+            HbaFile = s.ExistingFile(Variables.HbaFile),
+            SuperuserPasswordFile = s.ExistingFile(Variables.SuperuserPasswordFile),
+            AppDatabase = s.Optional(Variables.AppDatabase),
+            AppUser = s.Optional(Variables.AppUser),
+            AppPasswordFile = s.ExistingFile(Variables.AppPasswordFile),
+            InitDbEncoding = s.Optional(Variables.InitDbEncoding),
+            InitDbLocale = s.Optional(Variables.InitDbLocale),
+            InitDbProvider = s.Optional(Variables.InitDbProvider),
+            InitDbProviderLocale = s.Optional(Variables.InitDbProviderLocale),
+            DeclaredFile = s.Optional(Variables.DeclaredFile),
+            RolePasswordsDir = s.Optional(Variables.RolePasswordsDir),
             JsonLogs = s.JsonLogs,
-            CacheSizeMb = s.Number("REDOUBT_CACHE_SIZE_MB", 0, 1 << 20, 64),
-            DiskSizeFile = s.Optional("REDOUBT_DISK_SIZE_FILE"),
+            CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),
+            DiskSizeFile = s.Optional(Variables.DiskSizeFile),
             LogWindowMb = s.Number("REDOUBT_LOG_WINDOW_MB", 4, 1 << 16, 64),
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),
-            LeaseMs = s.Number("REDOUBT_LEASE_MS", 3_000, 600_000, 10_000),
-            Creation = new CreationRecord(s.Number("REDOUBT_VOLUME_EXISTS", 0, 1, 0) == 1, s.Optional("REDOUBT_VOLUME_MARKER_FILE")),
+            LeaseMs = s.Number(Variables.LeaseMs, 3_000, 600_000, 10_000),
+            Creation = new CreationRecord(s.Number("REDOUBT_VOLUME_EXISTS", 0, 1, 0) == 1, s.Optional(Variables.VolumeMarkerFile)),
             HorizonAgeMs = s.Number("REDOUBT_HORIZON_AGE_MS", 1_000, 86_400_000, 60_000),
             ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, 2),
         };

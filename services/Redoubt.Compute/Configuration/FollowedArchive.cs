@@ -1,5 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Environments;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Configuration;
@@ -17,12 +18,12 @@ public sealed record FollowedArchive(string Url, string Volume, string? KeyFile)
     /// <exception cref="ConfigurationException">It cannot be used.</exception>
     internal static FollowedArchive? Read(Settings settings)
     {
-        if (settings.Optional("REDOUBT_FOLLOW") is not { } url)
+        if (settings.Optional(Variables.Follow) is not { } url)
         {
             return null;
         }
 
-        var followed = new FollowedArchive(url, settings.Required("REDOUBT_FOLLOW_VOLUME"), settings.Optional("REDOUBT_FOLLOW_KEY_FILE"));
+        var followed = new FollowedArchive(url, settings.Required(Variables.FollowVolume), settings.Optional(Variables.FollowKeyFile));
         followed.Open().Store.Dispose();
         return followed;
     }

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.Json.Serialization;
 using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Http;
@@ -17,12 +18,12 @@ public static class StatusEndpoints
         routes.MapGet("/readyz", () => IsReady(status)
             ? Results.Text("ready\n")
             : Results.Text($"{status.State}: {Reason(status, status.Parameters)}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
-        routes.MapGet("/status", () => Results.Json(Document(name, status, metrics), StatusJson.Default.StatusDocument));
+        routes.MapGet("/status", () => Results.Json(Document(name, status, metrics), StatusJson.Compute));
     }
 
-    private static bool IsReady(AgentStatus status) => status.State == "ready" && (status.Replica is not null || status.Writer?.HasWriteQuorum == true);
+    private static bool IsReady(AgentStatus status) => status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true);
 
-    private static string Reason(AgentStatus status, ParametersJudgement parameters) => status.State != "ready" ? string.Join("; ", new[] { status.Message, status.Follow?.Problem ?? "" }.Where(m => m.Length > 0))
+    private static string Reason(AgentStatus status, ParametersJudgement parameters) => status.State != ProcessStates.Ready ? string.Join("; ", new[] { status.Message, status.Follow?.Problem ?? "" }.Where(m => m.Length > 0))
         : Waiting(status) is { } waiting ? waiting
         : status.Replica is null && status.Writer?.HasWriteQuorum != true ? "commits cannot reach a write quorum"
         : string.Join("; ", parameters.Rejected.Select(p => $"not in force: {p}").Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem)
@@ -36,73 +37,48 @@ public static class StatusEndpoints
             return null;
         }
 
-        return string.Create(CultureInfo.InvariantCulture, $"waiting for a quorum since {DateTime.UtcNow - age:HH:mm:ss} UTC ({waiting.Commits} commits)");
+        return string.Create(CultureInfo.InvariantCulture, $"waiting for a quorum since {DateTime.UtcNow - age:HH:mm:ss} UTC ({Plural.Of(waiting.Commits, "commit")})");
     }
 
-    private static StatusDocument Document(string name, AgentStatus status, AgentMetrics metrics)
+    private static ComputeReport Document(string name, AgentStatus status, AgentMetrics metrics)
     {
         var writer = status.Writer;
         var parameters = status.Parameters; // Once: it may be replaced meanwhile.
         var streams = writer?.Streams.SelectMany(g => g).ToArray() ?? [];
-        return new StatusDocument(
-            name,
-            status.IsReplica ? "replica" : "primary",
-            status.State,
-            Reason(status, parameters),
-            status.Epoch,
-            new Lsn(writer?.Vdl ?? status.Replica?.Vdl ?? 0).ToString(),
-            status.Replica?.ReplayLsn.ToString(),
-            status.Replica?.LagBytes,
-            status.Replica?.LagMs,
-            status.Follow is { } follow ? new FollowDocument(follow.Place, follow.LagMs, follow.Problem) : null,
-            status.PostgresPid,
-            status.StartedMs,
-            status.PendingRestart,
-            parameters.Rejected,
-            parameters.Hash,
-            status.AdministrationProblem,
-            status.DeclarationProblem,
-            status.TlsProblem,
-            status.LastWords,
-            status.EarlierLogBytes + streams.Sum(s => s.BytesSent),
-            (long)metrics.Pages.Bytes.Value,
-            [.. streams.Select(s => new SegmentDocument(
-                s.Segment.Name,
-                s.Segment.Group,
-                new Lsn(writer!.Scl(s.Segment.Group, s.Segment.Copy)).ToString(),
-                new Lsn(s.Applied).ToString(),
-                s.IsConnected))]);
+        return new ComputeReport
+        {
+            Name = name,
+            Role = status.IsReplica ? ProcessRoles.Replica : ProcessRoles.Primary,
+            State = status.State,
+            Message = Reason(status, parameters),
+            Epoch = (long)status.Epoch,
+            Vdl = new Lsn(writer?.Vdl ?? status.Replica?.Vdl ?? 0).ToString(),
+            ReplayLsn = status.Replica?.ReplayLsn.ToString(),
+            LagBytes = (long?)status.Replica?.LagBytes,
+            LagMs = status.Replica?.LagMs,
+            Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) : null,
+            PostgresPid = status.PostgresPid,
+            StartedMs = status.StartedMs,
+            PendingRestart = status.PendingRestart,
+            ParametersRejected = parameters.Rejected,
+            ParametersHash = parameters.Hash,
+            AdministrationProblem = status.AdministrationProblem,
+            DeclarationProblem = status.DeclarationProblem,
+            TlsProblem = status.TlsProblem,
+            LastWords = status.LastWords,
+            LogBytesSent = status.EarlierLogBytes + streams.Sum(s => s.BytesSent),
+            PageBytesReceived = (long)metrics.Pages.Bytes.Value,
+            Segments =
+            [
+                .. streams.Select(s => new StreamReport
+                {
+                    Name = s.Segment.Name,
+                    Group = s.Segment.Group,
+                    Scl = new Lsn(writer!.Scl(s.Segment.Group, s.Segment.Copy)).ToString(),
+                    AppliedLsn = new Lsn(s.Applied).ToString(),
+                    Connected = s.IsConnected,
+                }),
+            ],
+        };
     }
 }
-
-internal sealed record StatusDocument(
-    string Name,
-    string Role,
-    string State,
-    string Message,
-    ulong Epoch,
-    string Vdl,
-    string? ReplayLsn,
-    ulong? LagBytes,
-    double? LagMs,
-    FollowDocument? Follow,
-    int PostgresPid,
-    IReadOnlyDictionary<string, long> StartedMs,
-    IReadOnlyList<string> PendingRestart,
-    IReadOnlyList<RejectedParameter> ParametersRejected,
-    string ParametersHash,
-    string AdministrationProblem,
-    string DeclarationProblem,
-    string TlsProblem,
-    string LastWords,
-    long LogBytesSent,
-    long PageBytesReceived,
-    IReadOnlyList<SegmentDocument> Segments);
-
-internal sealed record FollowDocument(string Place, long LagMs, string? Problem);
-
-internal sealed record SegmentDocument(string Name, int Group, string Scl, string AppliedLsn, bool Connected);
-
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(StatusDocument))]
-internal sealed partial class StatusJson : JsonSerializerContext;

@@ -3,6 +3,7 @@ using Prometheus;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
@@ -98,7 +99,7 @@ public sealed class AgentMetrics
         _replicaLag.Set((status.Replica?.LagMs ?? 0) / 1000);
         _followLag.Set((status.Follow?.LagMs ?? 0) / 1000.0);
         _replicaLagBytes.Set(status.Replica?.LagBytes ?? 0);
-        _ready.Set(status.State == "ready" && writer?.HasWriteQuorum == true ? 1 : 0);
+        _ready.Set(status.State == ProcessStates.Ready && writer?.HasWriteQuorum == true ? 1 : 0);
         var waiting = status.Gate?.Waiting ?? default;
         _waiting.Set(waiting.Commits);
         _notKept.Set(status.LogPage?.NotKept ?? 0);

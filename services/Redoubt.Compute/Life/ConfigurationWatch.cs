@@ -1,4 +1,5 @@
 using Redoubt.Compute.Configuration;
+using Redoubt.Control.Status;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Life;
@@ -48,7 +49,7 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
             _wait = _left = 1; // from the start of the server
         }
 
-        if (status.State != "ready" || (!isNew && (_wait == 0 || --_left > 0)))
+        if (status.State != ProcessStates.Ready || (!isNew && (_wait == 0 || --_left > 0)))
         {
             return;
         }

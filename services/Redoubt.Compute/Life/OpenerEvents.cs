@@ -20,7 +20,7 @@ internal sealed class OpenerEvents(Action<string> waiting, ILogger logger) : IVo
             return;
         }
 
-        waiting(missing);
+        waiting($"waiting for storage: {missing}");
         if (missing != _lastWait)
         {
             _lastWait = missing;

@@ -1,6 +1,7 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -33,19 +34,19 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         }
         catch (Exception e) when (e is VolumeMismatchException or TruncationRefusedException or PostgresException or IOException or UnauthorizedAccessException or InvalidOperationException or WalFormatException)
         {
-            status.Set("failed", e.Message);
+            status.Set(ProcessStates.Failed, e.Message);
             logger.Failed(e.Message);
             return 1;
         }
         catch (Exception e) when (e is ConfigurationException or VolumeLostException)
         {
-            status.Set("failed", e.Message);
+            status.Set(ProcessStates.Failed, e.Message);
             logger.Failed(e.Message);
             return 2;
         }
         catch (FencedException e)
         {
-            status.Set("fenced", e.Message);
+            status.Set(ProcessStates.Fenced, e.Message);
             logger.Fenced(e.Message);
             return 3;
         }
@@ -71,7 +72,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         while (true)
         {
             var clock = new StageClock();
-            status.Set("recovering", status.State == "failed" ? status.Message : "opening the volume");
+            status.Set(ProcessStates.Recovering, status.State == ProcessStates.Failed ? status.Message : "opening the volume");
             logger.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
             GrpcSegment[] segments =
             [
@@ -79,7 +80,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
                    from g in Enumerable.Range(0, options.Shape.Groups)
                    select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
             ];
-            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set("recovering", missing), logger), TimeProvider.System)
+            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger), TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,
             };
@@ -103,7 +104,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
                 case LifeEnd.Stopped:
                     return 0;
                 case LifeEnd.Fenced:
-                    status.Set("fenced", $"a newer writer than epoch {volume.Epoch} has the volume");
+                    status.Set(ProcessStates.Fenced, $"a newer writer than epoch {volume.Epoch} has the volume");
                     return 3;
             }
 
@@ -111,7 +112,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             long pause = end == LifeEnd.Broken ? 5_000 : quickDeaths <= 1 ? 0 : Math.Min(10_000, 250L << Math.Min(quickDeaths, 8));
             if (end == LifeEnd.Died)
             {
-                status.Set("failed", $"{status.LastWords}; starting again from storage");
+                status.Set(ProcessStates.Failed, $"{status.LastWords}; starting again from storage");
                 logger.PostgresDied(status.LastWords, pause);
             }
 

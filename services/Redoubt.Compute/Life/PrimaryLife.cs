@@ -5,6 +5,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -199,12 +200,12 @@ internal sealed class PrimaryLife(
 
     private async Task ImportAsync(CancellationToken stop)
     {
-        status.Set("importing", "making a fresh cluster with initdb");
+        status.Set(ProcessStates.Importing, "making a fresh cluster with initdb");
         logger.Importing();
         string data = await new InitDb(options, account).RunAsync(stop).ConfigureAwait(false);
         await settings.SettleNewAsync(await File.ReadAllBytesAsync(Path.Combine(data, "global/pg_control"), stop).ConfigureAwait(false), stop).ConfigureAwait(false);
         clock.End("initdb");
-        status.Set("importing", "shipping the fresh cluster to storage");
+        status.Set(ProcessStates.Importing, "shipping the fresh cluster to storage");
         await new Importer(_writer!, options.PgVersion, _router).ImportAsync(data, stop).ConfigureAwait(false);
         _directory.Discard(Path.GetDirectoryName(data)!);
         clock.End("import");
@@ -212,7 +213,7 @@ internal sealed class PrimaryLife(
 
     private async Task<(RecordRouter Router, ControlState Control, LogBegin Begin)> BootstrapAsync(CancellationToken stop)
     {
-        status.Set("recovering", "building the data directory");
+        status.Set(ProcessStates.Recovering, "building the data directory");
         // What they were writing stands in the shared memory, which is read now.
         ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(options.PgData));
         _files.Prepare(volume.EpochBefore);
@@ -379,7 +380,7 @@ internal sealed class PrimaryLife(
 
     private async Task StartServerAsync(RecordRouter router, ControlState control, LogBegin begin, CancellationToken stop)
     {
-        status.Set("recovering", "starting postgres");
+        status.Set(ProcessStates.Recovering, "starting postgres");
         _logBegins = begin.First;
         _page = status.LogPage = new LogPage(_files.LogPage);
         _page.SetLease(Math.Max(1, _writer!.LeaseUntilMs));
@@ -433,7 +434,7 @@ internal sealed class PrimaryLife(
             status.Login = new AgentLogin(_files, options.Port, _names!);
             _remaking = new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token);
             _replicasNeeds = new ReplicasNeeds(_writer, new StandbyFeedback(_files.ServerSocket, () => login.Role), logger).RunAsync(_serving.Token);
-            status.Set("ready");
+            status.Set(ProcessStates.Ready);
             logger.Ready(_server.Pid, options.Port, volume.Epoch, clock.TotalMs, clock.ToString());
         }
     }
@@ -472,7 +473,7 @@ internal sealed class PrimaryLife(
         catch (LockedOutException e)
         {
             logger.LockedOut(e.Message);
-            status.Set("recovering", e.Message);
+            status.Set(ProcessStates.Recovering, e.Message);
             _server!.StopFast();
             await _server.Exited.WaitAsync(stop).ConfigureAwait(false);
             try
@@ -514,7 +515,7 @@ internal sealed class PrimaryLife(
             _server.Kill();
             string reason = await _leaseLost.Task.ConfigureAwait(false);
             logger.Isolated(reason);
-            status.Set("isolated", reason);
+            status.Set(ProcessStates.Isolated, reason);
             return LifeEnd.Isolated;
         }
 
@@ -523,7 +524,7 @@ internal sealed class PrimaryLife(
         {
             _server.Kill();
             logger.LogBroken(error.Message);
-            status.Set("failed", error.Message);
+            status.Set(ProcessStates.Failed, error.Message);
             return LifeEnd.Broken;
         }
 
@@ -546,7 +547,7 @@ internal sealed class PrimaryLife(
             return LifeEnd.Stopped;
         }
 
-        status.Set("stopping");
+        status.Set(ProcessStates.Stopping);
         logger.Stopping();
         await EndServingAsync().ConfigureAwait(false); // PostgreSQL would send all log there before it ends
         if (ReadyAt != 0 && _writer!.HasWriteQuorum)
@@ -584,7 +585,7 @@ internal sealed class PrimaryLife(
             Lsn begins = _cache!.Leave(_logBegins);
             await new StatisticsAtStop(options, _writer!, _directory, logger).KeepAsync(PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
-            status.Set("stopped"); // a successor need not wait for this process's end
+            status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end
         }
 
         logger.Stopped(new Lsn(_writer!.Vdl));

@@ -4,6 +4,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -31,7 +32,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
                from g in Enumerable.Range(0, options.Shape.Groups)
                select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
         ];
-        var events = new OpenerEvents(missing => status.Set("recovering", missing), logger);
+        var events = new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger);
         var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true }
             .OpenAsync(0, stop).ConfigureAwait(false);
         status.Epoch = volume.Epoch;

@@ -3,6 +3,7 @@ using Redoubt.Compute.Follow;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -78,7 +79,7 @@ public sealed class ReplicaAgent(
 
                     readyAt = life.ReadyAt;
                     _life = null;
-                    status.Set("failed", $"{reason}; starting anew from storage");
+                    status.Set(ProcessStates.Failed, $"{reason}; starting anew from storage");
                     logger.ReplicaStartsAnew(reason);
                 }
 
@@ -93,21 +94,21 @@ public sealed class ReplicaAgent(
         catch (NoSuchMomentException e)
         {
             // Starting again would not mend it; who asked for it can read why.
-            status.Set("failed", e.Message);
+            status.Set(ProcessStates.Failed, e.Message);
             logger.Failed(e.Message);
             await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return 0;
         }
         catch (FencedException e)
         {
-            status.Set("fenced", e.Message);
+            status.Set(ProcessStates.Fenced, e.Message);
             logger.Fenced(e.Message);
             return 3;
         }
         catch (Exception e) when (e is PostgresException or IOException or UnauthorizedAccessException or InvalidOperationException or WalFormatException or ConfigurationException
             or VolumeLostException or TruncationRefusedException)
         {
-            status.Set("failed", e.Message);
+            status.Set(ProcessStates.Failed, e.Message);
             logger.Failed(e.Message);
             return e is ConfigurationException ? 2 : 1;
         }

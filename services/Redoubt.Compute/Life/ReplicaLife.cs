@@ -6,6 +6,7 @@ using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -58,7 +59,7 @@ internal sealed class ReplicaLife(
     /// <summary>Runs until it has to start anew; the result says why.</summary>
     public async Task<string> RunAsync(CancellationToken stop)
     {
-        status.Set("recovering", "asking storage where the log ends");
+        status.Set(ProcessStates.Recovering, "asking storage where the log ends");
         ReplicaStart start;
         try
         {
@@ -86,7 +87,7 @@ internal sealed class ReplicaLife(
         _sender = new WalSender(
             _files.SocketFolder, account, receiver => new WalSenderSession(receiver, start, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay()), logger);
         _files.WriteConfiguration(_directory, settings, isOpen: true, Parameters());
-        status.Set("recovering", "starting postgres");
+        status.Set(ProcessStates.Recovering, "starting postgres");
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         await AwaitPostgresAsync(progress, stop).ConfigureAwait(false);
@@ -102,7 +103,7 @@ internal sealed class ReplicaLife(
             var login = new AgentLogin(_files, options.Port, _names!);
             status.Login = login;
             _checkpoints = new AgentStatement("CHECKPOINT", login, logger);
-            status.Set("ready");
+            status.Set(ProcessStates.Ready);
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
         }
 
@@ -118,7 +119,7 @@ internal sealed class ReplicaLife(
             if (progress.LacksSubtransactions && now >= askAt)
             {
                 // By itself the primary would tell of their end up to 15 s later.
-                status.Set("recovering", "waiting for the primary's transactions with more than 64 subtransactions to end");
+                status.Set(ProcessStates.Recovering, "waiting for the primary's transactions with more than 64 subtransactions to end");
                 await _volume.LookAsync(stop, wantsSnapshot: true).ConfigureAwait(false);
                 askAt = now + Math.Max(AskAgainMs, (now - began) / 10);
             }
@@ -166,7 +167,7 @@ internal sealed class ReplicaLife(
     {
         if (_server is not null)
         {
-            status.Set("stopping");
+            status.Set(ProcessStates.Stopping);
             logger.Stopping();
             _server.StopFast();
             await Task.WhenAny(_server.Exited, Task.Delay(StopPatience)).ConfigureAwait(false);
@@ -208,7 +209,7 @@ internal sealed class ReplicaLife(
             return;
         }
 
-        status.Set("recovering", "taking the volume from its primary");
+        status.Set(ProcessStates.Recovering, "taking the volume from its primary");
         var promotion = new Promotion(options, processes, _volume, metrics, status, logger);
         if (await promotion.RunAsync(_progress!, PromotionPatience, stop).ConfigureAwait(false) is not var (control, checkpoint))
         {
@@ -243,7 +244,7 @@ internal sealed class ReplicaLife(
 
     private async Task MakeDirectoryAsync(CancellationToken stop)
     {
-        status.Set("recovering", "building the data directory");
+        status.Set(ProcessStates.Recovering, "building the data directory");
         _files.Prepare();
         _source = new PageSource(_volume, options.PageTimeoutMs, metrics.Pages);
         var prefetched = new PageCache((int)((long)options.CacheSizeMb << 20 >> 13));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
@@ -41,7 +42,7 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
 
             if (isLate)
             {
-                status.Set("recovering", "the log has no checkpoint that a replica can begin with: waiting for a primary");
+                status.Set(ProcessStates.Recovering, "the log has no checkpoint that a replica can begin with: waiting for a primary");
             }
 
             // A young volume gets its first checkpoint too, so that its replicas can start again without a primary.
@@ -85,7 +86,7 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
                 return control;
             }
 
-            status.Set("recovering", "waiting for storage to say where the log ends");
+            status.Set(ProcessStates.Recovering, "waiting for storage to say where the log ends");
             await Task.Delay(PauseMs, cancellationToken).ConfigureAwait(false);
         }
     }

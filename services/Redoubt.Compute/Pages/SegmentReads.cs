@@ -106,7 +106,7 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
                 catch (Exception e) when (e is RpcException or PageUnavailableException or OperationCanceledException)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    error = e is RpcException rpc ? rpc.Status.Detail : e.Message;
+                    error = e is RpcException rpc ? rpc.Reason() : e.Message;
                     calls.Remove(done);
                 }
             }

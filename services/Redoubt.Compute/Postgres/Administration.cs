@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
@@ -190,7 +191,7 @@ public sealed class Administration(
                 if (!server.Exited.IsCompleted)
                 {
                     status.AdministrationProblem = $"Passwords are not set yet, and nobody is let in before: {e.Message}";
-                    status.Set("recovering", status.AdministrationProblem);
+                    status.Set(ProcessStates.Recovering, status.AdministrationProblem);
                     logger.AdministrationFailed(status.AdministrationProblem);
                 }
             }

@@ -110,7 +110,7 @@ public sealed class BootstrapReader(IReadTargets targets, int groups, PageFetche
                     }
                     catch (Exception e) when (e is RpcException or OperationCanceledException)
                     {
-                        logger.BootstrapRetry(who.Segment.Name, e is RpcException rpc ? rpc.Status.Detail : e.Message);
+                        logger.BootstrapRetry(who.Segment.Name, e is RpcException rpc ? rpc.Reason() : e.Message);
                         refused.Add(who.Segment);
                     }
                 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Postgres;
@@ -72,7 +73,7 @@ public sealed class ServerSettings
                 return;
             }
 
-            _status.Set("failed", $"the new cluster waits for its parameters to be put right: {string.Join("; ", rejected)}");
+            _status.Set(ProcessStates.Failed, $"the new cluster waits for its parameters to be put right: {string.Join("; ", rejected)}");
             while (Read() == source)
             {
                 await Task.Delay(LookPeriod, cancellationToken).ConfigureAwait(false);

@@ -1,9 +1,11 @@
+using Redoubt.Control.Status;
+
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>What PostgreSQL is doing and what it refuses, for /status and /readyz. Written by the agent, read by anyone.</summary>
 public class ServerStatus
 {
-    private volatile string _state = "starting";
+    private volatile string _state = ProcessStates.Starting;
     private volatile string _message = string.Empty;
     private volatile ParametersJudgement _parameters = new("", []);
 

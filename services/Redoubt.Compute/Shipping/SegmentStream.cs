@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net.Sockets;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
@@ -391,7 +392,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         timeout.CancelAfter(CallTimeout);
         ulong asked = BootClock.NowMs;
         var state = await Greeting.RunAsync(segment, writer.Volume, writer.Configuration, timeout.Token).ConfigureAwait(false);
-        _delay = state.State == "repairing" ? RebuildDelay : _delay;
+        _delay = state.State == SegmentStates.Repairing ? RebuildDelay : _delay;
         if (state.Epoch > writer.Volume.Epoch)
         {
             writer.Fence(state.Epoch, segment.Name);

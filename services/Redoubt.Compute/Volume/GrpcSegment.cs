@@ -199,6 +199,6 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         StatusCode.FailedPrecondition when e.Refusal() == Refusal.Epoch => new StaleEpochException($"{Name} group {group}", epoch, e.Status.Detail),
         StatusCode.Cancelled or StatusCode.DeadlineExceeded when cancellationToken.IsCancellationRequested =>
             new OperationCanceledException($"{Name} group {group} did not answer in time", e, cancellationToken),
-        _ => new SegmentUnavailableException($"{Name} group {group}", e.Status.Detail, e),
+        _ => new SegmentUnavailableException($"{Name} group {group}", e.Reason(), e),
     };
 }

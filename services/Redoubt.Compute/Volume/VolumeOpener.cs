@@ -1,4 +1,6 @@
 using System.Globalization;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
@@ -281,7 +283,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
 
         var behind = now.Where(n => n.State.Scl < end.GroupEnds[n.Segment.Group]).ToList();
-        bool isMoving = behind.Exists(n => n.State.State == "repairing" || n.State.Scl > scls[n.Segment]);
+        bool isMoving = behind.Exists(n => n.State.State == SegmentStates.Repairing || n.State.Scl > scls[n.Segment]);
         if (!isMoving)
         {
             var stuck = behind.Select(n => n.Segment.Group).ToHashSet();
@@ -322,7 +324,9 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             catch (Exception e) when (e is SegmentUnavailableException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
             {
                 events.NoAnswer(e.Message);
-                _silence = e is SegmentUnavailableException ? e.Message : _silence;
+
+                // That a process does not listen is part of every start, and adds nothing to its being silent.
+                _silence = e is SegmentUnavailableException && !e.Message.EndsWith(RpcErrors.NotListening, StringComparison.Ordinal) ? e.Message : _silence;
             }
         }
 
@@ -356,7 +360,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             {
                 string silent = string.Join(", ", segments.Where(s => s.Group == g && !answers.Any(a => a.Segment == s)).Select(s => s.Name));
                 var learners = ofGroup.Where(a => a.State.Vote is null).Select(a => $"; {a.Segment.Name}: {WhyNoVote(a.State)}");
-                missing = string.Create(CultureInfo.InvariantCulture, $"group {g}: {have} of {shape.Copies} segments answer, {need} are needed")
+                missing = string.Create(CultureInfo.InvariantCulture, $"group {g}: {have} of {Plural.Of(shape.Copies, "segment")} available, {need} needed")
                     + (silent.Length == 0 ? "" : $"; silent: {silent}{(_silence is null ? "" : $" ({_silence})")}") + string.Concat(learners);
                 return false;
             }
@@ -378,7 +382,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             if (s.Copies != 0 && (s.Copies != shape.Copies || s.WriteQuorum != shape.WriteQuorum || s.ReadQuorum != shape.ReadQuorum || s.Groups != shape.Groups))
             {
                 throw new VolumeMismatchException(
-                    $"{segment.Name} holds a volume of {s.Copies} copies with quorums {s.WriteQuorum}/{s.ReadQuorum} in {s.Groups} group(s), but {shape} is configured; these are fixed when a volume is made.");
+                    $"{segment.Name} holds a volume of {Plural.Of(s.Copies, "copy", "copies")} with quorums {s.WriteQuorum}/{s.ReadQuorum} in {Plural.Of(s.Groups, "group")}, but {shape} is configured; these are fixed when a volume is made.");
             }
 
             if (s.PgVersion != 0 && s.PgVersion != (uint)version)

@@ -1,5 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Restores;
 using Redoubt.Protocol;
 using Redoubt.Simulation.Machine;
 using Redoubt.Storage;

@@ -1,10 +1,11 @@
 using System.Globalization;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Mvc;
 using Prometheus;
+using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Hosting;
@@ -17,12 +18,12 @@ internal static class StatusEndpoints
         app.MapGet("/healthz", () => Results.Text("ok\n"));
         app.MapGet("/readyz", () =>
         {
-            var failed = host.Segments.Select(s => s.State()).FirstOrDefault(s => s.State == "failed");
+            var failed = host.Segments.Select(s => s.State()).FirstOrDefault(s => s.State == SegmentStates.Failed);
             return failed is null
                 ? Results.Text("ok\n")
                 : Results.Text($"group {failed.Segment.Group}: {failed.Message}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
         });
-        app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Default.ProcessStatus));
+        app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Storage));
         app.MapGet("/metrics", async context =>
         {
             context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
@@ -88,47 +89,66 @@ internal static class StatusEndpoints
         });
     }
 
-    private static ProcessStatus StatusOf(SegmentHost host)
+    private static StorageReport StatusOf(SegmentHost host)
     {
-        var segments = host.Segments.Select(s => s.State()).Select(s => new SegmentStatus(
-            (int)s.Segment.Group, s.Epoch, new Lsn(s.Scl).ToString(), new Lsn(s.Applied).ToString(), new Lsn(s.Vdl).ToString(), s.State, s.Message,
-            host.Segments[(int)s.Segment.Group].IsQuarantined,
-            s.Hydrating ? new HydrationStatus(s.HydratedPages, s.PagesToHydrate, host.Segments[(int)s.Segment.Group].HydrationProblem) : null,
-            host.Segments[(int)s.Segment.Group].Archive is { State: var a }
-                ? new ArchiveStatus(new Lsn(a.End).ToString(), new Lsn(a.At).ToString(), a.LastCommit, a.IsWriter, a.LagMs, a.Bytes, new Lsn(a.Base).ToString(), a.Problem) : null,
-            s.Disk, s.Membership, StandingOf(s))).ToArray();
-        string state = segments.Any(s => s.State == "failed") ? "failed"
-            : segments.FirstOrDefault(s => s.State != "complete")?.State ?? "ready";
+        SegmentReport[] segments = [.. host.Segments.Select(ReportOf)];
         var room = host.Disk.Room;
-        return new ProcessStatus(
-            host.Name, host.Zone, host.Index, state, segments, new DiskStatus(room.Total, room.Free, room.State.ToString().ToLowerInvariant(), room.Message));
+        return new StorageReport
+        {
+            Name = host.Name,
+            Zone = host.Zone,
+            Index = host.Index,
+            State = segments.Any(s => s.State == SegmentStates.Failed) ? ProcessStates.Failed
+                : segments.FirstOrDefault(s => s.State != SegmentStates.Complete)?.State ?? ProcessStates.Ready,
+            Segments = segments,
+            Disk = new DiskReport(room.Total, room.Free, NameOf(room.State), room.Message),
+        };
     }
+
+    private static SegmentReport ReportOf(Segment segment)
+    {
+        var s = segment.State();
+        return new SegmentReport
+        {
+            Group = (int)s.Segment.Group,
+            Epoch = (long)s.Epoch,
+            Scl = new Lsn(s.Scl).ToString(),
+            AppliedLsn = new Lsn(s.Applied).ToString(),
+            Vdl = new Lsn(s.Vdl).ToString(),
+            State = s.State,
+            Message = s.Message,
+            Quarantined = segment.IsQuarantined,
+            Hydrating = s.Hydrating ? new HydrationReport((long)s.HydratedPages, (long)s.PagesToHydrate, segment.HydrationProblem) : null,
+            Archive = segment.Archive is not { State: var a } ? null : new ArchiveReport
+            {
+                End = new Lsn(a.End).ToString(),
+                At = new Lsn(a.At).ToString(),
+                LastCommit = a.LastCommit,
+                IsWriter = a.IsWriter,
+                LagMs = a.LagMs,
+                Bytes = a.Bytes,
+                Base = new Lsn(a.Base).ToString(),
+                Problem = a.Problem,
+            },
+            Disk = s.Disk,
+            Generation = (long)s.Membership,
+            Membership = StandingOf(s),
+        };
+    }
+
+    private static string NameOf(DiskState state) => state switch
+    {
+        DiskState.Low => DiskStates.Low,
+        DiskState.Tight => DiskStates.Tight,
+        DiskState.Full => DiskStates.Full,
+        _ => DiskStates.Ample,
+    };
 
     private static string StandingOf(SegmentState state) => state switch
     {
-        { Configuration: null, Joined: true } => "unconfigured",
-        { Configuration.Next.Count: > 0 } => "changing",
-        { Vote: null } => "learner",
-        _ => "member",
+        { Configuration: null, Joined: true } => MembershipStates.Unconfigured,
+        { Configuration.Next.Count: > 0 } => MembershipStates.Changing,
+        { Vote: null } => MembershipStates.Learner,
+        _ => MembershipStates.Member,
     };
 }
-
-/// <summary>The JSON of <c>/status</c>.</summary>
-internal sealed record ProcessStatus(string Name, string Zone, int Index, string State, SegmentStatus[] Segments, DiskStatus Disk);
-
-/// <summary>One segment in it.</summary>
-internal sealed record SegmentStatus(int Group, ulong Epoch, string Scl, string AppliedLsn, string Vdl, string State, string Message, bool Quarantined, HydrationStatus? Hydrating, ArchiveStatus? Archive,
-    string Disk, ulong Generation, string Membership);
-
-/// <summary>How many pages of what a volume is made from are copied, how many there are, about, and why it does not get on; null: it does.</summary>
-internal sealed record HydrationStatus(ulong Pages, ulong Of, string? Problem);
-
-/// <summary>How far the group's archive is, as this copy knows it; all but <paramref name="End"/> is known to the copy that writes it.</summary>
-internal sealed record ArchiveStatus(string End, string At, DateTimeOffset? LastCommit, bool IsWriter, long LagMs, long Bytes, string Base, string? Problem);
-
-/// <summary>Room on the disk that it uses (bytes).</summary>
-internal sealed record DiskStatus(long Total, long Free, string State, string Message);
-
-[JsonSerializable(typeof(ProcessStatus))]
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-internal sealed partial class StatusJson : JsonSerializerContext;

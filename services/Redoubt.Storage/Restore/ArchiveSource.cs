@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Restores;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;

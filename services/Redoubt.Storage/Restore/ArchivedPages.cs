@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Redoubt.Archive;
+using Redoubt.Control.Restores;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 

@@ -96,7 +96,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
         }
         catch (RpcException e)
         {
-            throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{missing[0]} is not copied yet from {source.Name}, which does not answer: {e.Status.Detail}");
+            throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{missing[0]} is not copied yet from {source.Name}, which does not answer: {e.Reason()}");
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
                     ledger.SuspectStore();
                 }
 
-                Problem = e is RpcException r ? r.Status.Detail : e.Message;
+                Problem = e is RpcException r ? r.Reason() : e.Message;
                 context.BackgroundFailed($"copying pages of {source.Name}: {Problem}");
                 cancellation.WaitHandle.WaitOne(RetryAfter);
             }

@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Restores;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -18,18 +18,19 @@ internal static class MomentFinder
     /// <exception cref="ConfigurationException">A setting is missing or wrong, or the archive does not hold the moment.</exception>
     public static async Task RunAsync(Settings settings, CancellationToken cancellation)
     {
-        string url = settings.Required("REDOUBT_ARCHIVE"), answer = settings.Required("REDOUBT_ANSWER_FILE");
-        string? keyFile = settings.Optional("REDOUBT_ARCHIVE_KEY_FILE");
+        string url = settings.Required(Variables.Archive), answer = settings.Required(Variables.AnswerFile);
+        string? keyFile = settings.Optional(Variables.ArchiveKeyFile);
         try
         {
             using var store = ObjectStores.Open(url);
-            string volume = await VolumeAsync(store, url, settings.Optional("REDOUBT_RESTORE_VOLUME"), cancellation).ConfigureAwait(false);
+            string volume = await VolumeAsync(store, url, settings.Optional(Variables.RestoreVolume), cancellation).ConfigureAwait(false);
             var planner = new RestorePlanner(new VolumeArchive(store, ObjectSeal.FromFile(keyFile), volume));
-            var point = settings.Optional("REDOUBT_RESTORE_FOLLOW") == "on" ? await planner.AtCheckpointAsync(cancellation).ConfigureAwait(false) : await FindAsync(planner, settings.Optional("REDOUBT_RESTORE_LSN"), settings.Optional("REDOUBT_RESTORE_TIME"), cancellation).ConfigureAwait(false);
-            var found = new FoundMoment(
-                volume, new ArchivePoint(url, keyFile, point.Base.At, point.At), new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time),
+            var point = settings.Optional(Variables.RestoreFollow) == "on" ? await planner.AtCheckpointAsync(cancellation).ConfigureAwait(false) : await FindAsync(planner, settings.Optional(Variables.RestoreLsn), settings.Optional(Variables.RestoreTime), cancellation).ConfigureAwait(false);
+            var found = new LocatedTarget(
+                volume, new ArchivePoint(url, keyFile, point.Base.At, point.At), new Lsn(point.At).ToString(),
+                point.Time == 0 ? null : TransactionTime.ToMoment(point.Time).ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
                 point.Base.PgVersion, point.Base.Groups);
-            await File.WriteAllBytesAsync(answer, JsonSerializer.SerializeToUtf8Bytes(found, FoundJson.Default.FoundMoment), cancellation).ConfigureAwait(false);
+            await File.WriteAllTextAsync(answer, found.ToJson(), cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ArchiveException or ObjectStoreException or FormatException or IOException or UnauthorizedAccessException)
         {
@@ -55,16 +56,3 @@ internal static class MomentFinder
         : DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? planner.AtTimeAsync(moment, cancellation)
         : throw new FormatException($"'{time}' is no time; write one such as 2026-03-01T12:30:00+01:00");
 }
-
-/// <summary>A moment in an archive, and of what kind the volume was.</summary>
-/// <param name="Volume">Id of the volume that it was.</param>
-/// <param name="Archive">As <see cref="RestoreFile"/> has it.</param>
-/// <param name="Lsn">The moment.</param>
-/// <param name="Time">When the newest transaction in it ended.</param>
-/// <param name="PgVersion">Major version of PostgreSQL.</param>
-/// <param name="Groups">Protection groups.</param>
-internal sealed record FoundMoment(string Volume, ArchivePoint Archive, string Lsn, DateTimeOffset? Time, int PgVersion, int Groups);
-
-[JsonSerializable(typeof(FoundMoment))]
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
-internal sealed partial class FoundJson : JsonSerializerContext;

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Grpc.Core;
 using Redoubt.Processes;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
@@ -18,6 +19,7 @@ namespace Redoubt.Storage.Restore;
 internal static class Seeding
 {
     private const int FirstGeneration = 1;
+    private const int ArchiveAttempts = 3;
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Makes what is missing; waits for the source as long as it must.</summary>
@@ -36,6 +38,7 @@ internal static class Seeding
 
             int g = group;
             string? said = null;
+            int unreadable = 0;
             while (true)
             {
                 try
@@ -53,7 +56,15 @@ internal static class Seeding
                         break;
                     }
 
-                    string why = e is RpcException rpc ? rpc.Status.Detail : e.Message;
+                    string why = e is RpcException rpc ? rpc.Reason() : e.Message;
+
+                    // An object store that is down comes back; an archive with the wrong key or a damaged object does not.
+                    unreadable = source is ArchiveSource && e is RpcException { StatusCode: StatusCode.DataLoss } ? unreadable + 1 : 0;
+                    if (unreadable == ArchiveAttempts)
+                    {
+                        throw new StoreCorruptException($"The archive cannot be restored: {why}");
+                    }
+
                     if (why != said)
                     {
                         logger.BackgroundFailed(g, $"waiting for {source.Name}: {said = why}");

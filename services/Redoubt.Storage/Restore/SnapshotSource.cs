@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Control.Restores;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
@@ -12,7 +13,7 @@ internal sealed class SnapshotSource : RestoreSource
 {
     private readonly Lock _gate = new();
     private readonly string _path;
-    private RestoreFile _file;
+    private RestoreDocument _file;
     private Peer[] _copies = [];
     private readonly int _groups;
     private int _first;
@@ -21,7 +22,7 @@ internal sealed class SnapshotSource : RestoreSource
     /// <param name="file">What it says.</param>
     /// <param name="index">Which of them is asked first: the copies of a new volume spread their questions.</param>
     /// <param name="groups">Of the new volume.</param>
-    public SnapshotSource(string path, RestoreFile file, int index, int groups)
+    public SnapshotSource(string path, RestoreDocument file, int index, int groups)
     {
         _path = path;
         _groups = groups;
@@ -67,7 +68,7 @@ internal sealed class SnapshotSource : RestoreSource
     /// <inheritdoc/>
     public override void Dispose() => Array.ForEach(_copies, c => c.Dispose());
 
-    private IVolumePages Pages(Peer copy, RestoreFile file, int group)
+    private IVolumePages Pages(Peer copy, RestoreDocument file, int group)
     {
         return file.Groups == 0 || file.Groups == _groups ? Of(group, null)
             : new RegroupedPages([.. Enumerable.Range(0, file.Groups).Select(g => Of(g, (group, _groups)))], group, _groups);
@@ -75,7 +76,7 @@ internal sealed class SnapshotSource : RestoreSource
     }
 
     /// <exception cref="RpcException">The certificate for that volume cannot be used.</exception>
-    private (RestoreFile File, Peer[] Copies) Open()
+    private (RestoreDocument File, Peer[] Copies) Open()
     {
         lock (_gate)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Redoubt.Control.Status;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
@@ -94,7 +95,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         context.Metrics.Positions(epoch, scl, applied, vdl, ledger.Log.Bytes);
         long storeBytes = slot.Bytes;
         context.Space.NoteStore(context.Group, storeBytes);
-        context.Metrics.Store(storeBytes, ledger.State().State == "repairing");
+        context.Metrics.Store(storeBytes, ledger.State().State == SegmentStates.Repairing);
         context.Metrics.Pins(ledger.Pins);
 
         // Before anything that fails on a full disk.

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
@@ -81,7 +82,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
         }
         catch (RpcException e)
         {
-            context.Logger.PeerFailed(context.Group, peer.Name, e.Status.Detail);
+            context.Logger.PeerFailed(context.Group, peer.Name, e.Reason());
             return null;
         }
     }

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
@@ -119,7 +120,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
 
         // Nobody votes yet in a volume of an older release, and its first configuration may need this copy.
-        var others = states.Where(s => s.State.Joined && s.State.State != "failed").Select(s => s.State.Vote).ToList();
+        var others = states.Where(s => s.State.Joined && s.State.State != SegmentStates.Failed).Select(s => s.State.Vote).ToList();
         bool canLeave = (quorum.Generation == 0 ? others.Count : quorum.Count(others)) >= quorum.Needed(QuorumKind.Write);
         if (canLeave != ledger.IsQuarantined)
         {
@@ -247,7 +248,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
         int begunFrom = rebuilding.BegunFrom();
-        var source = states.Where(s => s.State.Joined && !s.State.Hydrating && s.State.State != "failed" && s.State.Applied > 0)
+        var source = states.Where(s => s.State.Joined && !s.State.Hydrating && s.State.State != SegmentStates.Failed && s.State.Applied > 0)
             .OrderBy(s => _failedSources[s.Peer.Index]).ThenByDescending(s => s.State.PinsHeld).ThenByDescending(s => s.Peer.Index == begunFrom)
             .ThenByDescending(s => s.State.Applied).Select(s => s.Peer).FirstOrDefault();
         if (source is null)

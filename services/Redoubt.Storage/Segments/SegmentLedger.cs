@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
@@ -480,13 +481,13 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         state.Truncations.AddRange(HistoryLocked());
         (state.State, state.Message) = (OutOfService ?? _logFailure ?? _applyFailure, _repairing, _file.Joined) switch
         {
-            ({ } failure, _, _) => ("failed", failure),
-            (_, { } repair, _) => ("repairing", repair),
-            (_, _, false) => ("repairing", JoiningMessage),
-            _ when _core.LacksLog => ("repairing", LackingMessage),
-            _ when !_heardOfOthers => ("behind", "just started: has not heard how far the others are"),
-            _ when IsBehindForLong() => ("behind", $"complete to {new Lsn(chain.Scl)}, the group's log reaches {new Lsn(Math.Max(_core.GroupVdl, chain.DurableEnd))}"),
-            _ => ("complete", ""),
+            ({ } failure, _, _) => (SegmentStates.Failed, failure),
+            (_, { } repair, _) => (SegmentStates.Repairing, repair),
+            (_, _, false) => (SegmentStates.Repairing, JoiningMessage),
+            _ when _core.LacksLog => (SegmentStates.Repairing, LackingMessage),
+            _ when !_heardOfOthers => (SegmentStates.Behind, "just started: has not heard how far the others are"),
+            _ when IsBehindForLong() => (SegmentStates.Behind, $"complete to {new Lsn(chain.Scl)}, the group's log reaches {new Lsn(Math.Max(_core.GroupVdl, chain.DurableEnd))}"),
+            _ => (SegmentStates.Complete, ""),
         };
         return state;
     }

@@ -54,7 +54,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         }
         catch (Exception e) when (e is RpcException || (e is SocketException && Directory.EnumerateFiles(_folder).Any(f => f != SourceFile)))
         {
-            string why = e is RpcException rpc ? rpc.Status.Detail : e.Message;
+            string why = e is RpcException rpc ? rpc.Reason() : e.Message;
             ledger.Repairing = $"rebuilding from {source.Name} is interrupted and goes on soon: {why}";
             throw new RpcException(new Status(StatusCode.Unavailable, why, e));
         }

@@ -106,7 +106,7 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
             catch (RpcException e)
             {
                 cancellation.ThrowIfCancellationRequested();
-                problem = e.Status.Detail;
+                problem = e.Reason();
                 wasRefused |= e.Refusal() == Refusal.Generation;
                 failed?.Invoke(e);
             }

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Peers;
@@ -92,7 +93,7 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         }
         catch (RpcException e)
         {
-            context.Logger.PeerFailed(context.Group, peer.Name, e.Status.Detail);
+            context.Logger.PeerFailed(context.Group, peer.Name, e.Reason());
             return null;
         }
     }

@@ -254,7 +254,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
 
             if (time.GetElapsedTime(begun) > CallTimeout)
             {
-                throw new SnapshotException(Refusal.Unknown, $"too few copies answer ({answers.Problem ?? "new ones have not joined yet"}); {needed} of {shape.Copies} are needed");
+                throw new SnapshotException(Refusal.Unknown, $"too few copies answer ({answers.Problem ?? "new ones have not joined yet"}); the quorum is {needed} of {shape.Copies}");
             }
 
             await Pause.ForAsync(LookAgainWhenFew, time, cancellation).ConfigureAwait(false);

@@ -5,6 +5,7 @@ using k8s;
 using k8s.Models;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
@@ -100,11 +101,11 @@ internal sealed class GoldenCase
                         State = "ready",
                         Segments = [.. Enumerable.Range(0, cluster.Spec.Storage.Groups).Select(g => new SegmentReport
                         {
-                            Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, IsQuarantined = description.Quarantined,
+                            Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, Quarantined = description.Quarantined,
                             Membership = description.Membership,
                             Archive = cluster.Spec.ObjectStore is null ? null
-                                : description.ArchiveProblem is { } problem ? new ArchiveReport("0/1E00000", Now.AddMinutes(-1), true, 60_000, problem, "0/1000000")
-                                : new ArchiveReport("0/0", null, false, 0, null),
+                                : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000" }
+                                : new ArchiveReport { At = "0/0" },
                         })],
                     },
                     null,
@@ -159,7 +160,7 @@ internal sealed class GoldenCase
                         PendingRestart = description.PendingRestart,
                         ParametersRejected = description.Rejected?.Select(r => new RejectedParameter { Name = r.Key, Value = "x", Reason = r.Value }).ToList(),
                         LastWords = description.LastWords,
-                        Segments = [.. Enumerable.Range(0, copies).Select(i => new SegmentStream
+                        Segments = [.. Enumerable.Range(0, copies).Select(i => new StreamReport
                         {
                             Name = $"storage-{i}", Connected = true, Scl = description.Lagging?.Contains(i) == true ? "0/1000000" : "0/2000000",
                         })],

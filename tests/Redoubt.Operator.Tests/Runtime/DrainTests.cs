@@ -1,4 +1,5 @@
 using Redoubt.Operator.Planning;
+using Redoubt.Protocol;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;
 using Redoubt.TestCluster.Controllers;
@@ -24,7 +25,7 @@ public sealed class DrainTests
         var drain = new Drain(harness, node);
         await harness.UntilAsync(drain.GoesOn, () => $"{node} is drained; {drain.Budgets}");
 
-        Assert.True(drain.LeastReady >= QuorumShape.For(copies).Write || copies == 1, $"{drain.LeastReady} of {copies} were ready at the least");
+        Assert.True(drain.LeastReady >= VolumeShape.ForCopies(copies).WriteQuorum || copies == 1, $"{drain.LeastReady} of {copies} were ready at the least");
         Assert.DoesNotContain(harness.Registry.List(BuiltInTypes.Events, "default"), e => e.Text("reason") == "CalculateExpectedPodCountFailed");
         harness.Node.Cordon(node, false);
         await harness.ReadyAsync();

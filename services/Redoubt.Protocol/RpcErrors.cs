@@ -1,0 +1,31 @@
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using Grpc.Core;
+
+namespace Redoubt.Protocol;
+
+/// <summary>Failed gRPC calls in words for a status or an error message.</summary>
+public static partial class RpcErrors
+{
+    /// <summary>The reason when no process listens at the address, as during every start.</summary>
+    public const string NotListening = "it is not listening";
+
+    /// <summary>The server's own sentence, or what kept the call from reaching it, without the names of exception types.</summary>
+    public static string Reason(this RpcException error)
+    {
+        if (error.Status.DebugException is not { } cause)
+        {
+            return error.Status.Detail;
+        }
+
+        return cause.GetBaseException() switch
+        {
+            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => NotListening,
+            SocketException socket => socket.Message,
+            _ => ExceptionNames().Replace(error.Status.Detail, ""),
+        };
+    }
+
+    [GeneratedRegex(@"^Error [a-z]+ [A-Za-z ]+\. |\b\w*Exception: ")]
+    private static partial Regex ExceptionNames();
+}
