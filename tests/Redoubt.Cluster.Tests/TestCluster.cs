@@ -167,7 +167,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Writes the parameters file and waits until what it says is in force.</summary>
     public async Task SetParametersAsync(IReadOnlyDictionary<string, string> parameters)
     {
-        string hash = ClusterFiles.WriteParameters(_paths, parameters);
+        string hash = ClusterFiles.WriteConfiguration(ClusterSpec.Load(_paths.Spec)! with { Parameters = parameters }, _paths);
         _supervisor.Reload();
         await WaitForAsync("the parameters to be read", s => s.Processes[0].ParametersHash == hash);
     }

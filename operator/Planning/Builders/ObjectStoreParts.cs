@@ -1,4 +1,3 @@
-using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Origins;
@@ -27,9 +26,9 @@ public static class ObjectStoreParts
         settings = settings with { RestoreFile = VolumeOrigin.Of(cluster) is VolumeOrigin.New ? null : $"{RestoreFolder}/{RestoreFile}" };
         return cluster.Spec.ObjectStore is not { } store ? settings : settings with
         {
-            Archive = Url(store, ArchiveFolder),
+            Archive = store.Locator(ArchiveFolder),
             ArchiveKeyFile = KeyFile(store, ArchiveFolder),
-            ArchiveRetentionHours = cluster.Spec.Retention is { } retention ? Hours(retention) : null,
+            ArchiveRetentionHours = cluster.Spec.RetentionHours(),
         };
     }
 
@@ -90,7 +89,7 @@ public static class ObjectStoreParts
                         TerminationMessagePolicy = "FallbackToLogsOnError",
                         Env =
                         [
-                            PodParts.Env(Variables.Archive, Url(restore.ObjectStore, SourceFolder)),
+                            PodParts.Env(Variables.Archive, restore.ObjectStore.Locator(SourceFolder)),
                             .. Optional(Variables.ArchiveKeyFile, KeyFile(restore.ObjectStore, SourceFolder)),
                             .. Optional(Variables.RestoreVolume, restore.VolumeId),
                             .. Optional(Variables.RestoreLsn, restore.Lsn),
@@ -119,16 +118,13 @@ public static class ObjectStoreParts
 
     /// <summary>A recovery target in the store of a restore, as the pods reach it.</summary>
     public static ArchivePoint Point(ObjectStoreSpec store, Lsn @base, Lsn at) =>
-        new(Url(store, SourceFolder), KeyFile(store, SourceFolder), @base.Value, at.Value);
-
-    /// <summary>Hours of a time such as <c>35d</c> or <c>12h</c>.</summary>
-    private static int Hours(string text) => int.Parse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture) * (text[^1] == 'd' ? 24 : 1);
+        new(store.Locator(SourceFolder), KeyFile(store, SourceFolder), @base.Value, at.Value);
 
     /// <summary>What computes are told of the archive that the cluster follows, or followed: whether it does, a label says.</summary>
     public static ComputeEnvironment WithFollowed(this ComputeEnvironment settings, DatabaseCluster cluster) =>
         VolumeOrigin.Of(cluster) is not VolumeOrigin.Following { Store: { } store } ? settings : settings with
         {
-            Follow = Url(store, SourceFolder),
+            Follow = store.Locator(SourceFolder),
             FollowVolume = cluster.Status?.Restore?.VolumeId ?? "",
             FollowKeyFile = KeyFile(store, SourceFolder),
         };
@@ -142,17 +138,6 @@ public static class ObjectStoreParts
     private static string? KeyFile(ObjectStoreSpec store, string folder) => store.EncryptionSecretName is null ? null : $"{folder}/key";
 
     private static IEnumerable<V1EnvVar> Optional(string name, string? value) => value is null ? [] : [PodParts.Env(name, value)];
-
-    private static string Url(ObjectStoreSpec store, string folder)
-    {
-        string[] access =
-        [
-            .. store.Endpoint is { } endpoint ? ["endpoint=" + Uri.EscapeDataString(endpoint)] : (string[])[],
-            .. store.Region is { } region ? ["region=" + region] : (string[])[],
-            .. store.SecretName is null ? (string[])[] : ["credentials=" + folder],
-        ];
-        return store.Url + (access.Length == 0 ? "" : "?" + string.Join('&', access));
-    }
 
     private static V1Volume Files(string name, ObjectStoreSpec store)
     {

@@ -27,6 +27,11 @@ internal static class ArchiveRestore
         };
     }
 
+    /// <summary>The line that says where a restore ends, or following begins.</summary>
+    public static string Describe(RestorePoint point, bool follows) =>
+        $"{(follows ? "Following from" : point.IsEnd ? "The archive ends at" : "Restoring to")} {new Lsn(point.At)}"
+        + (point.Time == 0 ? "" : $", newest transaction {Commands.RestoreCommand.Show(point.Time)}");
+
     /// <summary>Writes its files; it can be started then.</summary>
     public static void Write(ClusterPaths paths, ClusterSpec spec, ArchiveLocator archive, RestorePoint point)
     {

@@ -50,18 +50,13 @@ internal static class SnapshotRestoreCommand
         }
     }
 
-    /// <summary>Pins the snapshot for the new cluster and writes what that needs to start.</summary>
+    /// <summary>A cluster like the source, which begins with one of its snapshots.</summary>
     /// <exception cref="CliException">The source does not run, there is no such snapshot, or the new cluster is there.</exception>
     public static async Task<ClusterSpec> PrepareAsync(ClusterPaths source, string snapshot, string name, ClusterPaths paths, int? port, int? groups, CancellationToken cancellation)
     {
         RequireNew(name, paths);
-        var status = await ControlClient.StatusAsync(source, cancellation);
+        _ = await ControlClient.StatusAsync(source, cancellation);
         var of = ClusterSpec.Load(source.Spec)!;
-        if (RestoreFiles.Needing(source, of).Contains(name))
-        {
-            throw new CliException($"Another cluster that is called {name} still copies pages from {of.Name}; choose another name with --as.", CliException.WrongUsage);
-        }
-
         var spec = of with
         {
             Name = name,
@@ -74,6 +69,21 @@ internal static class SnapshotRestoreCommand
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null)],
         };
         spec.Validate();
+        return await PrepareAsync(source, snapshot, spec, paths, cancellation);
+    }
+
+    /// <summary>Pins the snapshot for the new cluster and writes what that needs to start.</summary>
+    /// <exception cref="CliException">The source does not run, or there is no such snapshot.</exception>
+    public static async Task<ClusterSpec> PrepareAsync(ClusterPaths source, string snapshot, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        var status = await ControlClient.StatusAsync(source, cancellation);
+        var of = ClusterSpec.Load(source.Spec)!;
+        string name = spec.Name;
+        if (RestoreFiles.Needing(source, of).Contains(name))
+        {
+            throw new CliException($"Another cluster that is called {name} still copies pages from {of.Name}; choose another name with --as.", CliException.WrongUsage);
+        }
+
         using var client = await SnapshotClient.OpenAsync(source, cancellation);
 
         // A restore that was broken off before there was a cluster has left one that nobody needs.

@@ -112,6 +112,7 @@ internal static class ClusterDefinition
         DiskSizeFile = paths.CacheSize,
         VolumeMarkerFile = paths.VolumeMarker,
         LeaseMs = spec.LeaseMs,
+        CacheSizeMb = spec.PrefetchMb,
         InitDb = spec.InitDb,
     };
 

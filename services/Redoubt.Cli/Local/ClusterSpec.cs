@@ -43,6 +43,12 @@ public sealed record ClusterSpec
     /// <summary>PostgreSQL parameters.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Lines of pg_hba.conf that come before the trust in this machine; null: none.</summary>
+    public string? Hba { get; init; }
+
+    /// <summary>The archive or snapshot in the <c>spec.bootstrap</c> that it was made from (JSON); null: there was none.</summary>
+    public string? Bootstrap { get; init; }
+
     /// <summary>Roles, databases and extensions that there shall be, as the agent reads them (JSON); null: none are declared.</summary>
     public string? Declared { get; init; }
 
@@ -52,6 +58,9 @@ public sealed record ClusterSpec
     /// <summary>What the compute may take of the disk, MiB; 0: all that is free.</summary>
     public int CacheSizeMb { get; init; }
 
+    /// <summary>The agent's memory for prefetched pages, MiB; null: its default.</summary>
+    public int? PrefetchMb { get; init; }
+
     /// <summary>Database made for the application; null: none.</summary>
     public string? AppDatabase { get; init; }
 
@@ -60,6 +69,10 @@ public sealed record ClusterSpec
 
     /// <summary>URL of the archive that storage writes all the time; null: none.</summary>
     public string? Archive { get; init; }
+
+    /// <summary>The archive comes from <c>spec.objectStore</c>, and ends when the manifest has none any more.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ArchiveIsDeclared { get; init; }
 
     /// <summary>File with the key that the archive is encrypted with; null: it is not.</summary>
     public string? ArchiveKey { get; init; }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Control.Resources;
 
@@ -43,4 +44,7 @@ public sealed class DatabaseClusterSpec
 
     /// <summary><c>Retain</c> or <c>Delete</c>: what happens to volumes and passwords when the cluster is deleted.</summary>
     [JsonPropertyName("deletionPolicy")] public string DeletionPolicy { get; set; } = "Retain";
+
+    /// <summary><see cref="Retention"/> in hours; null without one.</summary>
+    public int? RetentionHours() => Retention is null ? null : (int)Duration.Parse(Retention).Length.TotalHours;
 }

@@ -20,4 +20,17 @@ public sealed class ObjectStoreSpec
 
     /// <summary>Secret whose <c>key</c> encrypts everything before it leaves; null: nothing is encrypted.</summary>
     [JsonPropertyName("encryptionSecretName")] public string? EncryptionSecretName { get; set; }
+
+    /// <summary>The URL that storage opens, with endpoint and region behind a <c>?</c>.</summary>
+    /// <param name="credentials">Folder with the keys of <see cref="SecretName"/>; null: they come from the environment.</param>
+    public string Locator(string? credentials)
+    {
+        string?[] access =
+        [
+            Endpoint is null ? null : "endpoint=" + Uri.EscapeDataString(Endpoint),
+            Region is null ? null : "region=" + Region,
+            SecretName is null || credentials is null ? null : "credentials=" + credentials,
+        ];
+        return string.Join('&', access.OfType<string>()) is [_, ..] query ? $"{Url}?{query}" : Url;
+    }
 }

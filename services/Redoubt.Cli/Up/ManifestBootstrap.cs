@@ -1,0 +1,156 @@
+using System.Globalization;
+using Redoubt.Archive;
+using Redoubt.Cli.Archives;
+using Redoubt.Cli.Commands;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Manifests;
+using Redoubt.Cli.Snapshots;
+using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Origins;
+using Redoubt.Control.Resources;
+using Redoubt.Wal;
+
+namespace Redoubt.Cli.Up;
+
+/// <summary>Makes a new local cluster from what its manifest's <c>spec.bootstrap</c> names: an archive, a snapshot or nothing.</summary>
+internal static class ManifestBootstrap
+{
+    /// <summary>Lets <c>--archive-key</c> serve for an encrypted source, and only for that unless the cluster encrypts too.</summary>
+    /// <exception cref="CliException">There is a key for a source, and no source.</exception>
+    public static UpRequest AssignKeys(UpRequest request) => request switch
+    {
+        { RestoreKey: not null, Manifest: null or { Spec.Bootstrap.Restore: null } } => throw new CliException(
+            "--restore-key has no effect without spec.bootstrap.restore in a manifest; leave it out.", CliException.WrongUsage),
+        { RestoreKey: null, Manifest.Spec: { Bootstrap.Restore.ObjectStore.EncryptionSecretName: not null } spec } => request with
+        {
+            RestoreKey = request.ArchiveKey,
+            ArchiveKey = request.Archive is not (null or "none")
+                || (request.Archive is null && spec.ObjectStore?.EncryptionSecretName is not null)
+                ? request.ArchiveKey : null,
+        },
+        _ => request,
+    };
+
+    /// <summary>Writes what the cluster needs to start from its source.</summary>
+    /// <returns>The spec with its source.</returns>
+    /// <exception cref="CliException">The folder is in use, or the source cannot be had or does not fit; nothing is made then.</exception>
+    public static async Task<ClusterSpec> PrepareAsync(
+        ClusterSpec spec, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        ClusterFolder.RequireUnused(paths);
+        return VolumeOrigin.Of(request.Manifest?.Spec.Bootstrap ?? new BootstrapSpec()) switch
+        {
+            VolumeOrigin.Archive archive => await RestoreAsync(spec, archive.Source, request, paths, cancellation),
+            VolumeOrigin.Following following => await RestoreAsync(spec, following.Source, request, paths, cancellation),
+            VolumeOrigin.Snapshot snapshot => await CopyAsync(spec, snapshot.Name, request, paths, cancellation),
+            _ => spec,
+        };
+    }
+
+    private static async Task<ClusterSpec> RestoreAsync(
+        ClusterSpec spec, RestoreSpec source, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        const string Path = "spec.bootstrap.restore";
+        var manifest = request.Manifest!;
+        if (source.ObjectStore.EncryptionSecretName is not null && request.RestoreKey is null)
+        {
+            throw manifest.Refusal(
+                Path + ".objectStore.encryptionSecretName",
+                $"the archive of {Path} is encrypted, and there are no Secrets here; name the key's file with --restore-key");
+        }
+
+        var time = default(DateTimeOffset);
+        if (source.Time is not null && !DateTimeOffset.TryParse(source.Time, CultureInfo.InvariantCulture, out time))
+        {
+            throw manifest.Refusal(Path + ".time", $"{Path}.time is {source.Time}, which does not exist; correct it");
+        }
+
+        try
+        {
+            using var archive = await ArchiveLocator.OpenAsync(
+                source.ObjectStore.Locator(credentials: null), request.RestoreKey, source.VolumeId is { } id ? Guid.Parse(id) : null,
+                cancellation);
+            var point = await archive.AskAsync(volume => source switch
+            {
+                { Follow: true } => new RestorePlanner(volume).AtCheckpointAsync(cancellation),
+                { Lsn: { } lsn } => new RestorePlanner(volume).AtLsnAsync(Lsn.Parse(lsn), cancellation),
+                { Time: not null } => new RestorePlanner(volume).AtTimeAsync(time, cancellation),
+                _ => new RestorePlanner(volume).EndAsync(cancellation),
+            });
+            RequireSame("PostgreSQL", request.Postgres ?? manifest.Number("spec.postgres.version"), point.Base.PgVersion);
+            RequireSame("groups:", request.Groups ?? manifest.Number("spec.storage.groups"), point.Base.Groups);
+            Console.WriteLine(ArchiveRestore.Describe(point, source.Follow == true));
+            spec = ArchiveRestore.Of(spec, archive, point, source.Follow == true) with { Copies = spec.Copies };
+            ArchiveRestore.Write(paths, spec, archive, point);
+            return spec;
+        }
+        catch (CliException e)
+        {
+            throw Within(manifest, Path, e);
+        }
+    }
+
+    /// <summary>The clusters of the home and beside the new one stand for a namespace.</summary>
+    private static async Task<ClusterSpec> CopyAsync(
+        ClusterSpec spec, string snapshot, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        const string Path = "spec.bootstrap.snapshot";
+        var manifest = request.Manifest!;
+        var holders = new List<(ClusterPaths Paths, ClusterSpec Spec)>();
+        foreach (var neighbour in new[] { RepositoryLayout.Home, System.IO.Path.GetDirectoryName(paths.Folder) }.Distinct()
+            .Where(Directory.Exists)
+            .SelectMany(parent => Directory.EnumerateDirectories(parent!)).Select(folder => new ClusterPaths(folder))
+            .Where(other => File.Exists(other.Spec)))
+        {
+            if (await ControlClient.TryAskAsync(neighbour, new ControlRequest("status"), cancellation) is { Status: not null })
+            {
+                using var client = await SnapshotClient.OpenAsync(neighbour, cancellation);
+                if ((await client.ListAsync(cancellation)).Any(found => found.Name == snapshot))
+                {
+                    holders.Add((neighbour, ClusterSpec.Load(neighbour.Spec)!));
+                }
+            }
+        }
+
+        if (holders is not [var (source, of)])
+        {
+            string shown = ManifestNode.Show(snapshot);
+            throw manifest.Refusal(
+                Path,
+                $"{Path}: " + (holders.Count == 0
+                    ? $"no cluster that runs here has the snapshot {shown}; start the one that has it"
+                    : $"{string.Join(" and ", holders.Select(holder => holder.Spec.Name))} have a snapshot {shown}; stop all but one")
+                + $", or use ./redoubt snapshot restore {shown} --name CLUSTER --as {spec.Name} (from an archive: ./redoubt restore)");
+        }
+
+        try
+        {
+            RequireSame("PostgreSQL", request.Postgres ?? manifest.Number("spec.postgres.version"), of.Postgres);
+            Console.WriteLine($"Restoring the snapshot {snapshot} of {of.Name}");
+            spec = spec with
+            {
+                Postgres = of.Postgres,
+                Groups = request.Groups ?? manifest.Number("spec.storage.groups") ?? of.Groups,
+                WithoutTls = request.Tls is null ? of.WithoutTls : spec.WithoutTls,
+                AppDatabase = spec.AppDatabase ?? of.AppDatabase,
+                AppUser = spec.AppUser ?? of.AppUser,
+            };
+            return await SnapshotRestoreCommand.PrepareAsync(source, snapshot, spec, paths, cancellation);
+        }
+        catch (CliException e)
+        {
+            throw Within(manifest, Path, e);
+        }
+    }
+
+    private static void RequireSame(string what, int? asked, int has)
+    {
+        if (asked is not null && asked != has)
+        {
+            throw new CliException($"The source has {what} {has}, not {asked}; write {has}.", CliException.WrongUsage);
+        }
+    }
+
+    private static CliException Within(Manifest manifest, string path, CliException failure) =>
+        new(manifest.Refusal(path, $"{path}: {failure.Message}").Message, failure.ExitCode);
+}

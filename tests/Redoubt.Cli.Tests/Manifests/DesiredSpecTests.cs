@@ -1,0 +1,81 @@
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Up;
+using Redoubt.Control.Postgres;
+
+namespace Redoubt.Cli.Tests.Manifests;
+
+/// <summary>What options and manifest make of a cluster, new or existing.</summary>
+public sealed class DesiredSpecTests : IDisposable
+{
+    private const string Store = "objectStore: {url: s3://backups/a, endpoint: 'http://127.0.0.1:9'";
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-keys-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void The_archive_follows_the_manifest_unless_an_option_gave_it()
+    {
+        var declared = Up(null, $"{{{Store}}}, retention: 7d}}");
+        Assert.Equal(("s3://backups/a?endpoint=http%3A%2F%2F127.0.0.1%3A9", 168), (declared.Archive, declared.ArchiveHours));
+        Assert.Equal(declared.Archive, DesiredSpec.Of(declared, new UpRequest("a")).Archive);
+        Assert.Null(Up(declared, "{}").Archive);
+        var given = Up(declared, $"{{{Store}}}}}", new UpRequest("a") { Archive = "file:///a" });
+        Assert.Equal("file:///a", Up(given, "{}").Archive);
+    }
+
+    [Fact]
+    public void An_archive_that_is_to_be_encrypted_is_never_written_in_the_clear()
+    {
+        string spec = $"{{{Store}, encryptionSecretName: key}}}}";
+        AssertRefused(() => Up(null, spec), "name the key's file with --archive-key");
+        var encrypted = Up(null, spec, new UpRequest("a") { ArchiveKey = Key("one", '1') });
+        Assert.Equal(encrypted.ArchiveKey, Up(encrypted, spec).ArchiveKey);
+    }
+
+    [Fact]
+    public void The_key_stays_while_the_place_stays()
+    {
+        var request = new UpRequest("a") { Archive = "file:///a" };
+        var encrypted = DesiredSpec.Of(null, request with { ArchiveKey = Key("one", '1') });
+        Assert.Equal(encrypted.ArchiveKey, DesiredSpec.Of(encrypted, request with { Archive = "file:///a/" }).ArchiveKey);
+        Assert.EndsWith(
+            "copy", DesiredSpec.Of(encrypted, request with { ArchiveKey = Key("copy", '1') }).ArchiveKey, StringComparison.Ordinal);
+        AssertRefused(() => DesiredSpec.Of(encrypted, request with { ArchiveKey = Key("two", '2') }), "could not be restored");
+        AssertRefused(
+            () => DesiredSpec.Of(DesiredSpec.Of(null, request), new UpRequest("a") { ArchiveKey = Key("two", '2') }), "not encrypted");
+        AssertRefused(() => DesiredSpec.Of(null, new UpRequest("a") { ArchiveKey = Key("two", '2') }), "has no effect without an archive");
+        AssertRefused(() => DesiredSpec.Of(null, new UpRequest("a") { RetentionHours = 1 }), "has no effect without an archive");
+    }
+
+    [Theory]
+    [InlineData("{storage: {copies: 3}}", "line 4: a has spec.storage.copies 1, which cannot change to 3")]
+    [InlineData("{database: {name: other}}", "line 4: spec.database.name cannot change")]
+    [InlineData("{database: {owner: other}}", "line 4: spec.database.owner cannot change")]
+    [InlineData("{bootstrap: {initdb: {encoding: LATIN1}}}", "another encoding or locale")]
+    [InlineData("{bootstrap: {snapshot: {name: before}}}", "was not made from this snapshot")]
+    [InlineData("{bootstrap: {restore: {" + Store + "}}}}", "was not made from this archive")]
+    public void What_cannot_change_is_refused(string spec, string says) =>
+        AssertRefused(() => Up(Up(null, "{storage: {copies: 1}}"), spec), says);
+
+    [Fact]
+    public void A_cluster_made_without_a_manifest_gets_the_database_of_a_later_one()
+    {
+        var spec = Up(DesiredSpec.Of(null, new UpRequest("a")), "{database: {name: shop, owner: clerk}}");
+        var declared = DeclaredObjects.Parse(spec.Declared!);
+        Assert.Equal(
+            ("clerk", "shop", "clerk"), (declared.Roles!.Single().Name, declared.Databases!.Single().Name, declared.Databases![0].Owner));
+    }
+
+    private static ClusterSpec Up(ClusterSpec? existing, string spec, UpRequest? options = null) =>
+        DesiredSpec.Of(existing, (options ?? new UpRequest("a")) with { Manifest = ManifestReaderTests.Read(spec) });
+
+    private static void AssertRefused(Func<object> up, string says) =>
+        Assert.Contains(says, Assert.Throws<CliException>(up).Message, StringComparison.Ordinal);
+
+    private string Key(string name, char digit)
+    {
+        string file = Path.Combine(_folder, name);
+        File.WriteAllText(file, new string(digit, 64));
+        return file;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Text;
+using System.Text.Json;
+using CsCheck;
+using k8s;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Manifests;
+using Redoubt.Cli.Toolchain;
+using Redoubt.Cli.Up;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Cli.Tests.Manifests;
+
+/// <summary>
+/// Kubernetes is the oracle for <c>up -f</c>: a real kubectl and API server, and the operator's reading of what they store.
+/// </summary>
+[Full]
+public sealed class ManifestOracleTests : IDisposable
+{
+    private const int Manifests = 400;
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-manifests-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Up_and_the_operator_refuse_the_same_manifests_and_read_the_others_alike()
+    {
+        var texts = ManifestGenerator.Spec.Array[Manifests].Single().Index().ToDictionary(
+            spec => $"m{spec.Index}", spec => $"{ManifestReaderTests.Head($"m{spec.Index}")}spec: {spec.Item}\n");
+        var stored = await StoreAsync(texts);
+        int taken = 0;
+        foreach (var (name, text) in texts)
+        {
+            Manifest? local = null;
+            var failure = Record.Exception(() => local = ManifestReader.Parse(name, text));
+            string? refusal = failure is null ? null : Assert.IsType<CliException>(failure).Message;
+            var cluster = stored.GetValueOrDefault(name);
+            bool operatorTakes = cluster is not null && ParameterText.Of(cluster.Spec.Postgres).Rejected.Count == 0;
+            Assert.True(operatorTakes == local is not null, $"{text}\nup -f: {refusal ?? "taken"}");
+            if (local is not null)
+            {
+                taken++;
+                Assert.True(
+                    JsonElement.DeepEquals(Json(cluster!.Spec), Json(local.Spec)), $"{text}\n{Json(cluster.Spec)}\n{Json(local.Spec)}");
+                AssertSameFiles(cluster, local);
+            }
+        }
+
+        Assert.InRange(taken, Manifests / 5, Manifests * 9 / 10);
+    }
+
+    private static JsonElement Json(DatabaseClusterSpec spec) => JsonSerializer.Deserialize<JsonElement>(KubernetesJson.Serialize(spec));
+
+    /// <summary>The files that the agent reads, but for the operator's own lines.</summary>
+    private void AssertSameFiles(DatabaseCluster cluster, Manifest local)
+    {
+        if (local.Spec.Bootstrap is not { Restore: null, Snapshot: null }
+            || Record.Exception(() => DesiredSpec.Of(null, new UpRequest("m") { Manifest = local, Archive = "none" })) is CliException small
+            && small.Message.Contains("write an amount from", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        var paths = new ClusterPaths(_folder);
+        _ = ClusterFiles.WriteConfiguration(DesiredSpec.Of(null, new UpRequest("m") { Manifest = local, Archive = "none" }), paths);
+        var map = PostgresConfigBuilder.Build(cluster).Data;
+        string[] own = ["password_encryption", "shared_buffers", "effective_cache_size"];
+        Assert.Equal(
+            map[PostgresConfigBuilder.ParametersKey].Split('\n').Where(line => !own.Contains(line.Split(' ')[0])),
+            File.ReadAllText(paths.Parameters).Split('\n').Where(line => !line.StartsWith('#')));
+        Assert.Equal(
+            map.TryGetValue(PostgresConfigBuilder.DeclaredKey, out string? declared) ? declared : "{}", File.ReadAllText(paths.Declared));
+        Assert.Equal(map[PostgresConfigBuilder.HbaKey].Split('\n')[2..^3], File.ReadAllLines(paths.Hba)[..^3]);
+    }
+
+    /// <returns>Those that the API server takes, as the operator gets them.</returns>
+    private async Task<Dictionary<string, DatabaseCluster>> StoreAsync(Dictionary<string, string> texts)
+    {
+        using var server = new KubeApiServer();
+        await server.StartAsync();
+        await server.UntilAsync("create", "-f", Path.Combine(RepositoryLayout.Root, "crds", "databaseclusters.redoubt.dev.yaml"));
+        await server.UntilAsync("create", "--dry-run=server", "-f", Path.Combine(RepositoryLayout.Root, "examples", "minimal.yaml"));
+        foreach (var (name, text) in texts)
+        {
+            await File.WriteAllTextAsync(Path.Combine(_folder, name + ".yaml"), text);
+        }
+
+        var created = await server.KubectlAsync("create", "--dry-run=server", "--validate=strict", "-o", "json", "-f", _folder);
+        using var output = new MemoryStream(Encoding.UTF8.GetBytes(created.Output));
+        return await JsonSerializer.DeserializeAsyncEnumerable<JsonElement>(output, topLevelValues: true)
+            .Select(json => KubernetesJson.Deserialize<DatabaseCluster>(json.GetRawText()))
+                .ToDictionaryAsync(cluster => cluster.Metadata.Name);
+    }
+}
