@@ -1,3 +1,4 @@
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -23,10 +24,16 @@ public sealed class FailedStartTests : IAsyncDisposable
     [Fact]
     public async Task Up_and_status_name_the_storage_processes_that_cannot_start()
     {
-        AssertPlain(await UpAsync("--copies", "3"), 0);
+        // A file in the place of the group's folder keeps storage from starting. A new volume needs all of its copies.
+        Directory.CreateDirectory(Path.Combine(Source, "storage-0"));
+        new ClusterSpec { Name = "demo", Volume = Guid.NewGuid(), Copies = 3 }.Save(new ClusterPaths(Source).Spec);
+        File.WriteAllText(Group("storage-0"), "");
+        Assert.Contains("storage-0 cannot start: ", AssertPlain(await UpAsync(), 1).Error, StringComparison.Ordinal);
+        await SucceedAsync("down", "--dir", Source);
+        File.Delete(Group("storage-0"));
+        AssertPlain(await UpAsync(), 0);
         await SucceedAsync("down", "--dir", Source);
 
-        // A file in the place of the group's folder.
         Block("storage-2");
         var degraded = AssertPlain(await UpAsync(), 0);
         Assert.Contains("is degraded", degraded.Output, StringComparison.Ordinal);

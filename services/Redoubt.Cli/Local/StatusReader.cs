@@ -31,13 +31,13 @@ internal sealed class StatusReader : IDisposable
 
     /// <summary>
     /// The cluster while it starts, with as little asked as can be, because every request costs the start: compute, and storage only when compute is
-    /// ready without all copies.
+    /// ready without all copies or a process cannot start.
     /// </summary>
     public async Task<ClusterStatus> ReadStartingAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port)
     {
         var compute = await ObserveAsync(processes[^1]);
         bool ready = compute.Compute?.State == ProcessStates.Ready;
-        if (ready && (replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec)))
+        if (ready ? replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec) : processes.Any(p => p.Failure is not null))
         {
             return await ReadAsync(spec, processes, replicas, port);
         }
@@ -77,7 +77,7 @@ internal sealed class StatusReader : IDisposable
         var compute = observed[^1].Compute;
         var cutOff = CutOff(compute);
         var members = observed.Select(o => Describe(o, cutOff)).ToList();
-        var (phase, message) = Judge(spec, members);
+        var (phase, message) = Judge(spec, members, IsNewVolume(observed[..^1]));
         return new ClusterStatus
         {
             Name = spec.Name,
@@ -222,7 +222,12 @@ internal sealed class StatusReader : IDisposable
     private static HashSet<(string Name, int Group)> CutOff(ComputeReport? compute) =>
         compute is { State: ProcessStates.Ready, Segments: { } segments } ? [.. segments.Where(s => !s.Connected).Select(s => (s.Name, s.Group))] : [];
 
-    private static (string Phase, string? Message) Judge(ClusterSpec spec, List<ClusterStatus.Member> members)
+    /// <summary>Whether all storage processes that can start wait for the volume's first configuration, which needs every copy.</summary>
+    private static bool IsNewVolume(Observation[] storage) => storage.All(o => o.Storage is { } report
+        ? report.Segments.All(s => s is { Generation: 0, Membership: MembershipStates.Learner })
+        : o.Process.Failure is not null);
+
+    private static (string Phase, string? Message) Judge(ClusterSpec spec, List<ClusterStatus.Member> members, bool needsAllCopies)
     {
         var compute = members[^1];
         var storage = members[..^1];
@@ -230,7 +235,7 @@ internal sealed class StatusReader : IDisposable
         down.AddRange(storage.Where(m => m.State == ProcessStates.Ready && m.Segments?.Any(s => s.Message == Unreached) == true).Select(m => $"{m.Name} ({Unreached})"));
         bool quorum = storage.Count - down.Count >= spec.WriteQuorum;
         var failed = storage.FindAll(s => s.CannotStart);
-        if (compute.State != ProcessStates.Ready && storage.Count - failed.Count < spec.WriteQuorum)
+        if (compute.State != ProcessStates.Ready && storage.Count - failed.Count < (needsAllCopies ? spec.Copies : spec.WriteQuorum))
         {
             return (ClusterPhases.Failed, Reasons(failed, " cannot start"));
         }

@@ -359,7 +359,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             if (have < need)
             {
                 string silent = string.Join(", ", segments.Where(s => s.Group == g && !answers.Any(a => a.Segment == s)).Select(s => s.Name));
-                var learners = ofGroup.Where(a => a.State.Vote is null).Select(a => $"; {a.Segment.Name}: {WhyNoVote(a.State)}");
+                var learners = ofGroup.Where(a => a.State.Vote is null).OrderBy(a => a.Segment.Name, StringComparer.Ordinal)
+                    .GroupBy(a => WhyNoVote(a.State), a => a.Segment.Name).Select(names => $"; {string.Join(", ", names)}: {names.Key}");
                 missing = string.Create(CultureInfo.InvariantCulture, $"group {g}: {have} of {Plural.Of(shape.Copies, "segment")} available, {need} needed")
                     + (silent.Length == 0 ? "" : $"; silent: {silent}{(_silence is null ? "" : $" ({_silence})")}") + string.Concat(learners);
                 return false;

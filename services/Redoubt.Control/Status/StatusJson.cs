@@ -3,7 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Redoubt.Control.Status;
 
-/// <summary>The JSON form of the <c>/status</c> documents. Readers ignore unknown members, so releases can be mixed in an upgrade.</summary>
+/// <summary>The JSON form of the <c>/status</c> documents. Readers ignore unknown members, so releases can be mixed.</summary>
 public static partial class StatusJson
 {
     /// <summary>A storage process's document; null members are written.</summary>
