@@ -62,6 +62,9 @@ internal static partial class LogMessages
     [LoggerMessage(16, LogLevel.Warning, "Parameter is not taken: {Parameter}")]
     public static partial void ParameterRefused(this ILogger logger, string parameter);
 
+    [LoggerMessage(5060, LogLevel.Warning, "Parameter {Warning}")]
+    public static partial void ParameterWarning(this ILogger logger, string warning);
+
     [LoggerMessage(17, LogLevel.Error, "Fenced: {Detail}; postgres is killed")]
     public static partial void Fenced(this ILogger logger, string detail);
 

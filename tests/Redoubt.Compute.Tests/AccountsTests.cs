@@ -1,4 +1,5 @@
 using Npgsql;
+using Redoubt.Control.Postgres;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
@@ -60,7 +61,8 @@ public sealed class AccountsTests
             + "CREATE EVENT TRIGGER nobody ON login EXECUTE FUNCTION nobody()", "dba", "", "postgres");
         agent = await AgainAsync(volume, agent, settings);
         Assert.Equal("1", await agent.AskAsync("SELECT 1", "app", "geheim", "app"));
-        Assert.DoesNotContain("PASSWORD", agent.Log, StringComparison.OrdinalIgnoreCase);
+        string warning = Assert.Single(ParameterWarnings.Of(new Dictionary<string, string> { ["password_encryption"] = "md5" }));
+        Assert.DoesNotContain("PASSWORD", agent.Log.Replace(warning, "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("SCRAM-SHA-256$", agent.Log, StringComparison.Ordinal);
     }
 

@@ -1,3 +1,4 @@
+using Redoubt.Control.Postgres;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
@@ -35,5 +36,36 @@ public sealed class DeclarationsTests
         Assert.Equal("pg_trgm", await Ask("SELECT extname FROM pg_extension WHERE extname = 'pg_trgm'", "second"));
 
         Task<string> Ask(string sql, string password) => agent.AskAsync(sql, "reporting", password, "analytics");
+    }
+
+    [Fact]
+    public async Task Without_passwords_it_is_there_when_the_primary_is_ready_at_every_start_and_names_stay_text()
+    {
+        const string Odd = "O'Neil \"x\"; $$ \\ @a $1 -- Köln€ ";
+        var declared = new DeclaredObjects(
+            [new(Odd, Login: false, ["nobody", "pg_monitor"]), new("member", Login: true, [Odd])],
+            [new("orphan", "unknown", ["hstore"]), new(Odd, Odd, ["nix", Odd, "earthdistance", "cube"])]);
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        var settings = new Dictionary<string, string>
+        {
+            ["REDOUBT_DECLARED_FILE"] = volume.WriteFile("declared", declared.ToJson()),
+            ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "max_prepared_transactions = 1\n"),
+        };
+        var agent = await volume.StartAgentAsync("compute", settings);
+        string problem = (await agent.StatusAsync()).GetProperty("declarationProblem").GetString()!;
+        Assert.Equal(4, problem.Split("is not as declared").Length - 1);
+        Assert.All(["\"nobody\"", "\"unknown\"", "\"nix\""], name => Assert.Contains(name, problem, StringComparison.Ordinal));
+        Assert.Equal(Odd, await agent.QueryAsync("SELECT rolname FROM pg_roles WHERE oid >= 16384 AND NOT rolcanlogin AND pg_has_role('member', oid, 'member')"));
+        Assert.Equal("True", await agent.QueryAsync("SELECT pg_has_role('member', 'pg_monitor', 'member')"));
+        Assert.Equal(Odd, await agent.AskAsync("SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()", "member", database: Odd));
+        Assert.Equal("2", await agent.AskAsync("SELECT count(*) FROM pg_extension WHERE extname IN ('cube', 'earthdistance')", "member", database: Odd));
+
+        // Changed while it is down; and a lock that outlives the server does not keep it from starting.
+        await agent.ExecuteAsync("BEGIN; CREATE ROLE locked; PREPARE TRANSACTION 'x'");
+        agent.Kill();
+        volume.WriteFile("declared", new DeclaredObjects([new("locked", Login: true, null), new("member", Login: false, null)], null).ToJson());
+        agent = await volume.StartAgentAsync("compute", settings);
+        Assert.Equal("False", await agent.QueryAsync("SELECT rolcanlogin FROM pg_roles WHERE rolname = 'member'"));
+        Assert.Contains("lock timeout", (await agent.StatusAsync()).GetProperty("declarationProblem").GetString(), StringComparison.Ordinal);
     }
 }

@@ -410,18 +410,13 @@ internal sealed class PrimaryLife(
         await _writer!.WhenDurableAsync(begin.End).WaitAsync(stop).ConfigureAwait(false);
         options.Creation.Record();
         clock.End("quorum");
-        if (_administration.ComesFirst)
+        var administered = AdministerAsync(stop);
+        if (await Task.WhenAny(administered, _follower.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != administered)
         {
-            var letIn = LetInAsync(stop);
-            if (await Task.WhenAny(letIn, _follower.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != letIn)
-            {
-                return; // no commit returns any more; the watch sees it
-            }
-
-            await letIn.ConfigureAwait(false);
-            clock.End("accounts");
+            return; // no commit returns any more; the watch sees it
         }
 
+        await administered.ConfigureAwait(false);
         if (!_server!.Exited.IsCompleted)
         {
             settings.Proven();
@@ -461,6 +456,21 @@ internal sealed class PrimaryLife(
         }
 
         return true;
+    }
+
+    /// <summary>What comes before the server is reported ready: passwords, then the declared roles, databases and extensions.</summary>
+    private async Task AdministerAsync(CancellationToken stop)
+    {
+        if (_administration!.ComesFirst)
+        {
+            await LetInAsync(stop).ConfigureAwait(false);
+            clock.End("accounts");
+        }
+
+        if (!_server!.Exited.IsCompleted && await _administration.DeclareAsync(stop).ConfigureAwait(false))
+        {
+            clock.End("declarations");
+        }
     }
 
     /// <summary>Passwords first, then everybody. When no superuser may log in, PostgreSQL is stopped once more to mend that.</summary>

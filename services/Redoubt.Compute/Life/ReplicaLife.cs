@@ -292,13 +292,17 @@ internal sealed class ReplicaLife(
         yield return ("hot_standby", "on");
         yield return ("allow_in_place_tablespaces", "on"); // all are, and a standby would refuse them
         yield return ("wal_retrieve_retry_interval", "100ms");
+        yield return ("wal_receiver_timeout", "60s"); // the user's is for subscriptions; the agent speaks only once a second when nothing is written
+        yield return ("wal_receiver_create_temp_slot", "off"); // the agent has no slots, and the walreceiver would never begin
+        yield return ("sync_replication_slots", "off");
+        yield return ("ignore_invalid_pages", "off"); // a promoted replica goes on with its pages
         foreach (var (name, primarys) in ((string, int)[])
             [
                 ("max_connections", _control!.MaxConnections), ("max_worker_processes", _control.MaxWorkerProcesses), ("max_wal_senders", _control.MaxWalSenders),
                 ("max_prepared_transactions", _control.MaxPreparedTransactions), ("max_locks_per_transaction", _control.MaxLocksPerTransaction),
             ])
         {
-            int.TryParse(settings.InForce.GetValueOrDefault(name), NumberStyles.Integer, CultureInfo.InvariantCulture, out int value);
+            int value = (int)Math.Round(ParameterValue.Number(settings.InForce.GetValueOrDefault(name)) ?? 0);
             yield return (name, Math.Max(value, primarys).ToString(CultureInfo.InvariantCulture));
         }
     }

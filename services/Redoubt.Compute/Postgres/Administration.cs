@@ -50,7 +50,6 @@ public sealed class Administration(
                     files.WriteConfiguration(directory, settings, isOpen: true);
                     await ReloadAndWaitAsync(server, connection, cancellationToken).ConfigureAwait(false);
                     status.AdministrationProblem = problem;
-                    status.DeclarationProblem = await declarations.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
                     return true;
                 }
                 finally
@@ -65,6 +64,34 @@ public sealed class Administration(
         {
             logger.AdministrationFailed(status.AdministrationProblem);
         }
+    }
+
+    /// <summary>Makes what is declared, in one attempt: what fails is told in the status, and a reload tries it again while the server serves.</summary>
+    /// <returns>False when nothing is declared, which costs no session.</returns>
+    public async Task<bool> DeclareAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (declarations.AreNone)
+            {
+                status.DeclarationProblem = "";
+                return false;
+            }
+
+            await using var connection = await login.OpenAsync(cancellationToken).ConfigureAwait(false);
+            status.DeclarationProblem = await declarations.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            status.DeclarationProblem = $"Roles, databases and extensions are not as declared yet: {e.Message}";
+        }
+
+        if (status.DeclarationProblem.Length > 0)
+        {
+            logger.AdministrationFailed(status.DeclarationProblem);
+        }
+
+        return true;
     }
 
     /// <summary>Takes changed files: parameters and pg_hba.conf when PostgreSQL takes all of them, the certificate for clients, then passwords.</summary>

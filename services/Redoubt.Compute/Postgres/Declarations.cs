@@ -14,25 +14,23 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="login">The way into other databases.</param>
 public sealed class Declarations(ComputeOptions options, AgentLogin login)
 {
+    /// <summary>A prepared transaction may hold its locks for ever, and the server is not ready before this is done.</summary>
+    private const string LockTimeout = "SET lock_timeout = '2s'";
+
+    /// <summary>True when there is nothing to do and nothing to tell.</summary>
+    public bool AreNone => Read() is ({ Roles: null or [], Databases: null or [] }, "");
+
     /// <summary>Does what is not so yet.</summary>
     /// <returns>What a person has to put right; empty when nothing is.</returns>
     public async Task<string> ApplyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        if (options.DeclaredFile is not { } file || !File.Exists(file))
+        var (declared, unreadable) = Read();
+        if (unreadable.Length > 0)
         {
-            return "";
+            return unreadable;
         }
 
-        DeclaredObjects declared;
-        try
-        {
-            declared = DeclaredObjects.Parse(await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false));
-        }
-        catch (JsonException e)
-        {
-            return $"{file} declares nothing that can be read: {e.Message}";
-        }
-
+        await AskAsync(connection, LockTimeout, cancellationToken).ConfigureAwait(false);
         var problems = new List<string>();
         foreach (var role in declared.Roles ?? [])
         {
@@ -50,9 +48,23 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
         foreach (var database in declared.Databases ?? [])
         {
             await TryAsync($"database '{database.Name}'", () => KeepAsync(connection, database, cancellationToken), problems).ConfigureAwait(false);
+            await TryAsync($"database '{database.Name}'", () => ExtendAsync(connection, database, problems, cancellationToken), problems).ConfigureAwait(false);
         }
 
         return string.Join(' ', problems);
+    }
+
+    private (DeclaredObjects Declared, string Problem) Read()
+    {
+        var nothing = new DeclaredObjects(null, null);
+        try
+        {
+            return (File.Exists(options.DeclaredFile) ? DeclaredObjects.Parse(File.ReadAllText(options.DeclaredFile)) : nothing, "");
+        }
+        catch (JsonException e)
+        {
+            return (nothing, $"{options.DeclaredFile} declares nothing that can be read: {e.Message}");
+        }
     }
 
     private static async Task TryAsync(string what, Func<Task> attempt, List<string> problems)
@@ -96,7 +108,7 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
         }
     }
 
-    private async Task KeepAsync(NpgsqlConnection connection, DeclaredObjects.Database database, CancellationToken cancellationToken)
+    private static async Task KeepAsync(NpgsqlConnection connection, DeclaredObjects.Database database, CancellationToken cancellationToken)
     {
         string name = Sql.Identifier(database.Name);
         string? owner = await AskAsync(
@@ -109,22 +121,32 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
         {
             await AskAsync(connection, $"ALTER DATABASE {name} OWNER TO {Sql.Identifier(wanted)}", cancellationToken).ConfigureAwait(false);
         }
+    }
 
-        if (database.Extensions is not { Count: > 0 } extensions)
+    /// <summary>Each extension by itself: one that is missing does not keep the next from being made.</summary>
+    private async Task ExtendAsync(NpgsqlConnection connection, DeclaredObjects.Database database, List<string> problems, CancellationToken cancellationToken)
+    {
+        if (database.Extensions is not { Count: > 0 } extensions
+            || await AskAsync(connection, "SELECT 'yes' FROM pg_catalog.pg_database WHERE datname = $1", cancellationToken, database.Name).ConfigureAwait(false) is null)
         {
             return;
         }
 
         await using var inside = await login.OpenInAsync(database.Name, cancellationToken).ConfigureAwait(false);
+        var missing = new List<string>();
         foreach (string extension in extensions)
         {
             if (await AskAsync(inside, "SELECT 'yes' FROM pg_catalog.pg_extension WHERE extname = $1", cancellationToken, extension).ConfigureAwait(false) is null)
             {
-                // Its objects go where a person's CREATE EXTENSION would put them.
-                await AskAsync(inside, "SET search_path = public", cancellationToken).ConfigureAwait(false);
-                await AskAsync(inside, $"CREATE EXTENSION {Sql.Identifier(extension)} CASCADE", cancellationToken).ConfigureAwait(false);
-                await AskAsync(inside, "SET search_path = pg_catalog", cancellationToken).ConfigureAwait(false);
+                missing.Add(extension);
             }
+        }
+
+        foreach (string extension in missing)
+        {
+            // Its objects go where a person's CREATE EXTENSION would put them. One before it may have brought it along.
+            string create = $"{LockTimeout}; SET search_path = public; CREATE EXTENSION IF NOT EXISTS {Sql.Identifier(extension)} CASCADE";
+            await TryAsync($"database '{database.Name}'", () => AskAsync(inside, create, cancellationToken), problems).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Control.Postgres;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -12,7 +13,6 @@ internal static class LogOnDisk
     private const int ShareOfSlots = 4;
     private const long Default = 1024;
     private const long Least = 32; // two files, min_wal_size
-    private static readonly (string Name, double Mib)[] Units = [("kB", 1.0 / 1024), ("MB", 1), ("GB", 1024), ("TB", 1024 * 1024), ("B", 1.0 / (1024 * 1024))];
 
     /// <summary>Bytes of log that are kept as long as there is room for anything.</summary>
     /// <param name="disk">Bytes that there are for everything.</param>
@@ -30,7 +30,7 @@ internal static class LogOnDisk
             yield return ("max_slot_wal_keep_size", string.Create(CultureInfo.InvariantCulture, $"{Math.Max(2 * Least, (disk >> 20) / ShareOfSlots)}MB"));
         }
 
-        if ((asked is null ? Default : Mib(asked)) > most)
+        if ((asked is null ? Default : ParameterValue.Mib(asked)) > most)
         {
             yield return ("max_wal_size", string.Create(CultureInfo.InvariantCulture, $"{most}MB"));
             yield return ("min_wal_size", string.Create(CultureInfo.InvariantCulture, $"{Least}MB"));
@@ -38,20 +38,29 @@ internal static class LogOnDisk
         }
     }
 
-    /// <summary>PostgreSQL's own way to write it: MB where there is no unit. What it does not take, it will refuse itself.</summary>
-    private static double Mib(string value)
+    /// <summary>Which of the user's sizes the disk cannot give.</summary>
+    /// <param name="user">The user's parameters.</param>
+    /// <param name="disk">Bytes that there are for everything.</param>
+    public static IEnumerable<string> Warnings(IReadOnlyDictionary<string, string> user, long disk)
     {
-        string plain = value.Trim();
-        foreach (var (name, mib) in Units)
+        long most = Most(disk) >> 20;
+        bool isLowered = (ParameterValue.Mib(user.GetValueOrDefault("max_wal_size")) ?? Default) > most;
+        foreach (var (name, value) in user)
         {
-            if (plain.EndsWith(name, StringComparison.Ordinal))
+            double? mib = ParameterValue.Mib(value);
+            string? warning = name switch
             {
-                return Number(plain[..^name.Length]) * mib;
+                "max_wal_size" when isLowered => $"it is lowered to {most}MB, an eighth of the compute's disk; raise spec.compute.cacheSize for more",
+                "min_wal_size" when isLowered && mib > Least => $"it is lowered to {Least}MB, because max_wal_size is limited by the compute's disk",
+                "wal_recycle" when isLowered && ParameterValue.IsOn(value) => "it is turned off, because max_wal_size is limited by the compute's disk",
+                "wal_keep_size" when mib > most => $"WAL beyond {most}MB, an eighth of the compute's disk, is dropped when space is short; use a replication slot",
+                "max_slot_wal_keep_size" when mib < 0 || mib > disk >> 20 => "a slot still loses its WAL when the compute's disk is full, or beyond an eighth of the storage volume",
+                _ => null,
+            };
+            if (warning is not null)
+            {
+                yield return ParameterWarnings.Sentence(name, value, warning);
             }
         }
-
-        return Number(plain);
     }
-
-    private static double Number(string text) => double.TryParse(text, CultureInfo.InvariantCulture, out double number) ? number : 0;
 }

@@ -43,7 +43,10 @@ public sealed partial class ParameterJudge(PgVersion version, ParameterTrial tri
     }
 
     private Task<IReadOnlyList<string>> AskAsync(Dictionary<string, string> parameters, CancellationToken cancellationToken) =>
-        trial.ComplaintsAsync(Parameters.Portable(version, parameters, []) + Parameters.Own(parameters, []), cancellationToken);
+        trial.ComplaintsAsync(
+            Parameters.Portable(version, parameters, parameters.Keys.Any(Parameters.IsOfTls) ? trial.SetUpTls() : []) + Parameters.Own(parameters, []),
+            cancellationToken,
+            needsHugePages: ParameterValue.IsOn(parameters.GetValueOrDefault("huge_pages")));
 
     /// <summary>PostgreSQL loads these when a session begins: a name that is wrong keeps everybody out.</summary>
     private async Task RejectLibrariesAsync(Dictionary<string, string> left, List<RejectedParameter> rejected, CancellationToken cancellationToken)

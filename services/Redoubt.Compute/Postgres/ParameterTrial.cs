@@ -3,6 +3,7 @@ using System.Text;
 using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
 using Redoubt.Processes;
+using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -14,15 +15,18 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="account">Whom PostgreSQL runs as.</param>
 public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
 {
-    private static readonly string[] CheckFolders = ["global", "pg_notify", "pg_subtrans", "pg_xact", "pg_serial", "pg_replslot"];
+    private static readonly string[] CheckFolders = ["global", "pg_notify", "pg_subtrans", "pg_xact", "pg_serial", "pg_replslot", "pg_dynshmem"];
     private readonly ServerProgram _program = new(options, account);
+    private bool _allocates;
 
     private string Folder => Path.Combine(options.DataDir, "trial");
 
     /// <summary>Makes the scratch folder.</summary>
     /// <param name="controlFile">A pg_control of this version, which the memory's size depends on in no way, but without which it is not told.</param>
-    public void Prepare(byte[] controlFile)
+    /// <param name="allocates">True: PostgreSQL also allocates its shared memory, for which there may be no room beside a running server.</param>
+    public void Prepare(byte[] controlFile, bool allocates)
     {
+        _allocates = allocates;
         if (Directory.Exists(Folder))
         {
             Directory.Delete(Folder, recursive: true);
@@ -39,12 +43,28 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
         Write("global/pg_control", controlFile);
     }
 
+    /// <summary>Gives the scratch folder a certificate where the server has one: only then does PostgreSQL look at ciphers, curves and CRLs.</summary>
+    /// <returns>The parameters that go with it.</returns>
+    public IReadOnlyList<(string Name, string Value)> SetUpTls()
+    {
+        if (options.ServerTlsDir is null)
+        {
+            return [];
+        }
+
+        var own = CertificateAuthority.Create("trial", DateTimeOffset.UtcNow, TimeSpan.FromDays(1));
+        Write("server.crt", Encoding.UTF8.GetBytes(own.Certificate));
+        Write("server.key", Encoding.UTF8.GetBytes(own.Key));
+        return [("ssl", "on")];
+    }
+
     /// <summary>What PostgreSQL has against a configuration file; nothing when it takes it.</summary>
-    public async Task<IReadOnlyList<string>> ComplaintsAsync(string configuration, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> ComplaintsAsync(string configuration, CancellationToken cancellationToken, bool needsHugePages = false)
     {
         Write("trial.conf", Encoding.UTF8.GetBytes(configuration));
         var (status, error, output) = await RunAsync(["-C", "shared_memory_size"], cancellationToken).ConfigureAwait(false);
-        if (status == 0 && long.TryParse(output.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out long memoryMb) && !SharedMemory.CanMap(memoryMb << 20))
+        if (status == 0 && long.TryParse(output.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out long memoryMb)
+            && (_allocates || !SharedMemory.CanMap(memoryMb << 20) || (needsHugePages && MachineMemory.HugePagesMib() < memoryMb)))
         {
             // Only the real thing says it in PostgreSQL's words: this maps the memory and ends.
             (status, error, _) = await RunAsync(["--check"], cancellationToken).ConfigureAwait(false);
@@ -68,7 +88,7 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
         string[] arguments =
         [
             .. mode.Where(m => m == "--check"), "-D", Folder, "-c", $"config_file={Path.Combine(Folder, "trial.conf")}", "-c", "listen_addresses=",
-            "-c", "unix_socket_directories=", "-c", "log_line_prefix=", "-c", "log_min_messages=warning", "-c", "log_error_verbosity=default",
+            "-c", "unix_socket_directories=", "-c", "log_line_prefix=", "-c", "log_min_messages=warning", "-c", "log_error_verbosity=default", "-c", "lc_messages=C",
             .. mode.Where(_ => mode[0] != "--check"),
         ];
         return await _program.RunAsync("postgres", arguments, "", new Dictionary<string, string>(), cancellationToken).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Redoubt.Compute.Configuration;
 using Redoubt.Control.Postgres;
 using Redoubt.Wal;
 
@@ -38,9 +39,38 @@ public static class Parameters
     [
         .. from p in user
            let reason = FixedParameters.ReasonAgainst(p.Key, p.Value)
-           where reason is not null
+           where reason is not null && !IsTolerated(p.Key)
            select new RejectedParameter(p.Key, p.Value, reason),
     ];
+
+    /// <summary>What the user should know of parameters that are taken, as far as it depends on neither the disk nor the volume.</summary>
+    public static IEnumerable<string> Warnings(IReadOnlyDictionary<string, string> user, ComputeOptions options)
+    {
+        foreach (string warning in ParameterWarnings.Of(user))
+        {
+            yield return warning;
+        }
+
+        foreach (var (name, value) in user)
+        {
+            string? warning = name switch
+            {
+                _ when IsTolerated(name) => $"it is ignored; {FixedParameters.ReasonAgainst(name, value)}",
+                _ when IsOfTls(name) && options.ServerTlsDir is null => "it has no effect, because TLS is off",
+                "log_line_prefix" when options.JsonLogs => "it has no effect, because the server log is JSON",
+                "shared_buffers" when MachineMemory.LimitMib() is { } limit && ParameterValue.Mib(value, unitKib: 8) >= limit =>
+                    $"there are only {limit} MiB of memory, so PostgreSQL is killed when the buffers fill up; use a quarter of that",
+                _ => null,
+            };
+            if (warning is not null)
+            {
+                yield return ParameterWarnings.Sentence(name, value, warning);
+            }
+        }
+    }
+
+    /// <summary>Whether PostgreSQL looks at a parameter only when it sets up TLS.</summary>
+    public static bool IsOfTls(string name) => name.StartsWith("ssl_", StringComparison.Ordinal);
 
     /// <summary>The first part of the configuration, which is right for a stock server on a base backup too: defaults, then the user's parameters but those that are refused.</summary>
     /// <param name="version">PostgreSQL's.</param>
@@ -62,6 +92,8 @@ public static class Parameters
             .. FixedParameters.All.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
             .. more,
         ]);
+
+    private static bool IsTolerated(string name) => FixedParameters.All.Any(p => p.IsTolerated && p.Name == name);
 
     private static string Lines(IEnumerable<(string Name, string Value)> parameters) => string.Concat(parameters.Select(p => ParametersFile.Line(p.Name, p.Value)));
 }

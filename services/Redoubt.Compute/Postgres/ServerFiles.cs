@@ -37,7 +37,9 @@ public sealed class ServerFiles
         string beside = Path.Combine(options.DataDir, "run");
         string own = Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(options.DataDir)))[..16];
         MemoryFolder = Path.Combine(Directory.Exists(SharedMemory) ? SharedMemory : Path.GetTempPath(), own);
-        SocketFolder = Encoding.UTF8.GetByteCount(beside) <= LongestSocketFolder ? beside : MemoryFolder;
+
+        // In unix_socket_directories and in a connection's host these would make a list, a port or a quotation of it.
+        SocketFolder = Encoding.UTF8.GetByteCount(beside) <= LongestSocketFolder && beside.AsSpan().IndexOfAny(",:\"") < 0 ? beside : MemoryFolder;
         LogPipes = options.JsonLogs ? new LogPipes(SocketFolder) : null;
     }
 
@@ -183,15 +185,6 @@ public sealed class ServerFiles
         }
     }
 
-    private (string, string)[] RoomForPrepared(ServerSettings settings)
-    {
-        const string Name = "max_prepared_transactions";
-        string given = settings.InForce.GetValueOrDefault(Name, "0");
-        return int.TryParse(given, CultureInfo.InvariantCulture, out int room) && room < PreparedTransactions
-            ? [(Name, PreparedTransactions.ToString(CultureInfo.InvariantCulture))]
-            : [];
-    }
-
     private void Remake(string folder)
     {
         if (Directory.Exists(folder))
@@ -212,6 +205,9 @@ public sealed class ServerFiles
     public void WriteConfiguration(DataDirectory directory, ServerSettings settings, bool isOpen, IEnumerable<(string Name, string Value)>? more = null)
     {
         Budget?.Reread();
+        long disk = Budget?.Size ?? long.MaxValue;
+        var raised = VolumeMinimums.Of(settings.InForce, _options.PgData, _options.PgVersion, PreparedTransactions).ToList();
+        settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning)]);
         (string, string)[] forClients =
             [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];
         (string, string)[] agent =
@@ -219,8 +215,8 @@ public sealed class ServerFiles
             ("unix_socket_directories", SocketFolder),
             .. LogPipes?.Parameters ?? [],
             .. more ?? [],
-            .. RoomForPrepared(settings),
-            .. LogOnDisk.Parameters(settings.InForce, Budget?.Size ?? long.MaxValue),
+            .. raised.Select(p => (p.Name, p.Value)),
+            .. LogOnDisk.Parameters(settings.InForce, disk),
         ];
         directory.WriteFile(OwnParameters, Encoding.UTF8.GetBytes(Parameters.Own(settings.InForce, agent)));
         directory.WriteFile("postgresql.conf", Encoding.UTF8.GetBytes(

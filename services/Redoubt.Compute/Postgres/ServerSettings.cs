@@ -54,6 +54,9 @@ public sealed class ServerSettings
 
     private string GoodParameters => Path.Combine(_options.DataDir, "good", "parameters.conf");
 
+    /// <summary>The parameters with which PostgreSQL last started; the good ones may only have been reloaded.</summary>
+    private string StartedParameters => Path.Combine(_options.DataDir, "good", "started.conf");
+
     private string GoodHba => Path.Combine(_options.DataDir, "good", "pg_hba.conf");
 
     /// <summary>Settles what a new cluster begins with: waits until PostgreSQL takes all that the file says.</summary>
@@ -111,32 +114,43 @@ public sealed class ServerSettings
         var good = ReadGood();
         if (source == good && (!isSuspected || source == _taken))
         {
-            Tell(source, []);
-            Take(source, ParametersFile.Read(source.Parameters).Parameters);
+            Tell(source, await TakeGoodAsync(source, isSuspected, cancellationToken).ConfigureAwait(false));
             return;
         }
 
         var (accepted, rejected) = ParseOnly(source);
         if (isSuspected || good is not null || NeedsTrial(accepted))
         {
-            (accepted, rejected) = await JudgeAsync(source, cancellationToken).ConfigureAwait(false);
+            (accepted, rejected) = await JudgeAsync(source, cancellationToken, allocates: isSuspected).ConfigureAwait(false);
         }
 
         if (rejected.Count == 0 && source == _condemned)
         {
-            (accepted, rejected) = (None, [new RejectedParameter("", "", $"PostgreSQL does not start with these parameters: {_status.LastWords}")]);
+            (accepted, rejected) = (None, [DoesNotStart()]);
         }
 
         rejected = [.. rejected, .. hba];
-        Tell(source, rejected);
         if (rejected.Count > 0 && good is not null)
         {
-            Take(good, ParametersFile.Read(good.Parameters).Parameters);
+            rejected = [.. rejected.Union(await TakeGoodAsync(good, isSuspected, cancellationToken).ConfigureAwait(false))];
         }
         else
         {
             Take(source, accepted);
         }
+
+        Tell(source, rejected);
+    }
+
+    /// <summary>Tells in the status what there is to know of the parameters in force, and logs what is new of it.</summary>
+    public void Warn(IReadOnlyList<string> warnings)
+    {
+        foreach (string warning in warnings.Except(_status.ParameterWarnings))
+        {
+            _logger.ParameterWarning(warning);
+        }
+
+        _status.ParameterWarnings = warnings;
     }
 
     /// <summary>Takes changed files for the running server, when PostgreSQL takes all of them.</summary>
@@ -176,6 +190,12 @@ public sealed class ServerSettings
     {
         _deaths = 0;
         _suspected = null;
+        if (ParametersFile.Write(InForce) is var started && started != ReadStarted())
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(StartedParameters)!);
+            Write(StartedParameters, started);
+        }
+
         if (_status.Parameters.Rejected.Count == 0)
         {
             Keep();
@@ -214,13 +234,35 @@ public sealed class ServerSettings
         return (parameters.Where(p => refused.All(r => r.Name != p.Key)).ToDictionary(), [.. malformed, .. refused]);
     }
 
-    private async Task<(IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(Source source, CancellationToken cancellationToken)
+    private async Task<(IReadOnlyDictionary<string, string> Accepted, IReadOnlyList<RejectedParameter> Rejected)> JudgeAsync(
+        Source source, CancellationToken cancellationToken, bool allocates = false)
     {
-        _trial.Prepare(_controlFile);
+        _trial.Prepare(_controlFile, allocates);
         var (parameters, malformed) = ParametersFile.Read(source.Parameters);
         var (accepted, rejected) = await new ParameterJudge(_options.PgVersion, _trial).JudgeAsync(parameters, cancellationToken).ConfigureAwait(false);
         return (accepted, [.. malformed, .. rejected]);
     }
+
+    /// <summary>
+    /// Takes the last good set. It was good on a running server, or with another image or other memory: after a start that failed it is judged again,
+    /// and when that does not help, the parameters of the last start that succeeded take its place.
+    /// </summary>
+    /// <returns>What is left out of it.</returns>
+    private async Task<IReadOnlyList<RejectedParameter>> TakeGoodAsync(Source good, bool isSuspected, CancellationToken cancellationToken)
+    {
+        var (accepted, rejected) = isSuspected ? await JudgeAsync(good, cancellationToken, allocates: true).ConfigureAwait(false) : ParseOnly(good);
+        if (_deaths >= PatienceWithDeaths && ReadStarted() is { } started && started != ParametersFile.Write(accepted))
+        {
+            (accepted, rejected) = (ParametersFile.Read(started).Parameters, [.. rejected, DoesNotStart()]);
+        }
+
+        Take(good, accepted);
+        return rejected;
+    }
+
+    private RejectedParameter DoesNotStart() => new("", "", $"PostgreSQL does not start with these parameters: {_status.LastWords}");
+
+    private string? ReadStarted() => File.Exists(StartedParameters) ? File.ReadAllText(StartedParameters) : null;
 
     private void Take(Source source, IReadOnlyDictionary<string, string> parameters)
     {

@@ -16,6 +16,9 @@ public class ServerStatus
     /// <summary>Parameters that wait for a restart.</summary>
     public IReadOnlyList<string> PendingRestart { get; set; } = [];
 
+    /// <summary>A sentence for each parameter that is taken and does not do what its user may expect.</summary>
+    public IReadOnlyList<string> ParameterWarnings { get; set; } = [];
+
     /// <summary>What became of the parameters file that was read last.</summary>
     public ParametersJudgement Parameters
     {

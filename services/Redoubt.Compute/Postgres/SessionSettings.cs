@@ -21,7 +21,10 @@ internal static class SessionSettings
         ("session_preload_libraries", ""),
         ("local_preload_libraries", ""),
         ("event_triggers", "off"),
-        ("synchronous_commit", "on"),
+        ("lc_messages", "C"),
+
+        // The flush is the quorum. With "on" it would wait for synchronous standbys, which cannot connect before the agent has set the passwords.
+        ("synchronous_commit", "local"),
 
         // A verifier is no password, but it is nobody's to read.
         ("track_activities", "off"),
@@ -43,7 +46,7 @@ internal static class SessionSettings
 
     /// <summary>For <c>options</c> of a connection of <paramref name="role"/>.</summary>
     public static string ForConnection(string role) => string.Join(
-        ' ', All.Append(("session_authorization", role)).Select(s => $"-c {s.Item1}={s.Item2.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}"));
+        ' ', All.Append(("exit_on_error", "off")).Append(("session_authorization", role)).Select(s => $"-c {s.Item1}={s.Item2.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}"));
 
     /// <summary>For the command line of single-user mode.</summary>
     public static IEnumerable<string> ForSingleUser() => All.SelectMany(s => new[] { "-c", $"{s.Name}={s.Value}" });

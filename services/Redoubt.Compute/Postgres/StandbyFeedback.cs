@@ -72,7 +72,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
         {
             await connection.ConnectAsync(new UnixDomainSocketEndPoint(socket), cancellationToken).ConfigureAwait(false);
             var stream = new NetworkStream(connection, ownsSocket: true);
-            byte[] parameters = Encoding.UTF8.GetBytes($"user\0{role()}\0replication\0true\0application_name\0redoubt replicas\0\0"), hello = new byte[8 + parameters.Length];
+            byte[] parameters = Encoding.UTF8.GetBytes($"user\0{role()}\0replication\0true\0application_name\0redoubt replicas\0wal_sender_timeout\00\0\0"), hello = new byte[8 + parameters.Length];
             BinaryPrimitives.WriteInt32BigEndian(hello, hello.Length);
             BinaryPrimitives.WriteInt32BigEndian(hello.AsSpan(4), ProtocolVersion);
             parameters.CopyTo(hello, 8);

@@ -1,0 +1,86 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Redoubt.Control.Postgres;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>
+/// Raises the parameters without which PostgreSQL would not start on what the volume holds: prepared transactions, replication slots and
+/// replication origins. Only a running server can drop those, so a value that is too low would keep the cluster down.
+/// </summary>
+internal static class VolumeMinimums
+{
+    private const int DefaultSlots = 10;
+
+    // ReplicationSlotOnDisk, slot.c: the header and the name come first.
+    private const int DatabaseAt = 80;
+    private const int PersistencyAt = 84;
+
+    // pg_logical/replorigin_checkpoint, origin.c: a magic number, a ReplicationStateOnDisk for each origin, a CRC.
+    private const int OriginsFrame = 8;
+    private const int OriginLength = 16;
+
+    /// <summary>What must be set instead of the user's values, each with its warning.</summary>
+    /// <param name="user">The user's parameters.</param>
+    /// <param name="data">The data directory; PostgreSQL may be running on it.</param>
+    /// <param name="version">PostgreSQL's.</param>
+    /// <param name="prepared">How many prepared transactions the volume holds.</param>
+    public static IEnumerable<(string Name, string Value, string Warning)> Of(
+        IReadOnlyDictionary<string, string> user, string data, PgVersion version, int prepared)
+    {
+        var (slots, hasLogical) = Slots(Path.Combine(data, "pg_replslot"));
+        var origins = (Read(Path.Combine(data, "pg_logical", "replorigin_checkpoint")).Length - OriginsFrame) / OriginLength;
+        var sharesLimit = version < PgVersion.Pg18;
+        (string Name, int Default, int Count, string What)[] limits =
+        [
+            ("max_prepared_transactions", 0, prepared, "prepared transactions"),
+            sharesLimit && origins > slots
+                ? ("max_replication_slots", DefaultSlots, origins, "replication origins")
+                : ("max_replication_slots", DefaultSlots, slots, "replication slots"),
+            ("max_active_replication_origins", DefaultSlots, sharesLimit ? 0 : origins, "replication origins"),
+        ];
+        foreach (var (name, byDefault, count, what) in limits)
+        {
+            var given = user.GetValueOrDefault(name, byDefault.ToString(CultureInfo.InvariantCulture));
+            if (ParameterValue.Number(given) < count)
+            {
+                var needed = count.ToString(CultureInfo.InvariantCulture);
+                yield return (name, needed, ParameterWarnings.Sentence(
+                    name, given, $"it is raised to {needed}, because PostgreSQL does not start with less than the cluster has {what}"));
+            }
+        }
+
+        var level = user.GetValueOrDefault("wal_level", "replica");
+        if (hasLogical && !level.Equals("logical", StringComparison.OrdinalIgnoreCase))
+        {
+            yield return ("wal_level", "logical", ParameterWarnings.Sentence(
+                "wal_level", level, "it is raised to logical, because the cluster has logical replication slots; drop them first"));
+        }
+    }
+
+    /// <summary>Persistent slots; PostgreSQL deletes the others when it starts.</summary>
+    private static (int Count, bool HasLogical) Slots(string folder)
+    {
+        var states = (Directory.Exists(folder) ? Directory.GetDirectories(folder) : [])
+            .Where(slot => !slot.EndsWith(".tmp", StringComparison.Ordinal))
+            .Select(slot => Read(Path.Combine(slot, "state")))
+            .Where(state => state.Length >= PersistencyAt + sizeof(int) && Field(state, PersistencyAt) == 0)
+            .ToList();
+        return (states.Count, states.Exists(state => Field(state, DatabaseAt) != 0));
+    }
+
+    private static uint Field(byte[] state, int offset) => BinaryPrimitives.ReadUInt32LittleEndian(state.AsSpan(offset));
+
+    private static byte[] Read(string path)
+    {
+        try
+        {
+            return File.Exists(path) ? File.ReadAllBytes(path) : [];
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return []; // dropped meanwhile
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Control.Postgres;
+
+/// <summary>What a value means to PostgreSQL (<c>parse_bool</c>, <c>parse_int</c>). Whether it is valid is for PostgreSQL to say.</summary>
+public static partial class ParameterValue
+{
+    /// <summary>Whether it is one of the spellings of true.</summary>
+    public static bool IsOn(string? value) =>
+        value is { Length: > 0 }
+        && (value == "1" || value.Equals("on", StringComparison.OrdinalIgnoreCase)
+            || "true".StartsWith(value, StringComparison.OrdinalIgnoreCase) || "yes".StartsWith(value, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The number without its unit; null when the value is none.</summary>
+    public static double? Number(string? value)
+    {
+        var match = Quantity().Match(value ?? "");
+        return match.Groups["hex"] is { Success: true } hex ? Convert.ToInt64(hex.Value, 16)
+            : match.Groups["octal"] is { Success: true } octal ? Convert.ToInt64(octal.Value, 8)
+            : match.Success ? double.Parse(match.Groups["decimal"].Value, CultureInfo.InvariantCulture)
+            : null;
+    }
+
+    /// <summary>A size in MiB; null when the value is none.</summary>
+    /// <param name="value">Such as <c>2 GB</c>.</param>
+    /// <param name="unitKib">The parameter's own unit, which a bare number has, in KiB.</param>
+    public static double? Mib(string? value, int unitKib = 1024) => Number(value) * Unit(value) switch
+    {
+        "" => unitKib / 1024.0,
+        "B" => 1.0 / (1024 * 1024),
+        "kB" => 1.0 / 1024,
+        "MB" => 1,
+        "GB" => 1024,
+        "TB" => 1024 * 1024,
+        _ => (double?)null,
+    };
+
+    private static string Unit(string? value) => Quantity().Match(value ?? "").Groups["unit"].Value;
+
+    [GeneratedRegex("""
+        ^\s*(\+?0[xX](?<hex>[0-9a-fA-F]{1,15})|\+?(?<octal>0[0-7]{1,20})|(?<decimal>[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?))
+        \s*(?<unit>[A-Za-z]*)\s*\z
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Quantity();
+}
