@@ -32,7 +32,7 @@ internal static class StatusPlan
         conditions.Set(ConditionTypes.Ready, ready, ready ? "AcceptingConnections" : ReasonNotReady(draft, deleting), ready
             ? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections{(draft.IsFollowing ? ", and is read-only" : " and commits")}"
             : sentence);
-        conditions.SetParameters(rejected);
+        conditions.SetParameters(rejected, report?.ParameterWarnings ?? []);
 
         var lacking = draft.GroupsWithoutWriteQuorum().ToList();
         conditions.Set(ConditionTypes.WriteQuorum, lacking.Count == 0, lacking.Count == 0 ? "QuorumReached" : "QuorumMissing", lacking.Count == 0
@@ -320,12 +320,12 @@ internal static class StatusPlan
         }
 
         /// <summary>Parameters that nobody has judged yet leave the condition as it was.</summary>
-        public void SetParameters(IReadOnlyList<RejectedParameter>? rejected)
+        public void SetParameters(IReadOnlyList<RejectedParameter>? rejected, IReadOnlyList<string> warnings)
         {
             var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.ParametersValid);
             var text = rejected is null ? old?.Status ?? "Unknown" : rejected.Count > 0 ? "False" : "True";
             var message = rejected is null ? old?.Message ?? "PostgreSQL has not judged the parameters yet"
-                : rejected.Count > 0 ? RejectionSentence(rejected) : "PostgreSQL takes all parameters";
+                : rejected.Count > 0 ? RejectionSentence(rejected) : string.Join(". Warning: ", warnings.Prepend("PostgreSQL takes all parameters"));
             All.Add(new V1Condition
             {
                 Type = ConditionTypes.ParametersValid,
@@ -338,6 +338,10 @@ internal static class StatusPlan
             if (text == "False" && (old?.Status != text || old.Message != message))
             {
                 Events.Add(new PlannedEvent(true, "ParametersInvalid", message));
+            }
+            else if (text == "True" && warnings.Count > 0 && old?.Message != message)
+            {
+                Events.Add(new PlannedEvent(true, "ParameterWarning", message));
             }
             else if (text == "True" && old?.Status == "False")
             {

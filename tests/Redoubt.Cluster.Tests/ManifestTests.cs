@@ -43,6 +43,13 @@ public sealed class ManifestTests : IDisposable
             var right = await UpAsync(dir, "{work_mem: 6MB}");
             Assert.True(right.ExitCode == 0, right.Error + right.Output);
             Assert.False((await StatusAsync(dir)).TryGetProperty("message", out _));
+
+            // One that it takes and that misleads is in force, with a warning.
+            const string Warning = "Warning: synchronous_standby_names = *: every commit waits";
+            var warned = await UpAsync(dir, "{synchronous_standby_names: '*'}");
+            Assert.Equal(0, warned.ExitCode);
+            Assert.Contains(Warning, warned.Error, StringComparison.Ordinal);
+            Assert.Contains(Warning, (await RunAsync("status", "--dir", dir)).Output, StringComparison.Ordinal);
         }
         finally
         {

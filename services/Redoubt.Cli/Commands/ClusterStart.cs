@@ -167,6 +167,15 @@ internal static class ClusterStart
 
     public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
 
+    /// <summary>Prints each parameter's warning once, though primary and replicas all have it.</summary>
+    public static void PrintWarnings(ClusterStatus status, TextWriter to)
+    {
+        foreach (string warning in status.Processes.SelectMany(p => p.ParameterWarnings ?? []).DistinctBy(w => w.Split(' ')[0]))
+        {
+            to.WriteLine($"Warning: {warning}.");
+        }
+    }
+
     /// <summary>Says how it is, and what of the manifest is not in force: then the exit status is 1.</summary>
     public static int Print(ClusterStatus status)
     {
@@ -179,7 +188,7 @@ internal static class ClusterStart
         string state = Markup.Escape($"{status.Name} is {status.Phase.ToLowerInvariant()}");
         string shape = $"PostgreSQL {status.Postgres}, {Plural.Of(status.Copies, "copy", "copies")}, epoch {status.Epoch}";
         AnsiConsole.MarkupLine($"[{(isReady ? "green" : "yellow")}]{state}[/]: {shape}");
-        if (!isReady && status.Message is { } message)
+        if ((!isReady || Refused(status) == 0) && status.Message is { } message)
         {
             Console.Error.WriteLine(message);
         }
@@ -195,7 +204,8 @@ internal static class ClusterStart
             Console.WriteLine($"{replica} (reads)");
         }
 
-        foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []))
+        PrintWarnings(status, Console.Error);
+        foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []).Distinct())
         {
             Console.Error.WriteLine($"Not in force: {parameter}");
         }

@@ -87,6 +87,7 @@ internal static class StatusCommand
         }
 
         AnsiConsole.Write(Table(status));
+        ClusterStart.PrintWarnings(status, Console.Out);
     }
 
     private static Table Table(ClusterStatus status)

@@ -123,6 +123,9 @@ public sealed record ClusterStatus
         /// <summary>Parameters that compute did not take.</summary>
         public IReadOnlyList<RejectedParameter>? ParametersRejected { get; init; }
 
+        /// <summary>A sentence for each parameter that compute took and that does not have its usual effect.</summary>
+        public IReadOnlyList<string>? ParameterWarnings { get; init; }
+
         /// <summary>SHA-256 of the parameters file that compute has judged, in hexadecimal digits.</summary>
         public string? ParametersHash { get; init; }
 

@@ -201,6 +201,7 @@ internal sealed class StatusReader : IDisposable
             Segments = process.Is.Role != ProcessRoles.Storage ? null : [.. (storage?.Segments ?? []).Select(s => DescribeSegment(process.Is.Name, s, cutOff))],
             Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
+            ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
             ParametersHash = Text(compute?.ParametersHash),
             StartedMs = compute?.StartedMs?.ToDictionary(stage => stage.Key, stage => (double)stage.Value),
         };

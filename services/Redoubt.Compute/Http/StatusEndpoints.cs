@@ -61,6 +61,7 @@ public static class StatusEndpoints
             StartedMs = status.StartedMs,
             PendingRestart = status.PendingRestart,
             ParametersRejected = parameters.Rejected,
+            ParameterWarnings = status.ParameterWarnings,
             ParametersHash = parameters.Hash,
             AdministrationProblem = status.AdministrationProblem,
             DeclarationProblem = status.DeclarationProblem,

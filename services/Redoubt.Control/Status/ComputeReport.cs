@@ -47,6 +47,9 @@ public sealed record ComputeReport
     /// <summary>Parameters that are not in force; null from a release that does not check them.</summary>
     public IReadOnlyList<RejectedParameter>? ParametersRejected { get; init; }
 
+    /// <summary>A sentence for each parameter that is taken and does not have its usual effect.</summary>
+    public IReadOnlyList<string>? ParameterWarnings { get; init; }
+
     /// <summary>SHA-256 of the parameters file that was checked last, in hexadecimal digits.</summary>
     public string? ParametersHash { get; init; }
 

@@ -27,6 +27,9 @@ internal sealed class ComputeCase : PodCase
 
     /// <summary>Parameters that PostgreSQL does not take, with its words.</summary>
     [JsonPropertyName("rejected")] public Dictionary<string, string>? Rejected { get; init; }
+
+    /// <summary>What the agent warns of.</summary>
+    [JsonPropertyName("warnings")] public List<string>? Warnings { get; init; }
     [JsonPropertyName("lastWords")] public string? LastWords { get; init; }
     [JsonPropertyName("silences")] public int Silences { get; init; }
     [JsonPropertyName("pendingRestart")] public List<string>? PendingRestart { get; init; }

@@ -158,6 +158,7 @@ internal sealed class GoldenCase
                         Vdl = "0/2000000",
                         Message = description.Message,
                         PendingRestart = description.PendingRestart,
+                        ParameterWarnings = description.Warnings,
                         ParametersRejected = description.Rejected?.Select(r => new RejectedParameter { Name = r.Key, Value = "x", Reason = r.Value }).ToList(),
                         LastWords = description.LastWords,
                         Segments = [.. Enumerable.Range(0, copies).Select(i => new StreamReport
