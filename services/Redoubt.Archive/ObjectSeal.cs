@@ -61,7 +61,15 @@ public sealed class ObjectSeal
 
     private static byte[] ReadKey(string path)
     {
-        string text = File.ReadAllText(path).Trim();
+        if (Directory.Exists(path))
+        {
+            throw new FormatException($"{path} is a folder; name the file that holds the key");
+        }
+
+        // Bounded: the path may be that of a large file or a device.
+        using var reader = new StreamReader(path);
+        char[] start = new char[4096];
+        string text = new string(start, 0, reader.ReadBlock(start)).Trim();
         byte[] key = new byte[text.Length + KeyLength];
         int length = text.Length == 2 * KeyLength && text.All(char.IsAsciiHexDigit) ? Convert.FromHexString(text, key, out _, out int n) == System.Buffers.OperationStatus.Done ? n : 0
             : Convert.TryFromBase64String(text, key, out int m) ? m : 0;

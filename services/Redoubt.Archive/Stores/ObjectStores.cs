@@ -7,7 +7,14 @@ public static class ObjectStores
     /// <exception cref="FormatException">It is neither; the message is one sentence.</exception>
     public static IObjectStore Open(string url)
     {
-        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri))
+        // A store has no fragments: # stands for itself. So does all else in a folder's name, but for %XX and ?.
+        if (url.StartsWith("file:///", StringComparison.OrdinalIgnoreCase))
+        {
+            string folder = Uri.UnescapeDataString(url["file://".Length..]);
+            return url.Contains('?') || folder.Contains('\0') || Path.GetFullPath(folder) == "/" ? throw Refused(url) : new FolderStore(Path.GetFullPath(folder));
+        }
+
+        if (!Uri.TryCreate(url.StartsWith('/') ? url : url.Replace("#", "%23", StringComparison.Ordinal), UriKind.Absolute, out var uri))
         {
             throw Refused(url);
         }
@@ -15,7 +22,7 @@ public static class ObjectStores
         string path = Uri.UnescapeDataString(uri.AbsolutePath);
         return uri.Scheme switch
         {
-            "file" when uri.Host.Length == 0 && uri.Query.Length == 0 && path.Length > 1 => new FolderStore(path),
+            "file" when uri.Host.Length == 0 && uri.Query.Length == 0 && path.Length > 1 && !path.Contains('\0') => new FolderStore(path),
             "s3" when uri.Host.Length > 0 => new S3Store(uri.Host, path.Trim('/') is { Length: > 0 } prefix ? prefix + "/" : "", S3Access.Parse(uri.Query)),
             _ => throw Refused(url),
         };

@@ -1,5 +1,8 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Cli.Local;
+using Redoubt.Control.Values;
+using Redoubt.Wal;
 
 namespace Redoubt.Cli.Archives;
 
@@ -52,7 +55,8 @@ internal sealed class ArchiveLocator : IDisposable
 
             if (volume is null && there.Count > 1)
             {
-                throw new CliException($"{url} holds the archives of {there.Count} volumes; name one: {string.Join(", ", there.Select(v => $"{url}/{v}{how}"))}", CliException.WrongUsage);
+                string[] choices = await Task.WhenAll(there.Select(async v => $"{url}/{v}{how}{await DescribeAsync(new VolumeArchive(store, seal, v), cancellation)}"));
+                throw new CliException($"{url} holds the archives of {there.Count} volumes; name one: {string.Join(", ", choices)}", CliException.WrongUsage);
             }
 
             return new ArchiveLocator(url + how, keyFile, store, new VolumeArchive(store, seal, volume?.ToString("D") ?? there[0]));
@@ -68,7 +72,9 @@ internal sealed class ArchiveLocator : IDisposable
     }
 
     /// <summary>Asks the archive; what goes wrong is one sentence.</summary>
-    public async Task<T> AskAsync<T>(Func<VolumeArchive, Task<T>> ask)
+    /// <param name="ask">The question.</param>
+    /// <param name="context">What that sentence adds in parentheses; null: nothing.</param>
+    public async Task<T> AskAsync<T>(Func<VolumeArchive, Task<T>> ask, string? context = null)
     {
         try
         {
@@ -76,12 +82,30 @@ internal sealed class ArchiveLocator : IDisposable
         }
         catch (Exception e) when (e is ObjectStoreException or ArchiveException)
         {
-            throw Failed(e);
+            throw context is null ? Failed(e) : new CliException($"{Failed(e).Message.TrimEnd('.')} ({context}).");
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _store.Dispose();
+
+    /// <summary>What helps to choose among volumes: the local cluster that has this one, and its newest transaction.</summary>
+    private static async Task<string> DescribeAsync(VolumeArchive archive, CancellationToken cancellation)
+    {
+        var facts = ClusterPaths.InHome().Where(paths => paths.TryLoad()?.Volume == Guid.Parse(archive.Volume))
+            .Select(paths => $"cluster {Path.GetFileName(paths.Folder)}").ToList();
+        try
+        {
+            var end = await new RestorePlanner(archive).EndAsync(cancellation);
+            facts.Add(end.Time == 0 ? $"made {PointInTime.Format(end.Base.Made)}" : $"newest transaction {PointInTime.Format(TransactionTime.ToMoment(end.Time))}");
+        }
+        catch (ArchiveException)
+        {
+            // Another key, or no base yet: the user hears which when he names this volume.
+        }
+
+        return facts.Count == 0 ? "" : $" ({string.Join("; ", facts)})";
+    }
 
     private static ObjectSeal SealOf(string? keyFile)
     {

@@ -43,6 +43,7 @@ internal static class InPlaceRestore
             write(made);
             await DownCommand.RunAsync(paths, destroy: false, force: false, cancellation);
             Console.WriteLine($"What {name} was until now is kept, and stopped. The way back: ./redoubt down {paths.Options(name)}, then ./redoubt up --name {kept} --dir {folder}");
+            Console.WriteLine($"The snapshots stay with {kept}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
             Directory.Move(paths.Folder, folder);
             Directory.Move(made.Folder, paths.Folder);
         }

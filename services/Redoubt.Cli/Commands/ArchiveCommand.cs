@@ -28,7 +28,7 @@ internal static class ArchiveCommand
         var command = new Command("status", "Says to which moments a cluster can be restored, and how far behind the archive is.\n\nExample: ./redoubt archive status -o json") { name, dir, to, key, output };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var paths = ClusterOptions.Paths(parsed, name, dir);
+            var paths = Paths(parsed, name, dir, to);
             var live = parsed.GetValue(to) is null && await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: { } status }
                 ? status.Processes.SelectMany(p => (p.Segments ?? []).Select(s => (p.Name, s.Archive))).Where(s => s.Archive is not null).ToList() : [];
             string? problem = live.Select(s => s.Archive!.Problem).FirstOrDefault(p => p is not null);
@@ -69,7 +69,7 @@ internal static class ArchiveCommand
         var command = new Command("check", "Reads all of an archive and proves that it can be restored, without restoring it.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, output };
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var archive = await OpenAsync(parsed, ClusterOptions.Paths(parsed, name, dir), to, key, problem: null, cancellation);
+            using var archive = await OpenAsync(parsed, Paths(parsed, name, dir, to), to, key, problem: null, cancellation);
             bool json = parsed.GetValue(output) == "json";
             var report = await archive.AskAsync(found => ShowAsync(json, progress => new ArchiveCheck(found, progress).RunAsync(cancellation)));
             if (json)
@@ -89,7 +89,17 @@ internal static class ArchiveCommand
         return command;
     }
 
-    private static Option<string?> To() => new("--to") { Description = "The archive (default: the cluster's own)." };
+    private static ClusterPaths Paths(ParseResult parsed, Option<string> name, Option<string?> dir, Option<string?> to)
+    {
+        if (parsed.IsGiven(to))
+        {
+            parsed.WarnNoEffect("with --to, which names the archive", name, dir);
+        }
+
+        return ClusterOptions.Paths(parsed, name, dir);
+    }
+
+    private static Option<string?> To() => new("--to", "--archive") { Description = "The archive (default: the cluster's own)." };
 
     /// <param name="problem">Why the cluster does not get on with its archive; null: it does.</param>
     private static Task<ArchiveLocator> OpenAsync(

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Commands;
 
@@ -13,18 +14,30 @@ internal static class ArchiveOptions
         const int MostDays = 3650;
         return new Option<int?>("--archive-retention")
         {
-            Description = "How far back any moment can be restored, such as 35d or 12h; 0: everything is kept (default).",
+            Description = "How far back any moment can be restored, such as 35d, 12h or '2 weeks'; 0: everything is kept (default).",
             CustomParser = result =>
             {
                 string text = result.Tokens[0].Value;
-                int hours = text.EndsWith('d') ? 24 : 1;
-                if (int.TryParse(text.TrimEnd('d', 'h'), System.Globalization.NumberStyles.None, System.Globalization.CultureInfo.InvariantCulture, out int number) && number <= MostDays * 24 / hours)
+                try
                 {
-                    return number * hours;
-                }
+                    var (length, warning) = Duration.Parse(text, bareUnit: TimeSpan.FromHours(1));
+                    if (length.Ticks % TimeSpan.TicksPerHour != 0 || length.TotalDays > MostDays)
+                    {
+                        throw new FormatException($"{UserText.Quote(text)} is not possible; use whole hours up to {MostDays}d, such as 35d or 12h.");
+                    }
 
-                result.AddError($"--archive-retention {text} is not possible; write such as 35d or 12h.");
-                return null;
+                    if (warning is not null)
+                    {
+                        Console.Error.WriteLine($"--archive-retention {warning}");
+                    }
+
+                    return (int)length.TotalHours;
+                }
+                catch (FormatException e)
+                {
+                    result.AddError($"--archive-retention {e.Message}");
+                    return null;
+                }
             },
         };
     }

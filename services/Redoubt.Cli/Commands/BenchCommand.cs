@@ -32,13 +32,13 @@ internal static class BenchCommand
         var clients = NumbersOption.Create("--clients", "Numbers of clients.", MostClients, 1, 4, 16, 64);
         const string does = "Commits per second, beside a stock primary with as many durable copies; what a transaction costs each process; what bounds each row.";
         return Make("commit", does, "commit --seconds 20", [seconds, scale, clients], (options, parsed, cancellation) =>
-            CommitBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = parsed.GetValue(clients)! }, cancellation));
+            CommitBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = parsed.GetValue(clients)!.Values }, cancellation));
     }
 
     private static Command Load()
     {
         var mib = new Option<int>("--mb") { Description = "MiB of data.", DefaultValueFactory = _ => 2048 };
-        Within(mib, MostMiB);
+        mib.Within(1, MostMiB);
         const string does = "COPY and CREATE INDEX, beside a stock primary with as many durable copies; memory, and what other sessions wait meanwhile.";
         return Make("load", does, "load --mb 2048", [mib], (options, parsed, cancellation) => LoadBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation));
     }
@@ -48,7 +48,7 @@ internal static class BenchCommand
         var mib = NumbersOption.Create("--mb", "MiB of log since the last checkpoint.", MostMiB, 64, 256, 1024, 4096);
         var underLoad = new Option<bool>("--under-load") { Description = "The writers come back at once, and go on while the first commit is waited for." };
         var log = new Option<int>("--log") { Description = "Instead of --mb: a sixteenth, a quarter and all of so many MiB." };
-        Within(log, MostMiB);
+        log.Within(1, MostMiB);
         var scale = new Option<int>("--scale") { Description = "Has no effect: this benchmark writes a table of its own." };
         const string does = "From SIGKILL to the first commit, beside stock crash recovery.";
         return Make("recovery", does, "recovery --mb 64,256", [mib, log, scale, underLoad], (options, parsed, cancellation) =>
@@ -59,12 +59,8 @@ internal static class BenchCommand
                 throw new CliException("--log and --mb both choose the amounts of log; give one.", CliException.WrongUsage);
             }
 
-            if (parsed.GetResult(scale) is { Implicit: false })
-            {
-                Console.Error.WriteLine("--scale has no effect here: this benchmark writes a table of its own.");
-            }
-
-            int[] amounts = most > 0 ? [.. new[] { most / 16, most / 4, most }.Where(part => part > 0)] : parsed.GetValue(mib)!;
+            parsed.WarnNoEffect("here: this benchmark writes a table of its own", scale);
+            int[] amounts = most > 0 ? [.. new[] { most / 16, most / 4, most }.Where(part => part > 0)] : parsed.GetValue(mib)!.Values;
             return RecoveryBench.RunAsync(options with { MiB = amounts, UnderLoad = parsed.GetValue(underLoad) }, cancellation);
         });
     }
@@ -73,18 +69,18 @@ internal static class BenchCommand
     {
         var seconds = Seconds(5);
         var mib = new Option<int>("--mb") { Description = "MiB of data that the pages are of.", DefaultValueFactory = _ => 128 };
-        Within(mib, MostMiB);
+        mib.Within(1, MostMiB);
         var clients = NumbersOption.Create("--clients", "Numbers of clients.", MostClients, 1, 16, 64);
         const string does = "Pages from one storage process, warm, cold and beside a bulk load; beside pread of the same pages behind the same socket.";
         return Make("pages", does, "pages --seconds 5", [seconds, mib, clients], (options, parsed, cancellation) =>
-            PagesBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)], Clients = parsed.GetValue(clients)! }, cancellation));
+            PagesBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)], Clients = parsed.GetValue(clients)!.Values }, cancellation));
     }
 
     private static Command Cache()
     {
         var seconds = Seconds(10);
         var mib = new Option<int>("--mb") { Description = "MiB of the compute's disk.", DefaultValueFactory = _ => 256 };
-        Within(mib, MostMiB);
+        mib.Within(1, MostMiB);
         const string does = "Reads of half, twice and ten times what the compute's disk holds: hit ratio and throughput, beside a stock server with all on its disk.";
         return Make("cache", does, "cache --mb 256 --copies 3", [seconds, mib], (options, parsed, cancellation) =>
             CacheBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, cancellation));
@@ -93,7 +89,7 @@ internal static class BenchCommand
     private static Command Repair()
     {
         var mib = new Option<int>("--mb") { Description = "MiB of data.", DefaultValueFactory = _ => 1024 };
-        Within(mib, MostMiB);
+        mib.Within(1, MostMiB);
         const string does = "One copy's disk is wiped: time until it is whole again, beside what the disk and the loopback give.";
         return Make("repair", does, "repair --mb 1024 --copies 3", [mib], (options, parsed, cancellation) => RepairBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation));
     }
@@ -110,7 +106,7 @@ internal static class BenchCommand
     {
         var (seconds, scale) = (Seconds(30), Scale(50));
         var mib = new Option<int>("--mb") { Description = "MiB that the restored cluster has, at least.", DefaultValueFactory = _ => 1024 };
-        Within(mib, MostMiB);
+        mib.Within(1, MostMiB);
         const string does = "What the archive costs the clients, and how far it is behind; then a cluster is made of it alone: how long until it answers, and until it is whole.";
         return Make("archive", does, "archive --seconds 30 --copies 3", [seconds, scale, mib], (options, parsed, cancellation) =>
             ArchiveBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), MiB = [parsed.GetValue(mib)] }, cancellation));
@@ -123,30 +119,22 @@ internal static class BenchCommand
         var rates = NumbersOption.Create("--rate", "Writes a second at which the lag is measured.", 100_000, 1000, 2000);
         const string does = "How long adding a replica takes by size; how far it is behind, beside a stock streaming standby; what it costs the primary.";
         return Make("replica", does, "replica --seconds 10", [seconds, scales, rates], (options, parsed, cancellation) =>
-            ReplicaBench.RunAsync(options with { Seconds = parsed.GetValue(seconds) }, parsed.GetValue(scales)!, parsed.GetValue(rates)!, cancellation));
+            ReplicaBench.RunAsync(options with { Seconds = parsed.GetValue(seconds) }, parsed.GetValue(scales)!.Values, parsed.GetValue(rates)!.Values, cancellation));
     }
 
     private static Option<int> Seconds(int usual)
     {
         var seconds = new Option<int>("--seconds") { Description = "How long each measurement lasts.", DefaultValueFactory = _ => usual };
-        Within(seconds, 3600);
+        seconds.Within(1, 3600);
         return seconds;
     }
 
     private static Option<int> Scale(int usual)
     {
         var scale = new Option<int>("--scale") { Description = "pgbench's: 100,000 accounts each.", DefaultValueFactory = _ => usual };
-        Within(scale, 100_000);
+        scale.Within(1, 100_000);
         return scale;
     }
-
-    private static void Within(Option<int> option, int most) => option.Validators.Add(result =>
-    {
-        if (result.GetValueOrDefault<int>() < 1 || result.GetValueOrDefault<int>() > most)
-        {
-            result.AddError($"{option.Name} takes 1 to {most}.");
-        }
-    });
 
     private static Command Make(string name, string does, string example, IReadOnlyList<Option> own, Run run)
     {

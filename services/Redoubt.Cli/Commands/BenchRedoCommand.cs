@@ -15,7 +15,7 @@ internal static class BenchRedoCommand
         var postgres = new Option<int>("--postgres") { Description = "Major version of both sides.", DefaultValueFactory = _ => 17 };
         var rounds = new Option<int>("--rounds") { Description = "Size of the log: 1,000 transactions of ten changes in five rounds.", DefaultValueFactory = _ => 1000 };
         var output = ClusterOptions.Output();
-        var command = new Command("redo", "Decodes and redoes a log, beside PostgreSQL's recovery of it.\n\nExample: ./redoubt bench redo -o json") { postgres, rounds, output };
+        var command = new Command("redo", "Decodes and redoes a log, beside PostgreSQL's recovery of it.\n\nExample: ./redoubt bench redo -o json") { postgres.Within(17, 18), rounds.Within(1, 1_000_000), output };
         command.SetAction(async (parsed, cancellation) =>
         {
             bool json = parsed.GetValue(output) == "json";

@@ -24,6 +24,23 @@ internal static class ClusterOptions
         return option;
     }
 
-    public static ClusterPaths Paths(ParseResult parsed, Option<string> name, Option<string?> dir) =>
-        ClusterPaths.Of(parsed.GetValue(name)!, parsed.GetValue(dir));
+    /// <summary>The cluster that the options name. Where <c>--name</c> contradicts <c>--dir</c>, the folder counts, with a warning.</summary>
+    /// <param name="destructive">The command deletes or replaces data, so a contradiction is refused.</param>
+    public static ClusterPaths Paths(ParseResult parsed, Option<string> name, Option<string?> dir, bool destructive = false)
+    {
+        string wanted = parsed.GetValue(name)!;
+        var paths = ClusterPaths.Of(wanted, parsed.GetValue(dir));
+        if (parsed.IsGiven(name) && parsed.IsGiven(dir) && paths != ClusterPaths.Of(wanted, null) && paths.TryLoad() is { } there && there.Name != wanted)
+        {
+            string contradiction = $"The cluster in {paths.Folder} is {there.Name}, not {wanted}";
+            if (destructive)
+            {
+                throw new CliException($"{contradiction}; correct --name or --dir, or leave one out.", CliException.WrongUsage);
+            }
+
+            Console.Error.WriteLine($"{contradiction}: --name has no effect beside --dir.");
+        }
+
+        return paths;
+    }
 }

@@ -193,15 +193,15 @@ internal static class ClusterStart
             Console.Error.WriteLine(message);
         }
 
-        Console.WriteLine(status.Endpoints?.Primary);
+        Console.WriteLine(status.Endpoints?.Shown(status.Endpoints.Primary));
         if (status.Endpoints is { Ro: { } reads, Replicas.Count: > 0 })
         {
-            Console.WriteLine($"{reads} (reads, spread over the replicas)");
+            Console.WriteLine($"{status.Endpoints.Shown(reads)} (reads, spread over the replicas)");
         }
 
         foreach (string replica in status.Endpoints?.Replicas ?? [])
         {
-            Console.WriteLine($"{replica} (reads)");
+            Console.WriteLine($"{status.Endpoints!.Shown(replica)} (reads)");
         }
 
         PrintWarnings(status, Console.Error);

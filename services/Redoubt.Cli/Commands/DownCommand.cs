@@ -16,16 +16,26 @@ internal static class DownCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var destroy = new Option<bool>("--destroy") { Description = "Also delete all of its data." };
-        var force = new Option<bool>("--force") { Description = "Destroy it although another cluster still copies from it, which is then incomplete." };
+        var force = new Option<bool>("--force") { Description = "Destroy it although another cluster still copies from it, which is then incomplete, or although its cluster.json cannot be read." };
         var command = new Command("down", "Stops a cluster cleanly.\n\nExample: ./redoubt down --name demo --destroy") { name, dir, destroy, force };
-        command.SetAction((parsed, cancellation) => RunAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(destroy), parsed.GetValue(force), cancellation));
+        command.SetAction((parsed, cancellation) =>
+        {
+            if (!parsed.GetValue(destroy))
+            {
+                parsed.WarnNoEffect("without --destroy", force);
+            }
+
+            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: parsed.GetValue(destroy));
+            return RunAsync(paths, parsed.GetValue(destroy), parsed.GetValue(force), cancellation);
+        });
         return command;
     }
 
     /// <summary>Stops a cluster, and deletes it when that is asked for.</summary>
     public static async Task<int> RunAsync(ClusterPaths paths, bool destroy, bool force, CancellationToken cancellation)
     {
-        var spec = destroy ? ClusterSpec.Load(paths.Spec) : null;
+        var spec = !destroy ? null : force ? paths.TryLoad() : ClusterSpec.Load(paths.Spec);
+        string? name = paths.TryLoad()?.Name ?? (File.Exists(paths.Spec) ? $"The cluster in {paths.Folder}" : null);
         if (spec is not null && !force && RestoreFiles.Needing(paths, spec) is { Count: > 0 } needing)
         {
             string other = needing[0];
@@ -75,10 +85,14 @@ internal static class DownCommand
             if (foreign.Count > 0)
             {
                 await Console.Error.WriteLineAsync(
-                    $"The cluster is deleted. {paths.Folder} stays, with what Redoubt did not make: {string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
+                    $"{paths.Folder} stays, with what Redoubt did not make: {string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
             }
         }
 
+        Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list shows those that there are."
+            : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
+            : status is null ? $"{known} is stopped already."
+            : $"{known} is stopped; its data is kept.");
         return 0;
     }
 

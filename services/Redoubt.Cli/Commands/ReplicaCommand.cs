@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Snapshots;
 using Redoubt.Wal;
 using Spectre.Console;
 
@@ -21,21 +22,48 @@ internal static class ReplicaCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var asOf = new Option<string?>("--as-of") { Description = "Show this moment of the past and stay there: an LSN, that of any snapshot too, or a time such as 2026-01-31T12:00:00Z." };
+        var asOf = new Option<string?>("--as-of") { Description = "Show this point in time and stay there: a snapshot's name, an LSN, or a time such as '10 seconds ago' or '2026-01-31 12:00 CET' (without a zone: UTC)." };
         var command = new Command("add", "Starts one more replica and returns when it answers. Nothing is copied.\n\nExample: ./redoubt replica add") { asOf, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var request = new ControlRequest("replica add", parsed.GetValue(asOf) is { } moment ? ReadMoment(moment) : null);
-            Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), request, cancellation)).Done);
+            var paths = ClusterOptions.Paths(parsed, name, dir);
+            var request = new ControlRequest("replica add", parsed.GetValue(asOf) is { } moment ? await ReadMomentAsync(moment, paths, cancellation) : null);
+            Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
             return 0;
         });
         return command;
     }
 
     /// <returns>The moment, so that it means the same whenever the replica starts.</returns>
-    private static string ReadMoment(string text) =>
-        Lsn.TryParse(text, out var lsn) ? lsn.ToString()
-        : PastTime.Parse("--as-of", text, DateTimeOffset.UtcNow).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
+    private static async Task<string> ReadMomentAsync(string text, ClusterPaths paths, CancellationToken cancellation)
+    {
+        var now = DateTimeOffset.UtcNow;
+        if (Lsn.TryParse(text, out var lsn))
+        {
+            return lsn.ToString();
+        }
+
+        // A snapshot may be called yesterday or 2026-03-01, so it is looked for first.
+        bool mayBeName = text.All(c => c == '-' || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c));
+        if (mayBeName && File.Exists(paths.Spec))
+        {
+            using var client = await SnapshotClient.OpenAsync(paths, cancellation);
+            if ((await client.ListAsync(cancellation)).FirstOrDefault(s => s.Name == text) is { } snapshot)
+            {
+                Console.WriteLine($"--as-of {text} is the snapshot at {new Lsn(snapshot.Lsn)}");
+                return new Lsn(snapshot.Lsn).ToString();
+            }
+        }
+
+        try
+        {
+            return PastTime.Parse("--as-of", text, now).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
+        }
+        catch (CliException e) when (mayBeName)
+        {
+            throw new CliException($"{e.Message.TrimEnd('.')}, or a name that ./redoubt snapshot list shows.", e.ExitCode);
+        }
+    }
 
     private static Command Remove()
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using Redoubt.Archive;
 using Redoubt.Cli.Archives;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Values;
 using Redoubt.Wal;
 
 namespace Redoubt.Cli.Commands;
@@ -14,10 +15,10 @@ internal static class RestoreCommand
 
     public static Command Create()
     {
-        var from = new Option<string?>("--from") { Description = "The archive: s3://bucket/prefix or file:///folder; with the volume's id behind it when there are several (with --in-place: the cluster's own)." };
+        var from = new Option<string?>("--from", "--archive") { Description = "The archive: s3://bucket/prefix or file:///folder; with the volume's id behind it when there are several (with --in-place: the cluster's own)." };
         var key = ArchiveOptions.Key();
         var lsn = new Option<string?>("--to-lsn") { Description = "All up to this LSN, such as 0/1A2B3C4." };
-        var time = new Option<string?>("--to-time") { Description = "All that was committed until then, such as '2026-03-01 12:30:00+01' (without a zone: UTC). Without either: all that is archived." };
+        var time = new Option<string?>("--to-time") { Description = "All that was committed until then, such as '2026-03-01 12:30:00+01', '2026-03-01 12:30 Europe/Berlin' or '10 minutes ago' (without a zone: UTC). Without either: all that is archived." };
         var restored = new Option<string?>("--as") { Description = "Name of the new cluster." };
         var restoredDir = new Option<string?>("--as-dir") { Description = "Its folder (default: .redoubt/NEW)." };
         var inPlace = new Option<bool>("--in-place") { Description = "Put the cluster --name back instead; what it is now is kept beside it." };
@@ -43,9 +44,10 @@ internal static class RestoreCommand
                 throw new CliException("--follow applies all that is archived, in a new cluster: it goes with --from and --as, not with --to-lsn, --to-time or --in-place.", CliException.WrongUsage);
             }
 
-            var finder = follows ? (planner, stop) => planner.AtCheckpointAsync(stop) : Find(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
-            var paths = puts ? ClusterOptions.Paths(parsed, name, dir) : ClusterPaths.Of(parsed.GetValue(restored)!, parsed.GetValue(restoredDir));
-            var before = puts ? InPlaceRestore.Require(parsed.GetValue(name)!, paths) : null;
+            var (finder, understood) = Find(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
+            finder = follows ? (planner, stop) => planner.AtCheckpointAsync(stop) : finder;
+            var paths = puts ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : ClusterPaths.Of(parsed.GetValue(restored)!, parsed.GetValue(restoredDir));
+            var before = puts ? InPlaceRestore.Require(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths) : null;
             if (!puts)
             {
                 SnapshotRestoreCommand.RequireNew(parsed.GetValue(restored)!, paths);
@@ -57,8 +59,22 @@ internal static class RestoreCommand
             string url = parsed.GetValue(from) ?? before?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
             using var archive = await ArchiveLocator.OpenAsync(
                 url, parsed.GetValue(key) ?? before?.ArchiveKey, url.TrimEnd('/') == before?.Archive?.TrimEnd('/') ? before.Volume : null, cancellation);
-            var point = await archive.AskAsync(a => finder(new RestorePlanner(a), cancellation));
+            var point = await archive.AskAsync(a => finder(new RestorePlanner(a), cancellation), understood);
             Console.WriteLine($"{(follows ? "Following from" : point.IsEnd ? "The archive ends at" : "Restoring to")} {new Lsn(point.At)}{(point.Time == 0 ? "" : $", newest transaction {Show(point.Time)}")}");
+            if (understood is not null)
+            {
+                Console.WriteLine(understood);
+            }
+
+            if (puts)
+            {
+                parsed.WarnNoEffect("with --in-place: the cluster keeps its folder", restoredDir);
+            }
+            else
+            {
+                parsed.WarnNoEffect("without --in-place: --from names the archive, --as and --as-dir the new cluster", name, dir);
+            }
+
             spec = ArchiveRestore.Of(spec, archive, point, follows);
             if (puts)
             {
@@ -77,7 +93,8 @@ internal static class RestoreCommand
     /// <summary>A <c>TimestampTz</c> for people.</summary>
     public static string Show(long time) => TransactionTime.ToMoment(time).ToString("yyyy-MM-dd HH:mm:ss.ffffff'+00'", CultureInfo.InvariantCulture);
 
-    private static Finder Find(string? lsn, string? time, DateTimeOffset now)
+    /// <returns>Also the time as it was understood, for people; null when none is given.</returns>
+    private static (Finder Finder, string? Understood) Find(string? lsn, string? time, DateTimeOffset now)
     {
         if (lsn is not null && time is not null)
         {
@@ -86,16 +103,16 @@ internal static class RestoreCommand
 
         if (lsn is not null)
         {
-            return Lsn.TryParse(lsn, out var at) ? (planner, cancellation) => planner.AtLsnAsync(at, cancellation)
+            return Lsn.TryParse(lsn, out var at) ? ((planner, cancellation) => planner.AtLsnAsync(at, cancellation), null)
                 : throw new CliException($"--to-lsn {lsn} is no LSN; write one such as 0/1A2B3C4.", CliException.WrongUsage);
         }
 
         if (time is null)
         {
-            return (planner, cancellation) => planner.EndAsync(cancellation);
+            return ((planner, cancellation) => planner.EndAsync(cancellation), null);
         }
 
         var moment = PastTime.Parse("--to-time", time, now);
-        return (planner, cancellation) => planner.AtTimeAsync(moment, cancellation);
+        return ((planner, cancellation) => planner.AtTimeAsync(moment, cancellation), $"--to-time {UserText.Quote(time)} is {PointInTime.Format(moment)}");
     }
 }

@@ -23,9 +23,17 @@ internal static class SimulateCommand
         var command = new Command(
             "simulate", "Runs the storage protocol under the deterministic simulator; prints the seed of what fails.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {
-            seed, schedules, profile, trace,
+            seed, schedules.Within(1, int.MaxValue), profile, trace,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(profile)!, parsed.GetValue(trace), cancellation));
+        command.SetAction((parsed, cancellation) =>
+        {
+            if (parsed.GetValue(trace) && parsed.GetValue(schedules) > 1)
+            {
+                parsed.WarnNoEffect("with --trace, which runs one schedule", schedules);
+            }
+
+            return RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(profile)!, parsed.GetValue(trace), cancellation);
+        });
         return command;
     }
 

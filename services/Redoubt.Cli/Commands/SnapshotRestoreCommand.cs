@@ -66,7 +66,7 @@ internal static class SnapshotRestoreCommand
             Archive = null,
             Follows = null,
             Folders = null,
-            Replicas = [.. of.Replicas.Where(r => r.AsOf is null)],
+            Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
         };
         spec.Validate();
         return await PrepareAsync(source, snapshot, spec, paths, cancellation);

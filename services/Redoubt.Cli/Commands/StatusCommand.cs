@@ -15,13 +15,18 @@ internal static class StatusCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var output = ClusterOptions.Output();
-        var watch = new Option<bool>("--watch") { Description = "Go on until Ctrl-C." };
+        var watch = new Option<bool>("--watch") { Description = "Print it again every second until Ctrl-C; with -o json, a document each time." };
         var command = new Command("status", "Says how a cluster is.\n\nExample: ./redoubt status -o json") { name, dir, output, watch };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
             bool json = parsed.GetValue(output) == "json";
             var status = await ReadAsync(paths, cancellation);
+            if (json && parsed.GetValue(watch))
+            {
+                await Console.Error.WriteLineAsync("--watch with -o json prints a new JSON document every second until Ctrl-C.");
+            }
+
             Print(status, json);
             while (parsed.GetValue(watch))
             {
@@ -110,7 +115,7 @@ internal static class StatusCommand
 
         if (status.Message is not null || status.Endpoints is not null)
         {
-            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints?.Primary, status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Ro} (reads)" : null }.OfType<string>())));
+            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints?.Shown(status.Endpoints.Primary), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null }.OfType<string>())));
         }
 
         return table;

@@ -29,7 +29,7 @@ internal static class VerifyRedoCommand
         };
         postgres.Validators.Add(result =>
         {
-            if (!PostgresBinaries.SupportedMajors.Contains(result.GetValueOrDefault<int>()))
+            if (result.Tokens is [var token] && int.TryParse(token.Value, out int major) && !PostgresBinaries.SupportedMajors.Contains(major))
             {
                 result.AddError("--postgres takes 17 or 18.");
             }
@@ -43,7 +43,7 @@ internal static class VerifyRedoCommand
     {
         if (Array.Find(workloads, file => !file.Exists) is { } missing)
         {
-            throw new CliException($"{missing.FullName} does not exist; name an SQL file for psql.", CliException.WrongUsage);
+            throw new CliException($"{missing.FullName} {(Directory.Exists(missing.FullName) ? "is a folder" : "does not exist")}; name an SQL file for psql.", CliException.WrongUsage);
         }
 
         void Progress(string line)

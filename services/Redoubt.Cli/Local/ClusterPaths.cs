@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Values;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Cli.Local;
@@ -94,6 +95,19 @@ public sealed partial record ClusterPaths(string Folder)
         }
     }
 
+    /// <summary>What the cluster is; null when that cannot be read. For messages, which must not fail.</summary>
+    public ClusterSpec? TryLoad()
+    {
+        try
+        {
+            return ClusterSpec.Load(Spec);
+        }
+        catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Folder of one process.</summary>
     public string Process(string name) => Path.Combine(Folder, name);
 
@@ -109,12 +123,17 @@ public sealed partial record ClusterPaths(string Folder)
     {
         if (!NamePattern().IsMatch(name))
         {
-            throw new CliException($"'{name}' is no name for a cluster; use small letters, digits and '-', at most 40.", CliException.WrongUsage);
+            throw new CliException($"{UserText.Quote(name)} is no name for a cluster; use small letters, digits and '-', at most 40.", CliException.WrongUsage);
         }
 
-        return new ClusterPaths(Path.GetFullPath(folder ?? Path.Combine(RepositoryLayout.Home, name)));
+        return new ClusterPaths(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder ?? Path.Combine(RepositoryLayout.Home, name))));
     }
 
-    [GeneratedRegex("^[a-z0-9][a-z0-9-]{0,39}$")]
+    /// <summary>The clusters in <see cref="RepositoryLayout.Home"/>, by name.</summary>
+    public static IEnumerable<ClusterPaths> InHome() =>
+        (Directory.Exists(RepositoryLayout.Home) ? Directory.GetDirectories(RepositoryLayout.Home) : [])
+        .Order(StringComparer.Ordinal).Select(folder => new ClusterPaths(folder)).Where(paths => Path.Exists(paths.Spec));
+
+    [GeneratedRegex(@"^[a-z0-9][a-z0-9-]{0,39}\z")]
     private static partial Regex NamePattern();
 }

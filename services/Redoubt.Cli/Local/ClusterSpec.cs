@@ -142,7 +142,7 @@ public sealed record ClusterSpec
         }
         catch (Exception e) when (e is JsonException or ArgumentException) // the latter: a member is there twice
         {
-            throw new CliException($"{file} is damaged ({e.Message}); put it right, or remove the cluster with ./redoubt down --destroy");
+            throw new CliException($"{file} is damaged ({e.Message}); put it right, or remove the cluster with ./redoubt down --destroy --force");
         }
     }
 

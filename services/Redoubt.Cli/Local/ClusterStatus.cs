@@ -49,7 +49,12 @@ public sealed record ClusterStatus
     public Traffic? Network { get; init; }
 
     /// <summary>Where clients connect: the primary, each replica, and the two that stay the same whatever becomes of them: the primary, and reads spread over the replicas.</summary>
-    public sealed record Addresses(string? Primary, IReadOnlyList<string> Replicas, string? Rw = null, string? Ro = null);
+    /// <remarks>These URIs name the database <c>postgres</c>, as scripts expect; <c>Database</c> is the application's, if there is one.</remarks>
+    public sealed record Addresses(string? Primary, IReadOnlyList<string> Replicas, string? Rw = null, string? Ro = null, string? Database = null)
+    {
+        /// <summary>One of these URIs as people are shown it: with the application's database.</summary>
+        public string? Shown(string? uri) => uri is null ? null : LocalDatabase.InDatabase(uri, Database);
+    }
 
     /// <summary>Bytes of log sent to all copies, bytes of pages received.</summary>
     public sealed record Traffic(long LogBytesSent, long PageBytesReceived);

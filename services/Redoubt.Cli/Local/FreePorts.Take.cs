@@ -32,23 +32,37 @@ internal static partial class FreePorts
         }
     }
 
+    /// <summary>Takes this very port, as <see cref="Take"/> would; false when it is in use, is given to somebody, or is no port.</summary>
+    public static bool TryTake(int port)
+    {
+        lock (Given)
+        {
+            // The claim comes first: a probe of somebody else's port could keep its owner from binding it.
+            if (port is < 1 or > IPEndPoint.MaxPort || PortClaim.TryTake(port) is not { } claim)
+            {
+                return false;
+            }
+
+            if (Probe(port) is null)
+            {
+                claim.Dispose();
+                return false;
+            }
+
+            Given.Enqueue(claim);
+            return true;
+        }
+    }
+
     private static int TakeOne(int highest)
     {
         while (true)
         {
             // Where the kernel may give away all ports, it chooses.
             int port = highest > Lowest + (2 * MostClaims) ? Random.Shared.Next(Lowest, highest) : Probe(0)!.Value;
-
-            // The claim comes first: a probe of somebody else's port could keep its owner from binding it.
-            if (PortClaim.TryTake(port) is { } claim)
+            if (TryTake(port))
             {
-                if (Probe(port) is not null)
-                {
-                    Given.Enqueue(claim);
-                    return port;
-                }
-
-                claim.Dispose();
+                return port;
             }
         }
     }

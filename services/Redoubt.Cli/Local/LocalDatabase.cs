@@ -8,6 +8,10 @@ public static class LocalDatabase
     /// <summary>Connection URI of the PostgreSQL on a port.</summary>
     public static string Uri(string port) => $"postgresql://postgres@127.0.0.1:{port}/postgres";
 
+    /// <summary>A connection URI with another database in it; null: with the one that it has.</summary>
+    public static string InDatabase(string uri, string? database) =>
+        database is null ? uri : uri[..(uri.LastIndexOf('/') + 1)] + System.Uri.EscapeDataString(database);
+
     /// <summary>Npgsql's connection string to the primary, as superuser, without a pool.</summary>
     public static string ConnectionString(ClusterStatus status, string database = "postgres")
     {

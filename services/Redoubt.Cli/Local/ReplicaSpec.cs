@@ -3,8 +3,12 @@ namespace Redoubt.Cli.Local;
 /// <summary>A replica of a local cluster.</summary>
 /// <param name="Name"><c>replica-N</c>, or that of a primary that was replaced.</param>
 /// <param name="AsOf">The moment that it shows, an LSN or a time; null: it follows the primary.</param>
-public sealed record ReplicaSpec(string Name, string? AsOf = null)
+/// <param name="Port">Where it listened last; null: it has not run yet.</param>
+public sealed record ReplicaSpec(string Name, string? AsOf = null, int? Port = null)
 {
+    /// <summary>With the port that it had, or with another one when that is in use.</summary>
+    public ReplicaSpec WithFreePort() => Port is { } port && FreePorts.TryTake(port) ? this : this with { Port = FreePorts.Take(1)[0] };
+
     /// <summary>So many replicas, those that are there first.</summary>
     public static IReadOnlyList<ReplicaSpec> Fill(IReadOnlyList<ReplicaSpec> existing, int count, string primary = "compute")
     {

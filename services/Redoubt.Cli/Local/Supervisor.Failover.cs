@@ -65,7 +65,7 @@ internal sealed partial class Supervisor
             old.Become(InRole(was, becomes));
             _processes[^1] = next;
             _replicas = [.. _replicas.Select(r => r == next ? old : r)];
-            Change(_spec with { Primary = next.Is.Name, Replicas = [.. _spec.Replicas.Select(r => r.Name == next.Is.Name ? new ReplicaSpec(old.Is.Name) : r)] });
+            Change(_spec with { Primary = next.Is.Name, Replicas = [.. _spec.Replicas.Select(r => r.Name == next.Is.Name ? r with { Name = old.Is.Name } : r)] });
             await WaitUntilPrimaryAsync(next);
             double took = Stopwatch.GetElapsedTime(began).TotalSeconds;
             await dying;

@@ -26,7 +26,7 @@ internal sealed partial class Supervisor
         await _changing.WaitAsync(_stop.Token);
         try
         {
-            var added = ReplicaSpec.Next(_spec.Replicas, _spec.Primary) with { AsOf = asOf };
+            var added = ReplicaSpec.Next(_spec.Replicas, _spec.Primary).WithFreePort() with { AsOf = asOf };
             replica = MakeReplica(added);
             await replica.StartAsync();
             _replicas = [.. _replicas, replica];
@@ -41,7 +41,7 @@ internal sealed partial class Supervisor
         {
             if (await _status.SaysAsync(replica) is (ProcessRoles.Replica, ProcessStates.Ready))
             {
-                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.Uri(replica.Is.Environment[Variables.Port])}";
+                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.InDatabase(LocalDatabase.Uri(replica.Is.Environment[Variables.Port]), _spec.AppDatabase)}";
             }
 
             if (asOf is not null && await _status.FailureAsync(replica) is { } problem)
@@ -92,7 +92,7 @@ internal sealed partial class Supervisor
     {
         var log = new LogFile(_paths.LogOf(replica.Name));
         _logs.Add(log);
-        return new ManagedProcess(ClusterDefinition.Replica(replica, FreePorts.Take(1)[0], _spec, _paths, _processes[^1].Is), _spawner, log);
+        return new ManagedProcess(ClusterDefinition.Replica(replica, replica.Port!.Value, _spec, _paths, _processes[^1].Is), _spawner, log);
     }
 
     /// <summary>Other commands may have changed other parts of the file.</summary>

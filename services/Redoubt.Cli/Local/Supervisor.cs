@@ -79,10 +79,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
         }
 
         var supervisor = new Supervisor(spec, paths, ClusterDefinition.Build(spec, paths, pgBin, shim, port), port, held);
-        supervisor._replicas = [.. spec.Replicas.Select(supervisor.MakeReplica)];
-        if (supervisor._reads.Port != spec.ReadPort)
+        var replicas = spec.Replicas.Select(replica => replica.WithFreePort()).ToList();
+        supervisor._replicas = [.. replicas.Select(supervisor.MakeReplica)];
+        if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas))
         {
-            supervisor.Change(spec with { ReadPort = supervisor._reads.Port });
+            supervisor.Change(spec with { ReadPort = supervisor._reads.Port, Replicas = replicas });
         }
 
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
@@ -207,7 +208,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     }
 
     private ClusterStatus WithPorts(ClusterStatus status) =>
-        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}") } };
+        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase } };
 
     /// <summary>Renews certificates before they end; the processes read the files again by themselves.</summary>
     private async Task KeepCertificatesAsync(ClusterPaths paths)
@@ -264,6 +265,6 @@ internal sealed partial class Supervisor : IAsyncDisposable
         }
     }
 
-    [GeneratedRegex("^zone-([a-z])$")]
+    [GeneratedRegex(@"^zone-([a-z])\z")]
     private static partial Regex ZonePattern();
 }

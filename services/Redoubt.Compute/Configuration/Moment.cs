@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Control.Values;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -11,10 +12,17 @@ public sealed record Moment(Lsn? Lsn, DateTimeOffset Time)
 {
     /// <summary>Reads <c>0/1A2B3C4</c> or a time such as <c>2026-01-31T12:00:00Z</c>; without a zone it is UTC.</summary>
     /// <exception cref="ConfigurationException">It is neither.</exception>
-    public static Moment Parse(string text) =>
-        Redoubt.Wal.Lsn.TryParse(text, out var lsn) ? new Moment(lsn, default)
-        : DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? new Moment(null, time)
-        : throw new ConfigurationException($"REDOUBT_AS_OF must be an LSN such as 0/1A2B3C4 or a time such as 2026-01-31T12:00:00Z, not '{text}'.");
+    public static Moment Parse(string text)
+    {
+        try
+        {
+            return Redoubt.Wal.Lsn.TryParse(text, out var lsn) ? new Moment(lsn, default) : new Moment(null, PointInTime.Parse(text, DateTimeOffset.UtcNow));
+        }
+        catch (FormatException e)
+        {
+            throw new ConfigurationException($"REDOUBT_AS_OF must be an LSN such as 0/1A2B3C4 or a time: {e.Message}");
+        }
+    }
 
     /// <inheritdoc/>
     public override string ToString() => Lsn?.ToString() ?? Time.ToString("u", CultureInfo.InvariantCulture);

@@ -3,6 +3,7 @@ using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Restores;
+using Redoubt.Control.Values;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -53,6 +54,5 @@ internal static class MomentFinder
         lsn is not null
             ? Lsn.TryParse(lsn, out var at) ? planner.AtLsnAsync(at, cancellation) : throw new FormatException($"{lsn} is no LSN; write one such as 0/1A2B3C4")
         : time is null ? planner.EndAsync(cancellation)
-        : DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? planner.AtTimeAsync(moment, cancellation)
-        : throw new FormatException($"'{time}' is no time; write one such as 2026-03-01T12:30:00+01:00");
+        : planner.AtTimeAsync(PointInTime.Parse(time, DateTimeOffset.UtcNow), cancellation);
 }

@@ -288,6 +288,6 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         Copies = (uint)holders,
     };
 
-    [GeneratedRegex("^[a-z0-9][a-z0-9-]{0,62}$")]
+    [GeneratedRegex(@"^[a-z0-9][a-z0-9-]{0,62}\z")]
     private static partial Regex NamePattern();
 }

@@ -1,0 +1,60 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Redoubt.Cli.Commands;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Toolchain;
+using Spectre.Console;
+
+namespace Redoubt.Cli.Inspect;
+
+/// <summary><c>./redoubt list</c>.</summary>
+internal static class ListCommand
+{
+    public static Command Create()
+    {
+        var output = ClusterOptions.Output();
+        var command = new Command(
+            "list", "Lists the clusters in .redoubt (or REDOUBT_HOME) with state, port and size.\n\nExample: ./redoubt list -o json")
+        {
+            output,
+        };
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var clusters = await Task.WhenAll(ClusterPaths.InHome().Select(paths => ListedCluster.ReadAsync(paths, cancellation)));
+            if (parsed.GetValue(output) == "json")
+            {
+                Console.WriteLine(JsonSerializer.Serialize(clusters, ClusterSpec.Json));
+            }
+            else if (clusters.Length == 0)
+            {
+                Console.WriteLine($"There is no cluster in {RepositoryLayout.Home}; make one with ./redoubt up");
+            }
+            else
+            {
+                Print(clusters);
+            }
+        });
+        return command;
+    }
+
+    private static void Print(ListedCluster[] clusters)
+    {
+        var table = new Table().RoundedBorder();
+        table.AddColumns(new TableColumn("cluster").NoWrap(), new("state"), new("port"), new TableColumn("size").RightAligned().NoWrap());
+        foreach (var cluster in clusters)
+        {
+            table.AddRow(
+                Markup.Escape(cluster.Name),
+                Markup.Escape(cluster.Message is { } message ? $"{cluster.State}: {message}" : cluster.State),
+                cluster.Port?.ToString(CultureInfo.InvariantCulture) ?? "-",
+                cluster.Bytes is { } bytes ? Size(bytes) : "-");
+        }
+
+        AnsiConsole.Write(table);
+    }
+
+    private static string Size(long bytes) => bytes >= 1 << 30
+        ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 30):0.0} GiB")
+        : string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(bytes / (double)(1 << 20))} MiB");
+}

@@ -1,0 +1,54 @@
+using System.Globalization;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Cli.Inspect;
+
+/// <summary>A row of <c>./redoubt list</c>.</summary>
+/// <param name="Name">Its folder's name, which is what <c>--name</c> takes.</param>
+/// <param name="State">The phase that <c>status</c> shows, or <c>Damaged</c>, or <c>Unresponsive</c>.</param>
+/// <param name="Port">Where the primary listens; of a stopped cluster, the port that it asks for.</param>
+/// <param name="Bytes">Disk space in use; holes in files do not count.</param>
+/// <param name="Dir">Its folder.</param>
+/// <param name="Message">Why it is not ready.</param>
+internal sealed record ListedCluster(string Name, string State, int? Port, long? Bytes, string Dir, string? Message = null)
+{
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Looks at one cluster. What is wrong with it goes into the row.</summary>
+    public static async Task<ListedCluster> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        long? bytes = await SizeAsync(paths, cancellation);
+        var row = new ListedCluster(Path.GetFileName(paths.Folder), ClusterPhases.Stopped, null, bytes, paths.Folder);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(StatusTimeout);
+        try
+        {
+            var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"{paths.Spec} is no file.");
+            if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), timeout.Token) is { Status: { } status })
+            {
+                int? port = status.Endpoints?.Primary is { } uri ? new Uri(uri).Port : null;
+                return row with { State = status.Phase, Port = port, Message = status.Message };
+            }
+
+            await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
+            return row with { Port = spec.Port };
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return row with { State = "Unresponsive", Message = $"its supervisor did not answer within {StatusTimeout.TotalSeconds:0} s" };
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            return row with { State = "Damaged", Message = e.Message };
+        }
+    }
+
+    /// <remarks>.NET tells the length of a file only, and a compute's files are mostly holes.</remarks>
+    private static async Task<long?> SizeAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        var du = await Tool.RunAsync(Tool.Require("du", "apt-get install coreutils"), ["-skH", paths.Folder], cancellation: cancellation);
+        return long.TryParse(du.Output.Split('\t')[0], CultureInfo.InvariantCulture, out long kibibytes) ? kibibytes << 10 : null;
+    }
+}
