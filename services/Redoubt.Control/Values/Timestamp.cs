@@ -164,11 +164,11 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
             (0, [{ Length: 4 } y, { Length: 2 } m]) when _rest.Trim() == $"{y}-{m}" => new DateTime(Number(y), Number(m), 1),
             (0, [{ Length: <= 2 }, { Length: <= 2 }]) =>
                 throw Refuse("is ambiguous; write a time of day with a colon, such as 12:30, and a date year first, such as 2026-12-30"),
-            (> 0, [{ Length: 4 } y, { Length: <= 2 } d]) => new DateTime(Number(y), month, Number(d)),
-            (> 0, [{ Length: <= 2 } d, { Length: 4 } y]) => new DateTime(Number(y), month, Number(d)),
-            (> 0, [{ Length: 4 } y]) => new DateTime(Number(y), month, 1),
-            (> 0, [{ Length: <= 2 } d]) => new DateTime(today.Year, month, Number(d)),
-            (0, [{ Length: <= 2 }, { Length: <= 2 }, { Length: <= 2 }]) or (> 0, [{ Length: <= 2 }, { Length: <= 2 }]) =>
+            ( > 0, [{ Length: 4 } y, { Length: <= 2 } d]) => new DateTime(Number(y), month, Number(d)),
+            ( > 0, [{ Length: <= 2 } d, { Length: 4 } y]) => new DateTime(Number(y), month, Number(d)),
+            ( > 0, [{ Length: 4 } y]) => new DateTime(Number(y), month, 1),
+            ( > 0, [{ Length: <= 2 } d]) => new DateTime(today.Year, month, Number(d)),
+            (0, [{ Length: <= 2 }, { Length: <= 2 }, { Length: <= 2 }]) or ( > 0, [{ Length: <= 2 }, { Length: <= 2 }]) =>
                 throw Refuse("is ambiguous: its year has two digits; write all four, and first, such as 2026-03-01"),
             _ => throw PointInTime.NoTime(text),
         };
