@@ -1,17 +1,45 @@
 #!/usr/bin/env bash
-# pack.sh OUT URL: packs kubectl redoubt for krew: OUT/kubectl-redoubt.tar.gz, which is to be found at URL, and its manifest OUT/redoubt.yaml.
+# pack.sh OUT URL: packs kubectl redoubt for krew: OUT/kubectl-redoubt.tar.gz, which is to be found at URL, and OUT/redoubt.yaml.
+# The archive has a self-contained program for each of PLATFORMS (default: linux-amd64 linux-arm64 darwin-amd64 darwin-arm64).
 # Try it with: kubectl krew install --manifest OUT/redoubt.yaml --archive OUT/kubectl-redoubt.tar.gz
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-[ $# = 2 ] || { sed -n '2,3s/^# //p' "$0" >&2; exit 2; }
+fail() { echo "$1" >&2; exit "${2:-1}"; }
+[ $# = 2 ] || fail "$(sed -n '2,4s/^# //p' "$0")" 2
+read -ra platforms <<<"${PLATFORMS:-linux-amd64 linux-arm64 darwin-amd64 darwin-arm64}"
+PATH=$PATH:${HOME:-}/.dotnet
+command -v dotnet >/dev/null || fail "The .NET SDK 10 is not installed; install it: https://dot.net/download"
 mkdir -p "$1"
-archive=$1/kubectl-redoubt.tar.gz
-files=()
-for file in $(sed -n 's/^ *- from: //p' "$here/redoubt.yaml"); do
-  folder=$here
-  [ -e "$here/$file" ] || folder=$here/..
-  files+=(-C "$folder" "$file")
+archive=$1/kubectl-redoubt.tar.gz work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+for platform in "${platforms[@]}"; do
+  [[ $platform =~ ^(linux|darwin)-(amd64|arm64)$ ]] || fail "PLATFORMS has '$platform'; write for example linux-amd64 darwin-arm64" 2
+  rid=${platform/darwin/osx} rid=${rid/amd64/x64}
+  if ! dotnet publish "$here/../services/Redoubt.Kubectl" -o "$work/$platform" --artifacts-path "$work/build" --disable-build-servers \
+    -r "$rid" --self-contained -p:PublishSingleFile=true -p:RunAnalyzers=false -p:NuGetAudit=false >"$work/log" 2>&1; then
+    grep error "$work/log" | sort -u | head -n 5 >&2 || true
+    fail "The build for $platform failed; it needs NuGet's runtime and host packs for $rid. PLATFORMS can leave it out."
+  fi
 done
-tar -czf "$archive" --owner=0 --group=0 "${files[@]}"
+
+tar -czf "$archive" --owner=0 --group=0 -C "$work" "${platforms[@]/%//kubectl-redoubt}" \
+  -C "$here" kubectl_complete-redoubt -C "$here/.." LICENSE
 version=$(sed -n 's/^appVersion: *//p' "$here/../charts/redoubt/Chart.yaml")
-sed -e "s|vVERSION|v$version|" -e "s|uri: URL|uri: $2|" -e "s|SHA256|$(sha256sum "$archive" | cut -d' ' -f1)|" "$here/redoubt.yaml" >"$1/redoubt.yaml"
+checksum=$(sha256sum <"$archive" | cut -d' ' -f1) quote="'"
+{
+  sed -e '/^#/d' -e "s|vVERSION|v$version|" "$here/redoubt.yaml"
+  for platform in "${platforms[@]}"; do
+    cat <<YAML
+    - selector:
+        matchLabels: {os: ${platform%-*}, arch: ${platform#*-}}
+      uri: '${2//$quote/$quote$quote}'
+      sha256: '$checksum'
+      bin: kubectl-redoubt
+      files:
+        - {from: $platform/kubectl-redoubt, to: .}
+        - {from: kubectl_complete-redoubt, to: .}
+        - {from: LICENSE, to: .}
+YAML
+  done
+} >"$1/redoubt.yaml"

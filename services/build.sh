@@ -18,7 +18,7 @@ log=$home/build.log
 is_current() {
   [ -f "$out/stamp" ] && [ "$(cat "$out/stamp")" = "$root" ] &&
     [ -z "$(find "$root/services" "$root/crds" "$root"/Directory.*.props "$root/global.json" \
-      \( -name bin -o -name obj \) -prune -o -type f -newer "$out/stamp" -print -quit)" ]
+      \( -name bin -o -name obj -o -name Redoubt.Kubectl \) -prune -o -type f -newer "$out/stamp" -print -quit)" ]
 }
 
 # step DESCRIPTION TARGET: one line on stderr, completed by the time that the step took.

@@ -50,7 +50,11 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
             await Wait.UntilAsync(async () => (await shop.ReadAsync())["status"]?["archive"]?["lsn"] is not null, TimeSpan.FromMinutes(2), shop.StoryAsync);
             var time = (DateTime)(await shop.SqlAsync("select clock_timestamp()"))!;
             await shop.SqlAsync("drop table later");
-            await shop.PluginAsync("restore", "shop", "--to-time", time.ToString("yyyy-MM-ddTHH:mm:ss.ffffffZ", System.Globalization.CultureInfo.InvariantCulture));
+            var text = time.ToString("yyyy-MM-ddTHH:mm:ss.ffffffZ", System.Globalization.CultureInfo.InvariantCulture);
+            await shop.PluginAsync("restore", "shop", "--to-time", text, "--as", "beside");
+            Assert.Equal(1, await new Database(Target, shop.Namespace, "beside").SqlAsync("select one from later"));
+            await KubectlAsync(shop, "delete", "dbc", "beside", "--wait=false");
+            await shop.PluginAsync("restore", "shop", "--to-time", text, "--in-place");
             Assert.Equal(1, await shop.SqlAsync("select one from later"));
             await CopiedAsync(shop);
             Console.WriteLine($"back at a time after {clock.Elapsed.TotalSeconds:0.0} s");
@@ -58,7 +62,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
 
         // What the first volume kept can be had as another cluster, while this one goes on.
         var trial = new Database(Target, shop.Namespace, "trial");
-        await trial.ApplyAsync(OrdinaryWeekTests.Small.Replace("name: small", "name: trial") + $"\n  bootstrap: {{snapshot: {{name: {until}}}}}");
+        Assert.Contains("trial is ready", await shop.PluginAsync("restore", "shop", "--snapshot", until, "--as", "trial"));
         await trial.IsWholeAsync();
         Assert.Equal(20000L, await trial.SqlAsync("select count(*) from orders where h = 'wrong'"));
         await CopiedAsync(trial);

@@ -134,7 +134,7 @@ public sealed class InPlaceTests
     private static bool IsDone(OperatorHarness harness, int n) => harness.Cluster()?.Status is { Phase: "Ready" } status && status.RestoredTo == $"request-{n}" && status.Restore?.Copied == true;
 
     /// <summary>Stands in for storage, which keeps a moment as soon as somebody asks for it.</summary>
-    private static async Task KeepSnapshotsAsync(OperatorHarness harness, CancellationToken stop)
+    internal static async Task KeepSnapshotsAsync(OperatorHarness harness, CancellationToken stop)
     {
         var type = harness.Registry.FindKind("redoubt.dev/v1alpha1", "DatabaseSnapshot")!;
 

@@ -84,101 +84,6 @@ public sealed class KubectlTests
     }
 
     [Fact]
-    public async Task The_plugin_tells_how_a_cluster_is_and_lets_a_replica_take_over()
-    {
-        await using var harness = await OperatorHarness.StartAsync();
-        using var kubectl = await Kubectl.OfAsync(harness);
-        Assert.Contains("write -n", await kubectl.PluginAsync(1, "psql"), StringComparison.Ordinal);
-        harness.Apply("{storage: {copies: 1}}");
-        await harness.ReadyAsync();
-        Assert.Contains("kubectl scale dbc demo --replicas 1", await kubectl.PluginAsync(1, "promote"), StringComparison.Ordinal);
-        harness.Apply("{storage: {copies: 1}, replicas: 1}");
-        await harness.UntilAsync(() => harness.Cluster()?.Status?.ReplicasReady == "1/1", () => "a replica");
-        Assert.Contains("demo-compute-2 is the primary", await kubectl.PluginAsync(0, "promote", "demo"), StringComparison.Ordinal);
-        await harness.UntilAsync(() => harness.Events("ReplicaPromoted").Count > 0, () => "the event");
-        var page = await kubectl.PluginAsync(0, "status", "demo");
-        Assert.Matches(@"demo: \w+", page);
-        Assert.Matches(@"demo-storage-0 +0 +a +w1 +complete", page);
-        Assert.Matches(@"demo-compute-2 +primary", page);
-        Assert.True(page.Contains("ReplicaPromoted", StringComparison.Ordinal), page);
-
-        harness.Create("{apiVersion: v1, kind: Namespace, metadata: {name: redoubt-system}}");
-        harness.Create("{apiVersion: v1, kind: Pod, metadata: {name: leads, namespace: redoubt-system, labels: {app.kubernetes.io/name: redoubt-operator}}, spec: {containers: [{name: operator, image: redoubt}]}}");
-        await kubectl.PluginAsync(0, "report", "demo", "report.tar.gz");
-        var (_, files, _) = await Tools.RunAsync("tar", kubectl.Folder, null, ["-xzvf", "report.tar.gz"]);
-        Assert.Contains("demo-report/demo-storage-0.log", files, StringComparison.Ordinal);
-        Assert.Contains("demo-report/operator-leads.log", files, StringComparison.Ordinal);
-        var password = harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Text("data", "password")!;
-        Assert.All(Directory.GetFiles(Path.Combine(kubectl.Folder, "demo-report")), f => Assert.DoesNotContain(password, File.ReadAllText(f), StringComparison.Ordinal));
-        Assert.Contains("There is no command demote", await kubectl.PluginAsync(2, "demote", "demo"), StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("", "status psql promote snapshot restore bench logs report")]
-    [InlineData("psql |", "demo")]
-    [InlineData("psql -n default |", "demo")]
-    [InlineData("psql -n kube-public |", "")]
-    [InlineData("psql -n |", "default kube-node-lease kube-public kube-system")]
-    [InlineData("psql demo |", "")]
-    [InlineData("restore demo --snapshot |", "yesterday")]
-    [InlineData("restore --snapshot yesterday |", "demo")]
-    [InlineData("psql demo --|", "--superuser --replica --namespace --context")]
-    public async Task The_plugin_completes_commands_names_and_options(string typed, string offered)
-    {
-        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        using var kubectl = await Kubectl.OfAsync(harness);
-        harness.Apply("{}");
-        harness.Create("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseSnapshot, metadata: {name: yesterday, namespace: default}, spec: {cluster: demo}}");
-        Assert.Equal($"{offered} :4".Trim(), string.Join(' ', (await kubectl.CompleteAsync([.. typed.Replace("|", "", StringComparison.Ordinal).Split(' ')])).Split('\n', StringSplitOptions.RemoveEmptyEntries)));
-    }
-
-    [Fact]
-    public async Task The_plugin_is_packed_as_its_manifest_for_krew_says()
-    {
-        var folder = Directory.CreateTempSubdirectory("redoubt-krew");
-        const string Url = "https://example.com/kubectl-redoubt.tar.gz";
-        var (exitCode, _, errors) = await Tools.RunAsync(Repository.PathOf("kubectl", "pack.sh"), folder.FullName, null, folder.FullName, Url);
-        Assert.Equal((0, ""), (exitCode, errors));
-
-        var manifest = Yaml.Documents(await File.ReadAllTextAsync(Path.Combine(folder.FullName, "redoubt.yaml"))).Single();
-        var platform = manifest.Objects("spec", "platforms").Single();
-        var archive = Path.Combine(folder.FullName, Path.GetFileName(Url));
-        Assert.Equal((Url, Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(await File.ReadAllBytesAsync(archive)))), (platform.Text("uri"), platform.Text("sha256")));
-        var chart = Yaml.Documents(await File.ReadAllTextAsync(Repository.PathOf("charts", "redoubt", "Chart.yaml"))).Single();
-        Assert.Equal($"v{chart.Text("appVersion")}", manifest.Text("spec", "version"));
-
-        // krew links kubectl-NAME to the file that bin names, among those that files takes out of the archive.
-        var files = (await Tools.RunAsync("tar", folder.FullName, null, "-xzvf", archive)).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(files, platform.Objects("files").Select(f => f.Text("from")));
-        Assert.Contains(platform.Text("bin"), files);
-        var (helped, help, _) = await Tools.RunAsync(Path.Combine(folder.FullName, platform.Text("bin")!), folder.FullName, null, "--help");
-        Assert.Equal(0, helped);
-        var completions = (await Tools.RunAsync(Path.Combine(folder.FullName, "kubectl_complete-redoubt"), folder.FullName, null, "")).Output.Split('\n').TakeWhile(w => w[0] != ':');
-        Assert.All(completions, c => Assert.Contains($"\n  {c} ", help, StringComparison.Ordinal));
-        folder.Delete(recursive: true);
-    }
-
-    [Fact]
-    public async Task The_plugin_opens_psql_and_measures_and_leaves_nothing_behind()
-    {
-        var (isThere, _, _) = await Tools.RunAsync("sh", "/", null, "-c", "command -v pgbench psql openssl && ls /usr/lib/postgresql/*/bin/initdb");
-        Assert.SkipUnless(isThere == 0, "PostgreSQL is not installed");
-        var folder = Directory.CreateTempSubdirectory("redoubt-plugin");
-        try
-        {
-            var (exitCode, output, errors) = await Tools.RunAsync(Repository.PathOf("tests", "Redoubt.Operator.Tests", "Runtime", "plugin.sh"), folder.FullName, null, folder.FullName);
-            Assert.True(exitCode == 0, output + errors);
-            Assert.Contains("t|postgres", output, StringComparison.Ordinal); // encrypted
-            Assert.Contains("tps = ", output, StringComparison.Ordinal);
-            Assert.EndsWith("postgres\ntemplate0\ntemplate1\n", output, StringComparison.Ordinal);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
-
-    [Fact]
     public async Task Get_fits_into_120_columns_in_every_state()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
@@ -227,27 +132,6 @@ public sealed class KubectlTests
             var (exitCode, output, errors) = await Tools.RunAsync(
                 program, folder.FullName, input, ["--kubeconfig", Configuration, "--cache-dir", Path.Combine(folder.FullName, "cache"), .. arguments]);
             Assert.True(exitCode == 0, $"kubectl {string.Join(' ', arguments)}: {output}{errors}");
-            return output;
-        }
-
-        public string Folder => folder.FullName;
-
-        /// <summary>Runs kubectl redoubt.</summary>
-        /// <returns>What it says on both streams.</returns>
-        public async Task<string> PluginAsync(int expected, params string[] arguments)
-        {
-            var (exitCode, output, errors) = await Tools.RunAsync(
-                "env", folder.FullName, null, [$"KUBECTL={program}", Repository.PathOf("kubectl", "kubectl-redoubt"), .. arguments, "--kubeconfig", Configuration, "--cache-dir", Path.Combine(folder.FullName, "cache")]);
-            Assert.True(exitCode == expected, $"kubectl redoubt {string.Join(' ', arguments)}: {exitCode} {output}{errors}");
-            return output + errors;
-        }
-
-        /// <summary>What kubectl's completion offers after these words, the last of which is unfinished.</summary>
-        public async Task<string> CompleteAsync(params string[] words)
-        {
-            var (exitCode, output, errors) = await Tools.RunAsync(
-                "env", folder.FullName, null, [$"KUBECTL={program}", $"KUBECONFIG={Configuration}", $"HOME={folder.FullName}", Repository.PathOf("kubectl", "kubectl_complete-redoubt"), .. words]);
-            Assert.Equal((0, ""), (exitCode, errors));
             return output;
         }
 

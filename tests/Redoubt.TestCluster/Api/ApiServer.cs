@@ -36,6 +36,13 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>Injected faults.</summary>
     public Faults Faults => Frontend.Faults;
 
+    /// <summary>Gives a pod's log by namespace, pod, container, and whether the previous run is meant.</summary>
+    public Func<string, string, string?, bool, string?>? Logs
+    {
+        get => Frontend.Logs;
+        set => Frontend.Logs = value;
+    }
+
     /// <summary>How many events it takes from clients; null: all.</summary>
     public EventLimit? EventLimit
     {

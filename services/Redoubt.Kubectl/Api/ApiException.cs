@@ -1,0 +1,13 @@
+using System.Net;
+
+namespace Redoubt.Kubectl.Api;
+
+/// <summary>A request that the API server refused or did not answer.</summary>
+internal sealed class ApiException(string message, HttpStatusCode? status) : PluginException(message)
+{
+    /// <summary>Null: there was no answer.</summary>
+    public HttpStatusCode? Status => status;
+
+    /// <summary>Whether the same request may succeed later.</summary>
+    public bool IsTransient => status is null or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;
+}

@@ -1,0 +1,132 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Kubectl.Api;
+
+/// <summary>The plugin's requests in one namespace. Each ends by the deadline, and fails with an <see cref="ApiException"/>.</summary>
+internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline)
+{
+    private const string Group = DatabaseCluster.Group;
+    private const string Version = DatabaseCluster.Version;
+    private const string FieldManager = "kubectl-redoubt";
+
+    /// <summary>Limit of one request, so that a long wait outlives a connection that has died silently.</summary>
+    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(30);
+
+    public string Namespace => ns;
+
+    /// <summary>The label selector of everything that belongs to a cluster.</summary>
+    public static string Selector(string cluster) => $"redoubt.dev/cluster={cluster}";
+
+    /// <summary>The same with another deadline, for cleaning up after the first has passed.</summary>
+    public ClusterApi Until(Deadline other) => new(client, ns, other);
+
+    public async Task<DatabaseCluster> ClusterAsync(string name) =>
+        await FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name)
+        ?? throw new PluginException($"There is no DatabaseCluster {name} in namespace {ns}; kubectl get dbc -A lists all.");
+
+    public Task<DatabaseSnapshot?> FindSnapshotAsync(string name) => FindAsync<DatabaseSnapshot>(DatabaseSnapshot.Plural, name);
+
+    public async Task<IReadOnlyList<string>> NamesAsync(string plural)
+    {
+        try
+        {
+            var list = await SendAsync(
+                t => client.CustomObjects.ListNamespacedCustomObjectAsync<JsonObject>(Group, Version, ns, plural, cancellationToken: t));
+            return [.. (list["items"]?.AsArray() ?? []).Select(item => (string)item!["metadata"]!["name"]!)];
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            throw new PluginException($"The API server does not know {plural}.{Group}; install Redoubt's chart, or pass --context.");
+        }
+    }
+
+    public Task CreateAsync(string plural, object resource) => SendAsync(t => client.CustomObjects.CreateNamespacedCustomObjectAsync(
+        resource, Group, Version, ns, plural, fieldManager: FieldManager, cancellationToken: t));
+
+    /// <summary>Applies a JSON merge patch, in which null removes a field.</summary>
+    public Task<DatabaseCluster> PatchAsync(string cluster, JsonObject patch) =>
+        SendAsync(t => client.CustomObjects.PatchNamespacedCustomObjectAsync<DatabaseCluster>(
+            new V1Patch(patch.ToJsonString(), V1Patch.PatchType.MergePatch), Group, Version, ns, DatabaseCluster.Plural, cluster,
+            fieldManager: FieldManager, cancellationToken: t));
+
+    public Task<V1Secret> SecretAsync(string name) =>
+        SendAsync(t => client.CoreV1.ReadNamespacedSecretAsync(name, ns, cancellationToken: t));
+
+    public async Task<IList<V1Pod>> PodsAsync(string cluster) =>
+        (await SendAsync(t => client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
+
+    public async Task<IList<V1Pod>> OperatorPodsAsync() => (await SendAsync(t => client.CoreV1.ListPodForAllNamespacesAsync(
+        labelSelector: "app.kubernetes.io/name=redoubt-operator", cancellationToken: t))).Items;
+
+    public async Task<IList<V1PersistentVolumeClaim>> ClaimsAsync(string cluster) => (await SendAsync(
+        t => client.CoreV1.ListNamespacedPersistentVolumeClaimAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
+
+    public async Task<IList<Corev1Event>> EventsAsync(string cluster) => (await SendAsync(t => client.CoreV1.ListNamespacedEventAsync(
+        ns, fieldSelector: $"involvedObject.kind={DatabaseCluster.KindName},involvedObject.name={cluster}", cancellationToken: t))).Items;
+
+    public async Task<IList<V1Namespace>> NamespacesAsync() =>
+        (await SendAsync(t => client.CoreV1.ListNamespaceAsync(cancellationToken: t))).Items;
+
+    /// <returns>Null when there is no such object.</returns>
+    public async Task<T?> FindAsync<T>(string plural, string name)
+        where T : class
+    {
+        try
+        {
+            return !ObjectName.IsValid(name) ? null : await SendAsync(
+                t => client.CustomObjects.GetNamespacedCustomObjectAsync<T>(Group, Version, ns, plural, name, cancellationToken: t));
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    private static string Reason(HttpResponseMessageWrapper response)
+    {
+        string status = $"HTTP {(int)response.StatusCode} {response.ReasonPhrase}";
+        try
+        {
+            return JsonNode.Parse(response.Content ?? "") is JsonObject body && body["message"] is { } said ? said.ToString() : status;
+        }
+        catch (JsonException)
+        {
+            return status;
+        }
+    }
+
+    private async Task<T> SendAsync<T>(Func<CancellationToken, Task<T>> request)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
+        limit.CancelAfter(RequestLimit);
+        string server = $"API server at {client.BaseUri.GetLeftPart(UriPartial.Authority)}";
+        const string Remedy = "check the network and --context.";
+        try
+        {
+            return await request(limit.Token);
+        }
+        catch (HttpOperationException e)
+        {
+            string remedy = e.Response.StatusCode == HttpStatusCode.Unauthorized ? "; log in again, or check the kubeconfig's user" : "";
+            throw new ApiException($"The API server refused: {Reason(e.Response).Trim().TrimEnd('.')}{remedy}.", e.Response.StatusCode);
+        }
+        catch (OperationCanceledException) when (deadline.HasPassed)
+        {
+            throw new ApiException($"{deadline.Missed($"the {server}")}; {Remedy}", null);
+        }
+        catch (OperationCanceledException) when (!deadline.Token.IsCancellationRequested)
+        {
+            throw new ApiException($"The {server} does not answer; {Remedy}", null);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException)
+        {
+            throw new ApiException($"The {server} cannot be reached ({e.GetBaseException().Message.TrimEnd('.')}); {Remedy}", null);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Kubectl.Api;
+
+/// <summary>What the verbs read from a cluster's status.</summary>
+internal static class ClusterState
+{
+    public static V1Condition? Condition(this DatabaseCluster cluster, string type) =>
+        cluster.Status?.Conditions?.FirstOrDefault(c => c.Type == type);
+
+    public static bool Is(this DatabaseCluster cluster, string type) => cluster.Condition(type)?.Status == "True";
+
+    /// <summary>Whether it is a standby cluster: one that follows an archive, or is being created to.</summary>
+    public static bool IsStandby(this DatabaseCluster cluster) =>
+        cluster.Status?.Restore is { } restore ? restore.Follows == true : cluster.Spec.Bootstrap.Restore?.Follow == true;
+
+    /// <summary>What the operator is doing about the cluster, or else how the cluster is.</summary>
+    public static string Progress(this DatabaseCluster cluster) =>
+        cluster.Is(ConditionTypes.Progressing) && !cluster.Is(ConditionTypes.Degraded)
+            ? cluster.Condition(ConditionTypes.Progressing)!.Message
+            : cluster.Status?.Message ?? "The operator has not reported on it yet";
+
+    /// <exception cref="PluginException">The operator would ignore a request.</exception>
+    public static void RequireNotPaused(this DatabaseCluster cluster)
+    {
+        if (cluster.Spec.Paused)
+        {
+            throw new PluginException($"{cluster.Name()} is paused, so the operator would do nothing; set spec.paused to false first.");
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+
+namespace Redoubt.Kubectl.CommandLine;
+
+/// <summary>The help texts. System.CommandLine's own would name the program by its file, not as it is typed.</summary>
+internal static class Help
+{
+    public static string Overview(IReadOnlyList<Verb> verbs) => $"""
+        Manage Redoubt's PostgreSQL clusters on Kubernetes.
+
+        Usage: kubectl redoubt COMMAND [NAME] [options]
+
+        Commands:
+        {Table.Format([.. verbs.Select(v => new[] { v.Name, v.Summary })], "  ")}
+
+        Options:
+        {Table.Format([.. Options.Common.Select(o => Row(o, ""))], "  ")}
+
+        NAME may be left out when the namespace has one cluster. kubectl redoubt COMMAND --help describes a command.
+
+        Example: kubectl redoubt psql demo -- -c 'SELECT version()'
+
+        """;
+
+    public static string Of(Verb verb)
+    {
+        string syntax = $"[NAME]{(verb.SecondWord is { } word ? $" [{word}]" : "")} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
+        string timeout = $" Default: {(int)verb.DefaultTimeout.TotalMinutes}m.";
+        var options = verb.OwnOptions.Concat(Options.Common).Select(o => Row(o, o == Options.Timeout ? timeout : ""));
+        return $"""
+            {verb.Summary}
+
+            {verb.Details}
+
+            Usage: kubectl redoubt {verb.Name} {syntax}
+
+            Options:
+            {Table.Format([.. options], "  ")}
+
+            {string.Join('\n', verb.Examples.Select(e => $"Example: kubectl redoubt {e}"))}
+
+            """;
+    }
+
+    private static string[] Row(Option option, string remark) =>
+        [$"{string.Join(", ", option.Aliases.Append(option.Name))} {option.HelpName}", option.Description + remark];
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using k8s;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
+
+namespace Redoubt.Kubectl.CommandLine;
+
+/// <summary>One run of a verb. The API server is contacted on first use, so a verb can check its arguments without one.</summary>
+internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals signals) : IDisposable
+{
+    private Kubernetes? _client;
+    private ClusterApi? _api;
+
+    /// <summary>NAME; null when it was left out.</summary>
+    public string? Name { get; init; }
+
+    public string? SecondWord { get; init; }
+
+    /// <summary>What follows <c>--</c>.</summary>
+    public IReadOnlyList<string> Passed { get; init; } = [];
+
+    public Signals Signals => signals;
+
+    public Deadline Deadline { get; } = new(timeout, signals.Token);
+
+    public KubectlProgram Kubectl { get; } = Options.Kubectl(parsed);
+
+    public bool Has(Option option) => parsed.GetResult(option) is { Implicit: false };
+
+    public string? Value(Option<string> option) => parsed.GetValue(option);
+
+    public async Task<ClusterApi> ApiAsync()
+    {
+        if (_api is null)
+        {
+            (_client, string ns) = await Kubeconfig.ConnectAsync(Kubectl, Deadline);
+            _api = new ClusterApi(_client, ObjectName.Checked(ns, "namespace"), Deadline);
+        }
+
+        return _api;
+    }
+
+    /// <summary>The cluster that NAME names, or the only one of the namespace.</summary>
+    public async Task<DatabaseCluster> ClusterAsync()
+    {
+        var api = await ApiAsync();
+        return await api.ClusterAsync(Name ?? await api.NamesAsync(DatabaseCluster.Plural) switch
+        {
+            [] => throw new PluginException($"There is no cluster in namespace {api.Namespace}; write -n with another."),
+            [var only] => only,
+            var names => throw PluginException.Usage($"Which cluster? {string.Join(' ', names)}"),
+        });
+    }
+
+    public void Dispose()
+    {
+        _client?.Dispose();
+        Deadline.Dispose();
+    }
+}

@@ -1,0 +1,31 @@
+using System.CommandLine;
+
+namespace Redoubt.Kubectl.CommandLine;
+
+/// <summary>One verb of <c>kubectl redoubt</c>: its syntax, its help, and what it does.</summary>
+internal abstract class Verb
+{
+    public abstract string Name { get; }
+
+    /// <summary>One line for the list of verbs.</summary>
+    public abstract string Summary { get; }
+
+    /// <summary>What the verb's own help says after the summary.</summary>
+    public abstract string Details { get; }
+
+    /// <summary>Command lines, without the program's name.</summary>
+    public abstract IReadOnlyList<string> Examples { get; }
+
+    public virtual IReadOnlyList<Option> OwnOptions => [];
+
+    /// <summary>Placeholder of the word after NAME; null: there is none.</summary>
+    public virtual string? SecondWord => null;
+
+    /// <summary>Whether what follows <c>--</c> goes to another program.</summary>
+    public virtual bool PassesArguments => false;
+
+    public virtual TimeSpan DefaultTimeout => TimeSpan.FromMinutes(1);
+
+    /// <returns>The exit status.</returns>
+    public abstract Task<int> RunAsync(Invocation invocation);
+}

@@ -1,0 +1,108 @@
+using System.Diagnostics;
+using System.Text;
+using System.Text.RegularExpressions;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.Tools;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>A port-forward to one of a cluster's Services, and the libpq environment that connects through it with TLS.</summary>
+internal sealed partial class DatabaseTunnel : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kubectl-redoubt");
+    private readonly Dictionary<string, string> _environment = new() { ["PGHOST"] = "localhost", ["PGHOSTADDR"] = "127.0.0.1" };
+    private Process? _forward;
+
+    /// <summary>Reads the credentials from a Secret, and returns once the port is forwarded.</summary>
+    public static async Task<DatabaseTunnel> OpenAsync(
+        ClusterApi api, KubectlProgram kubectl, string secret, string service, Deadline deadline)
+    {
+        var tunnel = new DatabaseTunnel();
+        try
+        {
+            tunnel.UseCredentials(secret, (await api.SecretAsync(secret)).Data ?? new Dictionary<string, byte[]>());
+            await tunnel.ForwardAsync(kubectl, $"service/{service}", deadline);
+            return tunnel;
+        }
+        catch
+        {
+            tunnel.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>A client program of PostgreSQL that connects through the tunnel, by default to the Secret's database.</summary>
+    public ProcessStartInfo Client(string program, IEnumerable<string> arguments, string? database = null)
+    {
+        var start = new ProcessStartInfo(program, arguments);
+
+        // A service file's settings would take precedence, and lead to another server.
+        start.Environment.Remove("PGSERVICE");
+        start.Environment.Remove("PGSSLROOTCERT");
+        foreach (var (key, value) in _environment)
+        {
+            start.Environment[key] = value;
+        }
+
+        start.Environment["PGDATABASE"] = database ?? _environment["PGDATABASE"];
+        return start;
+    }
+
+    public void Dispose()
+    {
+        _forward?.StandardInput.Close();
+        _forward?.WaitForExit(TimeSpan.FromSeconds(5));
+        _forward?.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    [GeneratedRegex(@"^Forwarding from 127\.0\.0\.1:([0-9]+) ")]
+    private static partial Regex Forwarding();
+
+    private void UseCredentials(string secret, IDictionary<string, byte[]> data)
+    {
+        foreach (var (variable, key) in ((string, string)[])[("PGUSER", "username"), ("PGPASSWORD", "password"), ("PGDATABASE", "dbname")])
+        {
+            _environment[variable] = data.TryGetValue(key, out byte[]? value)
+                ? Encoding.UTF8.GetString(value).TrimEnd('\r', '\n')
+                : throw new PluginException($"Secret {secret} has no {key} yet; wait until the cluster is ready.");
+        }
+
+        // A user's own certificate may come without its CA; the API server still leads to the right pod.
+        _environment["PGSSLMODE"] = "require";
+        if (data.TryGetValue("ca.crt", out byte[]? authorities) && authorities.Length > 0)
+        {
+            _environment["PGSSLMODE"] = "verify-full";
+            _environment["PGSSLROOTCERT"] = Path.Combine(_folder.FullName, "ca.crt");
+            File.WriteAllBytes(_environment["PGSSLROOTCERT"], authorities);
+        }
+    }
+
+    private async Task ForwardAsync(KubectlProgram kubectl, string service, Deadline deadline)
+    {
+        _forward = DetachedProcess.Start(kubectl.Command(["port-forward", "--address", "127.0.0.1", service, ":5432"]));
+        var errors = _forward.StandardError.ReadToEndAsync(CancellationToken.None);
+        try
+        {
+            while (await _forward.StandardOutput.ReadLineAsync(deadline.Token) is { } line)
+            {
+                if (Forwarding().Match(line) is { Success: true } match)
+                {
+                    _environment["PGPORT"] = match.Groups[1].Value;
+
+                    // kubectl prints a line for each connection, and would block on a full pipe.
+                    _ = _forward.StandardOutput.BaseStream.CopyToAsync(Stream.Null, CancellationToken.None);
+                    return;
+                }
+            }
+
+            await _forward.WaitForExitAsync(deadline.Token);
+            var output = new ProcessOutput(_forward.ExitCode, "", await errors.WaitAsync(deadline.Token));
+            throw new PluginException($"The port-forward to {service} failed ({output.LastError}); see kubectl redoubt status.");
+        }
+        catch (OperationCanceledException) when (deadline.HasPassed)
+        {
+            throw new PluginException($"{deadline.Missed($"the port-forward to {service}")}; see kubectl redoubt status.");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>Takes a cluster back to an earlier state through <c>spec.restoreTo</c>. The operator first snapshots the present.</summary>
+internal static class InPlaceRestore
+{
+    /// <summary>The operator retries forever; a request that is still failing after so long is withdrawn.</summary>
+    private static readonly TimeSpan RetryLimit = TimeSpan.FromMinutes(1);
+
+    public static async Task RunAsync(ClusterApi api, DatabaseCluster cluster, RestoreTarget target, Deadline deadline)
+    {
+        string name = cluster.Name();
+        await CheckAsync(api, cluster, target);
+        string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Environment.ProcessId}");
+
+        // The nulls remove what an earlier request left.
+        await api.PatchAsync(name, Request(new JsonObject
+        {
+            ["id"] = id, ["snapshot"] = target.Snapshot, ["lsn"] = target.Lsn, ["time"] = target.TimeField, ["volumeId"] = null,
+        }));
+
+        var clock = Stopwatch.StartNew();
+        var wait = new Wait(deadline, $"{name} to be restored", () => Wait.WithdrawAsync(api, name, IsPending, Request(null)));
+        cluster = await wait.ForClusterAsync(api, name, c => IsMet(c) ? c.Is(ConditionTypes.Ready) : !IsAsked(c) || IsFailing(c));
+        if (!IsMet(cluster))
+        {
+            throw new PluginException(IsAsked(cluster)
+                ? $"{name} is not restored: {cluster.Progress().TrimEnd('.')}. {await wait.Aftermath()}"
+                : $"Somebody else has changed spec.restoreTo of {name}, which cancels this restore; see kubectl redoubt status {name}");
+        }
+
+        var restore = cluster.Status!.Restore!;
+        Console.WriteLine($"{name} is as it was at {restore.Lsn}{(restore.Time is null ? "" : $" ({restore.Time})")}");
+        Console.WriteLine(
+            $"What it was until now is DatabaseSnapshot {restore.Before}. "
+            + $"The way back: kubectl redoubt restore {name} --snapshot {restore.Before}");
+
+        bool IsAsked(DatabaseCluster c) => c.Spec.RestoreTo?.Id == id;
+        bool IsMet(DatabaseCluster c) => c.Status?.RestoredTo == id;
+        bool IsPending(DatabaseCluster c) => IsAsked(c) && !IsMet(c) && c.Status?.Restoring?.Id != id;
+        bool IsFailing(DatabaseCluster c) => clock.Elapsed > RetryLimit && IsPending(c) && c.Is(ConditionTypes.Degraded);
+    }
+
+    private static async Task CheckAsync(ClusterApi api, DatabaseCluster cluster, RestoreTarget target)
+    {
+        string name = cluster.Name();
+        cluster.RequireNotPaused();
+        if (cluster.IsStandby())
+        {
+            throw new PluginException($"{name} is a standby cluster and cannot be restored in place; write --as NEW, or promote it first.");
+        }
+
+        // The operator marks a request that a new cluster carries as met, without restoring anything.
+        if (cluster.Status?.VolumeId is null)
+        {
+            throw new PluginException($"{name} has no database yet; see kubectl redoubt status {name}");
+        }
+
+        if (target.Snapshot is null && cluster.Spec.ObjectStore is null)
+        {
+            throw RestoreTarget.NoArchive(name);
+        }
+
+        await target.CheckSnapshotAsync(api, cluster);
+    }
+
+    private static JsonObject Request(JsonObject? restoreTo) => new() { ["spec"] = new JsonObject { ["restoreTo"] = restoreTo } };
+}

@@ -1,0 +1,102 @@
+using System.Globalization;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>Creates a cluster from a snapshot or the archive of another. The source and its archive are only read.</summary>
+internal static class NewClusterRestore
+{
+    /// <summary>After so long, a commit is either archived or reported as archive lag.</summary>
+    private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(20);
+
+    public static async Task RunAsync(ClusterApi api, DatabaseCluster source, RestoreTarget target, string name, Deadline deadline)
+    {
+        var spec = SpecOf(source, target);
+        await target.CheckSnapshotAsync(api, source);
+        await RequireUnusedAsync(api, name);
+        if (target.Time is { } time && !source.IsStandby())
+        {
+            await AwaitArchiveAsync(api, source.Name(), time, deadline);
+        }
+
+        await api.CreateAsync(DatabaseCluster.Plural, new DatabaseCluster { Metadata = new V1ObjectMeta { Name = name }, Spec = spec });
+        Console.WriteLine($"Created DatabaseCluster {name} with the settings of {source.Name()}");
+        if (source.Spec.ObjectStore is not null)
+        {
+            Console.WriteLine($"{name} is not archived; to archive it, give it a spec.objectStore with a URL of its own");
+        }
+
+        if (source.Spec.Tls is { SecretName: not null } or { Hosts.Count: > 0 })
+        {
+            Console.WriteLine($"spec.tls.secretName and spec.tls.hosts are not copied, because they name the hosts of {source.Name()}");
+        }
+
+        var wait = new Wait(deadline, $"{name} to be ready", $"The operator goes on; see kubectl redoubt status {name}");
+        var restore = (await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready))).Status!.Restore;
+        Console.WriteLine($"{name} is ready, as {source.Name()} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
+        Console.WriteLine($"Its passwords are in its own Secrets. Connect: kubectl redoubt psql {name}");
+    }
+
+    /// <summary>The source's spec without its archive, its host names and its one-time requests.</summary>
+    private static DatabaseClusterSpec SpecOf(DatabaseCluster source, RestoreTarget target)
+    {
+        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
+        spec.Bootstrap = new BootstrapSpec
+        {
+            InitDb = spec.Bootstrap.InitDb,
+            Snapshot = target.Snapshot is { } snapshot ? new SnapshotSourceSpec { Name = snapshot } : null,
+            Restore = target.Snapshot is null ? InArchive(source, target) : null,
+        };
+        (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
+        (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
+        return spec;
+    }
+
+    /// <summary>The volume is always named: an archive holds several after an in-place restore, or when clusters share a URL.</summary>
+    private static RestoreSpec InArchive(DatabaseCluster source, RestoreTarget target)
+    {
+        var (store, volume) = source.IsStandby()
+            ? (source.Spec.Bootstrap.Restore?.ObjectStore, source.Status?.Restore?.VolumeId)
+            : (source.Spec.ObjectStore, source.Status?.VolumeId);
+        return new RestoreSpec
+        {
+            ObjectStore = store ?? throw RestoreTarget.NoArchive(source.Name()),
+            VolumeId = volume ?? throw new PluginException($"{source.Name()} has no database yet; see kubectl get dbc."),
+            Time = target.TimeField,
+            Lsn = target.Lsn,
+        };
+    }
+
+    private static async Task RequireUnusedAsync(ClusterApi api, string name)
+    {
+        if (await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, name) is not null)
+        {
+            throw new PluginException($"There is a cluster {name} already; choose another name for --as.");
+        }
+
+        // The operator would adopt them, and the new cluster would hold their data instead of what was asked for.
+        if ((await api.ClaimsAsync(name)).Count > 0)
+        {
+            throw new PluginException(
+                $"The volumes of an earlier cluster {name} are still there; choose another name for --as, or delete them: "
+                + $"kubectl delete pvc -n {api.Namespace} -l {ClusterApi.Selector(name)}");
+        }
+    }
+
+    /// <summary>A restore to a time beyond the archive's end stops at that end, and would silently lack the commits in between.</summary>
+    private static async Task AwaitArchiveAsync(ClusterApi api, string source, DateTimeOffset time, Deadline deadline)
+    {
+        var wait = new Wait(
+            deadline, $"the archive of {source} to reach that time",
+            "Nothing was created; without --to-time, all that is archived is restored.");
+        await wait.ForAsync(
+            () => api.ClusterAsync(source),
+            c => c.Status?.Archive is { Lsn: not null } archive
+                && ((DateTimeOffset.TryParse(archive.Time, CultureInfo.InvariantCulture, out var end) && end > time)
+                    || (archive.LagSeconds == 0 && c.Is(ConditionTypes.Archiving) && DateTimeOffset.UtcNow - time > ArchiveDelay)),
+            c => $"Waiting for the archive, whose last commit is {c.Status?.Archive?.Time ?? "unknown"}");
+    }
+}

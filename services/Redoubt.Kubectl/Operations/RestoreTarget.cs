@@ -1,0 +1,78 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>What to restore: a snapshot, or a time or an LSN in the archive. With none of them, the end of the archive.</summary>
+internal sealed partial record RestoreTarget(string? Snapshot, DateTimeOffset? Time, string? Lsn)
+{
+    /// <summary>A time read from the database's clock may be this far ahead of this machine's.</summary>
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
+
+    /// <summary>The time as the custom resource takes it (RFC 3339).</summary>
+    public string? TimeField => Time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
+
+    /// <exception cref="PluginException">A value is invalid.</exception>
+    public static RestoreTarget Parse(string? snapshot, string? time, string? lsn, DateTimeOffset now)
+    {
+        if (lsn is not null && !LsnSyntax().IsMatch(lsn))
+        {
+            throw PluginException.Usage($"--to-lsn: '{lsn}' is not an LSN; write for example 0/1A2B3C4.");
+        }
+
+        return new(snapshot is null ? null : ObjectName.Checked(snapshot, "snapshot"), time is null ? null : ParseTime(time, now), lsn);
+    }
+
+    /// <summary>Refuses a snapshot that is missing, lost or of another cluster.</summary>
+    public async Task CheckSnapshotAsync(ClusterApi api, DatabaseCluster cluster)
+    {
+        if (Snapshot is null)
+        {
+            return;
+        }
+
+        var found = await api.FindSnapshotAsync(Snapshot)
+            ?? throw new PluginException($"There is no DatabaseSnapshot {Snapshot} in namespace {api.Namespace}; see kubectl get dbsnap.");
+        if (found.Spec.Cluster != cluster.Name())
+        {
+            throw new PluginException($"{Snapshot} is a snapshot of {found.Spec.Cluster}, not of {cluster.Name()}; name that cluster.");
+        }
+
+        if (found.Status is { Phase: "Gone" } gone)
+        {
+            throw new PluginException($"{Snapshot} cannot be restored: {gone.Message}.");
+        }
+    }
+
+    /// <summary>The error for a time or an LSN of a cluster without an archive.</summary>
+    public static PluginException NoArchive(string cluster) =>
+        new($"{cluster} has no archive (spec.objectStore), so only its snapshots can be restored; write --snapshot SNAPSHOT.");
+
+    public override string ToString() =>
+        Snapshot is not null ? $"snapshot {Snapshot}"
+        : Time is { } time ? PointInTime.Format(time)
+        : Lsn is not null ? $"LSN {Lsn}"
+        : "the end of the archive";
+
+    private static DateTimeOffset ParseTime(string text, DateTimeOffset now)
+    {
+        try
+        {
+            var time = PointInTime.Parse(text, now);
+            return time <= now + ClockSkew
+                ? time
+                : throw new PluginException($"--to-time: {PointInTime.Format(time)} is in the future; a time without a zone is UTC.");
+        }
+        catch (FormatException e)
+        {
+            throw PluginException.Usage($"--to-time: {e.Message}");
+        }
+    }
+
+    [GeneratedRegex(@"^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}\z")]
+    private static partial Regex LsnSyntax();
+}

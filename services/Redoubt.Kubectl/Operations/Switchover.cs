@@ -1,0 +1,72 @@
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>A planned change of the primary. An annotation names the replica; the operator stops the primary and promotes it.</summary>
+internal static class Switchover
+{
+    private const string Annotation = "redoubt.dev/primary";
+
+    /// <param name="api">The API.</param>
+    /// <param name="cluster">A cluster that is no standby cluster.</param>
+    /// <param name="asked">The replica's pod; null: the ready one with the least lag.</param>
+    /// <param name="deadline">When to give up.</param>
+    public static async Task RunAsync(ClusterApi api, DatabaseCluster cluster, string? asked, Deadline deadline)
+    {
+        string name = cluster.Name();
+        string? old = cluster.Status?.Primary;
+        if (asked is not null && asked == old)
+        {
+            Console.WriteLine($"{asked} is the primary already");
+            return;
+        }
+
+        cluster.RequireNotPaused();
+        string target = Choose(cluster, asked);
+        Console.WriteLine($"Switching {name} over from {old} to {target}; connections drop once");
+        await api.PatchAsync(name, Request(target));
+        var wait = new Wait(deadline, $"{target} to become the primary", () => Wait.WithdrawAsync(
+            api, name, c => c.Status?.Primary != target && c.GetAnnotation(Annotation) == target, Request(null)));
+        cluster = await wait.ForClusterAsync(api, name, c => c.Status?.Primary != old && c.Is(ConditionTypes.Ready));
+        if (cluster.Status!.Primary != target)
+        {
+            throw new PluginException($"{cluster.Status.Primary} became the primary instead of {target}. {await wait.Aftermath()}");
+        }
+
+        Console.WriteLine($"{target} is the primary");
+    }
+
+    private static string Choose(DatabaseCluster cluster, string? asked)
+    {
+        string name = cluster.Name();
+        var replicas = cluster.Status?.ReplicaPods ?? [];
+        if (replicas.Count == 0)
+        {
+            throw new PluginException($"{name} has no replica that could take over; " + (cluster.Spec.Replicas == 0
+                ? $"add one: kubectl scale dbc {name} --replicas 1"
+                : $"wait until kubectl redoubt status {name} shows one."));
+        }
+
+        string known = string.Join(", ", replicas.Select(r => $"{r.Name} ({r.State})"));
+        if (asked is not null)
+        {
+            return replicas.Any(r => r.Name == asked)
+                ? asked
+                : throw new PluginException($"'{asked}' is not a replica of {name}; choose one of {known}.");
+        }
+
+        var best = ReplicaChoice.ForPromotion(
+            replicas.Where(r => r.State == "ready"),
+            r => new ReplicaCandidate(new ComputeReport { State = ProcessStates.Ready, ReplayLsn = r.ReplayLsn }));
+        return best?.Name
+            ?? throw new PluginException($"{name} has no ready replica: {known}; wait, or name one with switchover --to.");
+    }
+
+    private static JsonObject Request(string? pod) =>
+        new() { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = pod } } };
+}

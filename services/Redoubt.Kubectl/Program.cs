@@ -1,0 +1,32 @@
+using Redoubt.Kubectl;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Tools;
+using Redoubt.Kubectl.Verbs;
+
+// kubectl redoubt. Resources are read and written with KubernetesClient; what kubectl prints or streams (get, describe, logs,
+// port-forward) is left to kubectl.
+using var signals = new Signals();
+var grammar = new Grammar(
+[
+    new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new BenchVerb(),
+    new LogsVerb(), new ReportVerb(),
+]);
+
+try
+{
+    return args switch
+    {
+        [Completion.Word, .. var words] => await new Completion(grammar, signals).RunAsync(words),
+        [DetachedProcess.Word, var program, .. var arguments] => await DetachedProcess.HostAsync(program, arguments),
+        _ => await grammar.RunAsync(args, signals),
+    };
+}
+catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
+{
+    return signals.ExitCode;
+}
+catch (Exception e)
+{
+    await Console.Error.WriteLineAsync(e.Message.ReplaceLineEndings(" "));
+    return (e as PluginException)?.ExitCode ?? PluginException.Failed;
+}

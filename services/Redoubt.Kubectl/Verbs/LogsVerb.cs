@@ -1,0 +1,31 @@
+using System.CommandLine;
+using k8s.Models;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Tools;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary><c>kubectl redoubt logs</c>.</summary>
+internal sealed class LogsVerb : Verb
+{
+    public override string Name => "logs";
+
+    public override string Summary => "Print the logs of PostgreSQL and its agent, from all pods.";
+
+    public override string Details => "Each line begins with its pod. --timeout limits the lookup of the cluster, not the output.";
+
+    public override IReadOnlyList<string> Examples => ["logs shop --storage -f"];
+
+    public override IReadOnlyList<Option> OwnOptions => [Options.Storage, Options.Follow];
+
+    public override async Task<int> RunAsync(Invocation invocation)
+    {
+        string name = (await invocation.ClusterAsync()).Name();
+        string component = invocation.Has(Options.Storage) ? "storage" : "compute";
+        string selector = $"{ClusterApi.Selector(name)},app.kubernetes.io/component={component}";
+        string[] range = invocation.Has(Options.Follow) ? ["--tail=20", "--follow"] : ["--tail=-1"];
+        var logs = invocation.Kubectl.Command(["logs", "--selector", selector, "--prefix", "--max-log-requests=100", .. range]);
+        return await ChildProcess.RunAsync(logs, invocation.Signals);
+    }
+}

@@ -1,0 +1,63 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Operations;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary><c>kubectl redoubt promote</c>.</summary>
+internal sealed class PromoteVerb : Verb
+{
+    public override string Name => "promote";
+
+    public override string Summary => "Promote a standby cluster, which follows another cluster's archive.";
+
+    public override string Details => """
+        The cluster replays all that is archived, stops following and accepts writes. This cannot be undone.
+        On a cluster that follows no archive, promote is a switchover.
+        """;
+
+    public override IReadOnlyList<string> Examples => ["promote shop-elsewhere"];
+
+    public override IReadOnlyList<Option> OwnOptions => [Options.Force];
+
+    public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
+
+    public override async Task<int> RunAsync(Invocation invocation)
+    {
+        var cluster = await invocation.ClusterAsync();
+        var api = await invocation.ApiAsync();
+        string name = cluster.Name();
+        bool force = invocation.Has(Options.Force);
+        if (!cluster.IsStandby())
+        {
+            Console.WriteLine($"{name} follows no archive, so this is a switchover: the same as kubectl redoubt switchover {name}");
+            if (force)
+            {
+                await Console.Error.WriteLineAsync("--force has no effect on a switchover.");
+            }
+
+            await Switchover.RunAsync(api, cluster, null, invocation.Deadline);
+            return 0;
+        }
+
+        cluster.RequireNotPaused();
+        if (cluster.Status?.Restore is null)
+        {
+            throw new PluginException($"{name} has not begun to follow its archive: {cluster.Progress().TrimEnd('.')}.");
+        }
+
+        Console.WriteLine($"Promoting the standby cluster {name} with {(force ? "what it has replayed" : "all that is archived")}");
+        await api.PatchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["promote"] = force ? "Now" : "Complete" } });
+        string aftermath = force
+            ? $"The operator goes on; see kubectl redoubt status {name}"
+            : "The operator goes on; if the archive cannot be read, --force promotes without the rest of it.";
+        await new Wait(invocation.Deadline, $"{name} to be promoted", aftermath).ForClusterAsync(
+            api, name, c => !c.IsStandby() && c.Is(ConditionTypes.Ready) && c.Status!.Phase != "Following");
+        Console.WriteLine($"{name} is a cluster of its own and follows nobody any more");
+        return 0;
+    }
+}

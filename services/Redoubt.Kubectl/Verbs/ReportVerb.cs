@@ -1,0 +1,91 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Text;
+using k8s.Models;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary><c>kubectl redoubt report</c>.</summary>
+internal sealed class ReportVerb : Verb
+{
+    private static readonly string[] Kinds =
+        ["pods", "pvc", "services", "endpoints", "configmaps", "poddisruptionbudgets", "networkpolicies"];
+
+    public override string Name => "report";
+
+    public override string Summary => "Pack what a bug report needs, without Secrets.";
+
+    public override string Details => """
+        Writes the cluster's objects, events and logs to FILE, by default NAME-report.tar.gz. What cannot be read is replaced by
+        the error. At --timeout, what has been collected is written.
+        """;
+
+    public override IReadOnlyList<string> Examples => ["report shop shop.tar.gz"];
+
+    public override string SecondWord => "FILE";
+
+    public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(10);
+
+    public override async Task<int> RunAsync(Invocation invocation)
+    {
+        string name = (await invocation.ClusterAsync()).Name();
+        string file = invocation.SecondWord ?? $"{name}-report.tar.gz";
+        var parts = await PartsAsync(await invocation.ApiAsync(), name);
+        await using (var archive = new TarWriter(new GZipStream(Create(file), CompressionLevel.Optimal)))
+        {
+            foreach (var (part, ns, arguments) in parts)
+            {
+                var kubectl = ns is null ? invocation.Kubectl : invocation.Kubectl with { Namespace = ns };
+                var result = await kubectl.CaptureAsync(arguments, invocation.Deadline);
+                using var text = new MemoryStream(Encoding.UTF8.GetBytes(result.Output + (result.ExitCode == 0 ? "" : result.Errors)));
+                await archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, $"{name}-report/{part}") { DataStream = text });
+            }
+        }
+
+        Console.WriteLine(
+            $"{file} has descriptions, events and logs, and no Secret. Logs hold statements that failed: look before you send it");
+        return 0;
+    }
+
+    private static FileStream Create(string file)
+    {
+        try
+        {
+            return File.Create(file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new PluginException($"{file} cannot be written ({e.Message.TrimEnd('.')}); name another file.");
+        }
+    }
+
+    /// <summary>Each file of the report, with the kubectl command that prints it.</summary>
+    private static async Task<List<(string File, string? Namespace, string[] Arguments)>> PartsAsync(ClusterApi api, string name) =>
+    [
+        ("version.txt", null, ["version"]),
+        ("describe.txt", null, ["describe", "dbc", name]),
+        ("cluster.yaml", null, ["get", "dbc", name, "-o", "yaml"]),
+        .. Kinds.Select(k => ($"{k}.yaml", (string?)null, new[] { "get", k, "--selector", ClusterApi.Selector(name), "-o", "yaml" })),
+        ("snapshots.yaml", null, ["get", "dbsnap,dbsched", "-o", "yaml"]),
+        ("events.txt", null, ["get", "events", "--sort-by=.lastTimestamp"]),
+        ("nodes.txt", null, ["get", "nodes", "-o", "wide"]),
+        .. await LogsAsync(api.PodsAsync(name), ""),
+        .. await LogsAsync(api.OperatorPodsAsync(), "operator-"),
+    ];
+
+    private static async Task<IEnumerable<(string, string?, string[])>> LogsAsync(Task<IList<V1Pod>> pods, string prefix)
+    {
+        try
+        {
+            return (await pods).Select(p => ($"{prefix}{p.Name()}.log", (string?)p.Namespace(), new[] { "logs", p.Name(), "--tail=5000" }));
+        }
+        catch (ApiException e) when (e.Status is not null)
+        {
+            // Not everybody may look into the operator's namespace.
+            await Console.Error.WriteLineAsync($"Some logs are left out. {e.Message}");
+            return [];
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using k8s.Models;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+using Redoubt.Kubectl.Operations;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary><c>kubectl redoubt restore</c>.</summary>
+internal sealed class RestoreVerb : Verb
+{
+    private static readonly Option<string> As = Options.Value("--as", "NEW", "Restore into a new cluster of this name.");
+    private static readonly Option<bool> InPlace = Options.Flag("--in-place", "Restore the cluster itself. The default without --as.");
+    private static readonly Option[] Targets = [Options.Snapshot, Options.ToTime, Options.ToLsn];
+
+    public override string Name => "restore";
+
+    public override string Summary => "Restore a snapshot or a point in time (PITR), as a new cluster or in place.";
+
+    public override string Details => """
+        --as creates a cluster with the settings of NAME, but without its archive and TLS host names. NAME is not changed.
+        Without a snapshot, time or LSN it restores all that is archived.
+        --in-place stops PostgreSQL, keeps the present as a snapshot, and starts from the earlier state. An in-place restore that
+        has not begun by --timeout is withdrawn.
+        """;
+
+    public override IReadOnlyList<string> Examples =>
+        ["restore shop --to-time '10 minutes ago' --as shop-restored", "restore shop --snapshot before-migration --in-place"];
+
+    public override IReadOnlyList<Option> OwnOptions => [.. Targets, As, InPlace];
+
+    public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);
+
+    public override async Task<int> RunAsync(Invocation invocation)
+    {
+        string? newName = invocation.Value(As) is { } given ? ObjectName.Checked(given, "cluster") : null;
+        var target = Target(invocation, isInPlace: newName is null);
+        var cluster = await invocation.ClusterAsync();
+        var api = await invocation.ApiAsync();
+        if (newName is not null)
+        {
+            Console.WriteLine($"Restoring {cluster.Name()} to {target} as the new cluster {newName}");
+            await NewClusterRestore.RunAsync(api, cluster, target, newName, invocation.Deadline);
+            return 0;
+        }
+
+        string hint = invocation.Has(InPlace) ? "" : " (--as NEW makes a new cluster instead)";
+        Console.WriteLine($"Restoring {cluster.Name()} in place to {target}: PostgreSQL restarts, and a snapshot keeps the present{hint}");
+        await InPlaceRestore.RunAsync(api, cluster, target, invocation.Deadline);
+        return 0;
+    }
+
+    private static RestoreTarget Target(Invocation invocation, bool isInPlace)
+    {
+        if (!isInPlace && invocation.Has(InPlace))
+        {
+            throw PluginException.Usage("--as makes a new cluster and --in-place changes this one; choose one.");
+        }
+
+        return Targets.Where(invocation.Has).ToList() switch
+        {
+            [] when isInPlace => throw PluginException.Usage("Restore to what? Write --snapshot SNAPSHOT, --to-time TIME or --to-lsn LSN."),
+            [var first, var second, ..] => throw PluginException.Usage($"{first.Name} and {second.Name} name two targets; choose one."),
+            _ => RestoreTarget.Parse(
+                invocation.Value(Options.Snapshot), invocation.Value(Options.ToTime), invocation.Value(Options.ToLsn),
+                DateTimeOffset.UtcNow),
+        };
+    }
+}

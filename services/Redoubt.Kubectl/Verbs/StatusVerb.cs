@@ -1,0 +1,102 @@
+using System.Globalization;
+using System.Net;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+using Redoubt.Kubectl.CommandLine;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary><c>kubectl redoubt status</c>.</summary>
+internal sealed class StatusVerb : Verb
+{
+    private const int EventCount = 10;
+
+    public override string Name => "status";
+
+    public override string Summary => "List the clusters, or show one in detail.";
+
+    public override string Details => "With NAME: the storage copies, the primary and replicas, the archive and the last events.";
+
+    public override IReadOnlyList<string> Examples => ["status shop"];
+
+    public override async Task<int> RunAsync(Invocation invocation)
+    {
+        var api = await invocation.ApiAsync();
+        if (invocation.Name is null)
+        {
+            // The columns are the server's. The first request gives the same errors as every other verb.
+            await api.NamesAsync(DatabaseCluster.Plural);
+            var table = await invocation.Kubectl.CaptureAsync(["get", "dbc"], invocation.Deadline);
+            Console.Write(table.Output);
+            Console.Error.Write(table.Errors);
+            return table.ExitCode;
+        }
+
+        var cluster = await invocation.ClusterAsync();
+        string name = cluster.Name();
+        var status = cluster.Status ?? new DatabaseClusterStatus();
+        Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? cluster.Progress()}");
+        Section(Copies(status));
+        Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
+        if (status.Archive?.Time is { } archived)
+        {
+            Section($"Archived until {archived}");
+        }
+
+        if (status.Restore is { Before: { } before, Groups: null } restore)
+        {
+            Section($"Restored in place to {restore.Lsn}; the way back: kubectl redoubt restore {name} --snapshot {before}");
+        }
+
+        Section(Events(await UnlessForbiddenAsync(api.EventsAsync(name))));
+        return 0;
+    }
+
+    private static void Section(string text) => Console.WriteLine($"\n{text}");
+
+    private static string Copies(DatabaseClusterStatus status) => Table.Format(
+    [
+        ["COPY", "GROUP", "ZONE", "NODE", "STATE", "LSN"],
+        .. (status.Segments ?? []).Select(s => new[] { s.Name, Number(s.Group), s.Zone, s.Node, s.State, s.Scl }),
+    ]);
+
+    private static string Instances(DatabaseCluster cluster, IList<V1Pod> pods)
+    {
+        List<string?[]> rows = [["POSTGRESQL", "ROLE", "NODE", "STATE", "LAG MS"]];
+        if (cluster.Status?.Primary is { } primary)
+        {
+            string? node = pods.FirstOrDefault(p => p.Name() == primary)?.Spec.NodeName;
+            rows.Add([primary, "primary", node, cluster.Condition(ConditionTypes.Ready)?.Reason, null]);
+        }
+
+        rows.AddRange((cluster.Status?.ReplicaPods ?? []).Select(r => new[] { r.Name, "replica", r.Node, r.State, Number(r.LagMs) }));
+        return Table.Format(rows);
+    }
+
+    private static string Events(IList<Corev1Event> events) => Table.Format(
+    [
+        ["LAST SEEN", "TYPE", "REASON", "MESSAGE"],
+        .. events.OrderBy(LastSeen).TakeLast(EventCount).Select(e => new[]
+        {
+            LastSeen(e)?.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture), e.Type, e.Reason, e.Message,
+        }),
+    ]);
+
+    private static DateTime? LastSeen(Corev1Event e) => e.LastTimestamp ?? e.EventTime ?? e.Metadata.CreationTimestamp;
+
+    private static string? Number(long? value) => value?.ToString(CultureInfo.InvariantCulture);
+
+    private static async Task<IList<T>> UnlessForbiddenAsync<T>(Task<IList<T>> request)
+    {
+        try
+        {
+            return await request;
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            await Console.Error.WriteLineAsync(e.Message);
+            return [];
+        }
+    }
+}

@@ -1,0 +1,113 @@
+namespace Redoubt.Operator.Tests.Runtime;
+
+/// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
+public sealed class PluginUsageTests
+{
+    private const string Verbs = "status psql switchover promote snapshot restore bench logs report";
+
+    [Fact]
+    public async Task Every_help_names_the_program_and_has_an_example()
+    {
+        using var plugin = await PluginRunner.OfAsync(null);
+        string overview = await plugin.RunAsync(0);
+        Assert.Equal(overview, await plugin.RunAsync(0, "help"));
+        foreach (string verb in Verbs.Split(' '))
+        {
+            Assert.Contains($"\n  {verb} ", overview);
+            string help = await plugin.RunAsync(0, verb, "--help");
+            Assert.Contains($"\nUsage: kubectl redoubt {verb} ", help);
+            Assert.Contains($"\nExample: kubectl redoubt {verb} ", help);
+        }
+    }
+
+    [Theory]
+    [InlineData("demote demo", 2, "There is no command demote")]
+    [InlineData("status --nonsense", 2, "There is no option --nonsense")]
+    [InlineData("promote demo --as other", 2, "There is no option --as for promote")]
+    [InlineData("promote demo --force=false", 2, "--force takes no value")]
+    [InlineData("status -n", 2, "-n")]
+    [InlineData("status a b c", 2, "Too many words")]
+    [InlineData("status --timeout 0", 2, "more than zero")]
+    [InlineData("status --timeout soon", 2, "--timeout: ")]
+    [InlineData("snapshot demo a\",\"namespace\":\"other", 2, "is not a valid name")]
+    [InlineData("restore demo", 2, "Write --snapshot SNAPSHOT")]
+    [InlineData("restore demo --snapshot a\"b", 2, "is not a valid name")]
+    [InlineData("restore demo --snapshot a --snapshot b", 2, "--snapshot")]
+    [InlineData("restore demo --snapshot a --to-lsn 0/1", 2, "choose one")]
+    [InlineData("restore demo --snapshot a --as b --in-place", 2, "choose one")]
+    [InlineData("restore demo --snapshot a --as ../b", 2, "is not a valid name")]
+    [InlineData("restore demo --to-lsn 12", 2, "is not an LSN")]
+    [InlineData("restore demo --to-time 01.12.2026", 2, "--to-time: ")]
+    [InlineData("restore demo --to-time 2999-01-01", 1, "is in the future")]
+    [InlineData("status", 1, "set KUBECONFIG")]
+    [InlineData("status --kubeconfig missing", 1, "--kubeconfig")]
+    public async Task Wrong_input_gets_one_sentence(string typed, int exitCode, string said)
+    {
+        using var plugin = await PluginRunner.OfAsync(null);
+        Assert.Contains(said, await plugin.ErrorAsync(exitCode, typed.Split(' ')));
+    }
+
+    [Fact]
+    public async Task A_server_that_refuses_or_is_gone_gets_one_sentence()
+    {
+        using var plugin = await PluginRunner.OfAsync(null);
+        await using (var harness = await OperatorHarness.StartAsync(withOperator: false, withDefinition: false))
+        {
+            await File.WriteAllTextAsync(plugin.Kubeconfig, harness.Server.Kubeconfig());
+            Assert.Contains("install Redoubt's chart", await plugin.ErrorAsync(1, "status"));
+        }
+
+        await using (var harness = await OperatorHarness.StartAsync(withOperator: false))
+        {
+            await File.WriteAllTextAsync(plugin.Kubeconfig, harness.Server.Kubeconfig(token: "expired"));
+            Assert.Contains("log in again", await plugin.ErrorAsync(1, "status", "demo"));
+        }
+
+        Assert.Contains("cannot be reached", await plugin.ErrorAsync(1, "status", "demo"));
+        plugin.Kubectl = Path.Combine(plugin.Folder, "no-kubectl");
+        Assert.Contains("is not installed", await plugin.ErrorAsync(1, "status"));
+    }
+
+    [Fact]
+    [Full]
+    public async Task The_cluster_is_chosen_as_kubectl_would_and_unused_options_are_named()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        Assert.Contains("write -n", await plugin.ErrorAsync(1, "psql"));
+        harness.Apply("{}");
+        harness.Apply("{}", "second");
+        harness.Apply("{}", "elsewhere", "kube-public");
+        Assert.Equal("Which cluster? demo second", await plugin.ErrorAsync(2, "logs"));
+        Assert.Contains("There is no DatabaseCluster demo/status", await plugin.ErrorAsync(1, "status", "demo/status"));
+        string[] options = ["--kubeconfig", plugin.Kubeconfig, "--context=test", "--cache-dir", Path.Combine(plugin.Folder, "cache")];
+        string list = await plugin.RunAsync(0, ["status", "-n", "default", "-n", "kube-public", .. options]);
+        Assert.Matches(@"^NAME .*\nelsewhere\b.*\n$", list);
+        Assert.StartsWith("--force has no effect on status", await plugin.ErrorAsync(0, "status", "demo", "--force"));
+    }
+
+    [Theory]
+    [Full]
+    [InlineData("", Verbs)]
+    [InlineData("psql |", "demo")]
+    [InlineData("psql -n default |", "demo")]
+    [InlineData("psql -n kube-public |", "")]
+    [InlineData("psql -n |", "default kube-node-lease kube-public kube-system")]
+    [InlineData("psql --context |", "test")]
+    [InlineData("psql --context unknown |", "")]
+    [InlineData("psql demo |", "")]
+    [InlineData("restore demo --snapshot |", "yesterday")]
+    [InlineData("restore --snapshot yesterday |", "demo")]
+    [InlineData("psql demo --|", "--superuser --replica --namespace --context --timeout")]
+    public async Task Commands_names_and_options_are_completed(string typed, string offered)
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply("{}");
+        harness.Create(
+            "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseSnapshot, "
+            + "metadata: {name: yesterday, namespace: default}, spec: {cluster: demo}}");
+        string answer = await plugin.RunAsync(0, ["__complete", .. typed.TrimEnd('|').Split(' ')]);
+        Assert.Equal($"{offered} :4".Trim(), answer.Trim().Replace('\n', ' '));
+    }
+}

@@ -1,0 +1,147 @@
+using k8s.Models;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Tests.Chart;
+using Redoubt.TestCluster;
+using Redoubt.TestCluster.Api;
+
+namespace Redoubt.Operator.Tests.Runtime;
+
+/// <summary>What the verbs of <c>kubectl redoubt</c> ask of the operator, and what they leave behind when it does not answer.</summary>
+[Full]
+public sealed class PluginVerbTests
+{
+    private const string Volume = "0b6f5a52-7c1e-4d0a-9a55-0123456789ab";
+    private const string Archived = "objectStore: {url: 's3://backups/demo', region: here, secretName: keys}, retention: 7d";
+
+    [Fact]
+    public async Task Switchover_and_promote_go_through_the_operator_and_status_and_report_show_it()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply("{storage: {copies: 1}}");
+        await harness.ReadyAsync();
+        Assert.Contains("kubectl scale dbc demo --replicas 1", await plugin.ErrorAsync(1, "promote"));
+        harness.Apply("{storage: {copies: 1}, replicas: 2}");
+        await HasReplicasAsync();
+        Assert.Contains("choose one of demo-compute-2 (ready)", await plugin.ErrorAsync(1, "switchover", "--to", "a\"b"));
+        Assert.EndsWith("demo-compute-3 is the primary\n", await plugin.RunAsync(0, "switchover", "--to", "demo-compute-3"));
+        await HasReplicasAsync();
+        string promoted = await plugin.RunAsync(0, "promote", "demo");
+        Assert.StartsWith("demo follows no archive, so this is a switchover", promoted);
+        Assert.EndsWith("demo-compute-2 is the primary\n", promoted);
+        Assert.Equal("demo-compute-2", harness.Cluster()!.GetAnnotation(Names.PrimaryAnnotation));
+        await harness.UntilAsync(() => harness.Events("Switchover").Count > 0 && harness.Events("ReplicaPromoted").Count > 0, () => "told");
+
+        string page = await plugin.RunAsync(0, "status", "demo");
+        Assert.Matches(@"demo: \w+", page);
+        Assert.Matches("demo-storage-0 +0 +a +w1 +complete", page);
+        Assert.Matches(@"demo-compute-2 +primary +w\d", page);
+        Assert.Contains("ReplicaPromoted", page);
+
+        harness.Create("{apiVersion: v1, kind: Namespace, metadata: {name: redoubt-system}}");
+        harness.Create("""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: leads, namespace: redoubt-system, labels: {app.kubernetes.io/name: redoubt-operator}}
+            spec: {containers: [{name: operator, image: redoubt}]}
+            """);
+        harness.Server.Logs = (ns, pod, _, _) => $"log of {ns}/{pod}\n";
+        Assert.Contains("log of default/demo-storage-0", await plugin.RunAsync(0, "logs", "--storage"));
+        await plugin.RunAsync(0, "report", "demo", "report.tar.gz");
+        await Tools.RunAsync("tar", plugin.Folder, null, "-xzf", "report.tar.gz");
+        var files = Directory.GetFiles(Path.Combine(plugin.Folder, "demo-report")).ToDictionary(f => Path.GetFileName(f), File.ReadAllText);
+        Assert.Equal("log of default/demo-storage-0\n", files["demo-storage-0.log"]);
+        Assert.Equal("log of redoubt-system/leads\n", files["operator-leads.log"]);
+        string password = harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Text("data", "password")!;
+        Assert.All(files.Values, text => Assert.DoesNotContain(password, text));
+
+        Task HasReplicasAsync() => harness.UntilAsync(() => harness.Cluster()?.Status?.ReplicasReady == "2/2", () => "two replicas");
+    }
+
+    [Fact]
+    public async Task A_snapshot_is_restored_as_a_new_cluster_and_in_place()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        using var plugin = await PluginRunner.OfAsync(harness);
+        using var stop = new CancellationTokenSource();
+        var storage = InPlaceTests.KeepSnapshotsAsync(harness, stop.Token);
+        harness.Apply("{storage: {copies: 1}}");
+        await harness.ReadyAsync();
+        string volume = harness.Cluster()!.Status!.VolumeId!;
+        Assert.EndsWith("good is kept at 0/2000000\n", await plugin.RunAsync(0, "snapshot", "demo", "good"));
+        Assert.Contains("There is no DatabaseSnapshot bad", await plugin.ErrorAsync(1, "restore", "--snapshot", "bad"));
+        Assert.Contains("has no archive", await plugin.ErrorAsync(1, "restore", "--to-time", "10 minutes ago"));
+
+        Assert.Contains("trial is ready", await plugin.RunAsync(0, "restore", "--snapshot", "good", "--as", "trial"));
+        Assert.Equal(volume, harness.Cluster("trial")!.Status!.Restore!.VolumeId);
+        Assert.Equal(volume, harness.Cluster()!.Status!.VolumeId);
+        Assert.Contains("is a snapshot of demo", await plugin.ErrorAsync(1, "restore", "trial", "--snapshot", "good"));
+        Assert.Contains("trial already", await plugin.ErrorAsync(1, "restore", "demo", "--snapshot", "good", "--as", "trial"));
+        harness.Registry.Delete(harness.ClusterType, "default", "trial", new DeleteOptions());
+        await harness.UntilAsync(() => harness.Cluster("trial") is null, () => "it is gone, and its volumes are kept");
+        Assert.Contains("kubectl delete pvc", await plugin.ErrorAsync(1, "restore", "--snapshot", "good", "--as", "trial"));
+
+        string said = await plugin.RunAsync(0, "restore", "demo", "--snapshot", "good");
+        Assert.StartsWith("Restoring demo in place to snapshot good", said);
+        Assert.Contains("The way back: kubectl redoubt restore demo --snapshot demo-until-", said);
+        Assert.Equal(2, harness.Cluster()!.Status!.StorageGeneration);
+        await stop.CancelAsync();
+        await storage;
+    }
+
+    [Fact]
+    public async Task A_new_cluster_has_the_settings_of_its_source_and_only_reads_its_archive()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply($$"""
+            { {{Archived}}, paused: true, restoreTo: {id: old, lsn: 0/1}, replicas: 2, storage: {copies: 3, groups: 2},
+              postgres: {version: 18, parameters: {work_mem: 9MB} }, database: {name: shop}, tls: {hosts: [db.example.com]} }
+            """.ReplaceLineEndings(" "));
+        SetStatus(harness, "demo", $"{{volumeId: {Volume}, archive: {{lsn: 0/5, time: '2020-03-01T13:00:00Z', lagSeconds: 600}}}}");
+
+        string early = await plugin.ErrorAsync(1, "restore", "--to-time", "2020-03-01 14:03:00+01", "--as", "new", "--timeout", "6s");
+        Assert.Contains("waiting for the archive of demo to reach that time", early);
+        Assert.Null(harness.Cluster("new"));
+
+        var run = plugin.RunAsync(0, "restore", "--to-time", "2020-03-01 13:03:00.25+01", "--as", "new");
+        await harness.UntilAsync(() => harness.Cluster("new") is not null || run.IsCompleted, () => "it is created");
+        SetStatus(harness, "new", $"{{conditions: [{Ready}]}}");
+        Assert.StartsWith("Restoring demo to 2020-03-01 12:03:00.25+00 as the new cluster new", await run);
+        var spec = harness.Cluster("new")!.Spec;
+        var from = spec.Bootstrap.Restore!;
+        Assert.Equal(("s3://backups/demo", "keys"), (from.ObjectStore.Url, from.ObjectStore.SecretName));
+        Assert.Equal((Volume, "2020-03-01T12:03:00.25Z"), (from.VolumeId, from.Time));
+        Assert.Equal((18, "9MB", "shop"), (spec.Postgres.Version, spec.Postgres.Parameters!["work_mem"].GetString(), spec.Database.Name));
+        Assert.Equal((2, 3, 2, false), (spec.Replicas, spec.Storage.Copies, spec.Storage.Groups, spec.Paused));
+        Assert.All(new object?[] { spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Tls.Hosts }, Assert.Null);
+    }
+
+    [Theory]
+    [InlineData("switchover demo", "demo-compute-2 to become the primary; last status: Stuck. The request is withdrawn")]
+    [InlineData("restore demo --to-lsn 0/1A --in-place", "demo to be restored; last status: Stuck. The request is withdrawn")]
+    [InlineData("restore demo --as new", "new to be ready; last status: The operator has not reported on it yet")]
+    [InlineData("snapshot demo late", "snapshot late; last status: The operator has not reported on it yet")]
+    [InlineData("promote standby", "standby to be promoted; last status: Behind")]
+    public async Task Every_wait_ends_at_its_deadline_and_leaves_no_surprise(string typed, string awaited)
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply($"{{{Archived}, replicas: 1}}");
+        SetStatus(harness, "demo", $$"""
+            {volumeId: {{Volume}}, message: Stuck, primary: demo-compute-1, replicaPods: [{name: demo-compute-2, state: ready}]}
+            """);
+        harness.Apply("{bootstrap: {restore: {objectStore: {url: 's3://backups/demo', region: here}, follow: true}}}", "standby");
+        SetStatus(harness, "standby", $"{{message: Behind, restore: {{volumeId: {Volume}, lsn: 0/1, follows: true}}}}");
+
+        string error = await plugin.ErrorAsync(1, [.. typed.Split(' '), "--timeout=6s"]);
+        Assert.StartsWith($"Timed out after 6s (--timeout) waiting for {awaited}", error);
+        Assert.Null(harness.Cluster()!.Spec.RestoreTo);
+        Assert.Null(harness.Cluster()!.GetAnnotation(Names.PrimaryAnnotation));
+    }
+
+    private static string Ready => "{type: Ready, status: 'True', reason: Test, message: '', lastTransitionTime: '2020-03-01T13:00:00Z'}";
+
+    private static void SetStatus(OperatorHarness harness, string name, string yaml) => harness.Registry.SetStatusForTest(
+        harness.ClusterType, harness.Registry.Get(harness.ClusterType, "default", name), Yaml.Documents($"---\n{yaml}").Single());
+}
