@@ -44,6 +44,7 @@ public abstract record VolumeOrigin
     };
 
     /// <summary>A new volume, which initdb fills.</summary>
+    [SuppressMessage("Naming", "CA1711", Justification = "New is the whole name, not a suffix.")]
     [SuppressMessage("Naming", "CA1716", Justification = "Only C# uses this type.")]
     public sealed record New : VolumeOrigin;
 
