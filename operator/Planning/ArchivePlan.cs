@@ -54,6 +54,7 @@ internal static class ArchivePlan
             Lsn = ends.Min() > 0 && hasBase ? new Lsn(ends.Min()).ToString() : old?.Lsn,
             Time = reports[0].Select(a => a.LastCommit).Max()?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture) ?? old?.Time,
             LagSeconds = reports.Count == 0 ? old?.LagSeconds : reports.Max(g => g.Min(a => a.LagMs)) / 1000,
+            EstimatedRestoreSeconds = reports.SelectMany(r => r).Max(a => a.EstimatedRestoreSeconds) ?? old?.EstimatedRestoreSeconds,
         };
     }
 

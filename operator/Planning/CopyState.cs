@@ -16,8 +16,11 @@ public sealed record CopyState(
 {
     public bool IsReady => Pod is not null && Pod.IsReady();
 
-    /// <summary>Whether the process answers now.</summary>
-    public bool Answers => Pod is not null && !Pod.IsTerminating() && Report is { IsReachable: true, Storage: not null };
+    /// <summary>Whether the process answers now with its segments.</summary>
+    public bool Answers => Pod is not null && !Pod.IsTerminating() && Report is { IsReachable: true, Storage: { Seeding: null } };
+
+    /// <summary>Progress of a process that is still restoring its segments; otherwise null.</summary>
+    public SeedingReport? Seeding => Pod is not null && Report is { IsReachable: true } ? Report.Storage?.Seeding : null;
 
     /// <summary>What the segment of a group says, if the process answers.</summary>
     public SegmentReport? Segment(int group) => Answers ? Report!.Storage!.Segments.FirstOrDefault(s => s.Group == group) : null;

@@ -67,6 +67,12 @@ internal static class RestorePlan
         return true;
     }
 
+    /// <summary>Progress of the slowest copy that is still applying the source's WAL, in words; null: none is.</summary>
+    public static string? Seeding(PlanDraft draft) =>
+        draft.Copies.Where(c => c.Seeding is not null).OrderBy(c => c.Seeding!.Problem is null).ThenBy(c => c.Seeding!.Percent).FirstOrDefault() is { } slowest
+            ? $"{slowest.Name} is {slowest.Seeding!.Describe()}"
+            : null;
+
     /// <summary>How far the copying of pages is, in words; null: there is none.</summary>
     public static string? Progress(PlanDraft draft)
     {

@@ -238,7 +238,7 @@ internal static class StatusPlan
             var upgrade = draft.Activities.FirstOrDefault(a => a.StartsWith("Upgrading", StringComparison.Ordinal));
             return draft.Problems.Count > 0 ? string.Join("; ", draft.Problems.Select(p => p.Message))
                 : upgrade is not null ? "Ready; " + upgrade[..1].ToLowerInvariant() + upgrade[1..]
-                : complete < all ? $"Ready, {complete} of {all} segments complete"
+                : complete < all ? $"Ready, {complete} of {all} segments complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"
                 : RestorePlan.Progress(draft) is { } copying ? $"Ready; {copying}"
                 : draft.IsFollowing ? $"Follows {RestorePlan.SourceOf(draft)}, and is read-only until it is promoted"
                 : "Ready";
@@ -249,7 +249,7 @@ internal static class StatusPlan
             return $"Unavailable: {count} of the {draft.Shape.WriteQuorum} storage segments that a commit needs";
         }
 
-        return draft.Activities.FirstOrDefault() ?? "Creating";
+        return RestorePlan.Seeding(draft) ?? draft.Activities.FirstOrDefault() ?? "Creating";
     }
 
     /// <summary>The problem that keeps the cluster from getting on: any that blocks, or any at all while storage is short of a write quorum.</summary>

@@ -11,6 +11,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
 {
     /// <summary>After so many objects in turn that the store does not give it is taken to be away.</summary>
     private const int MostRefused = 3;
+    private const int UsualPartBytes = 2 << 20;
     private readonly HashSet<string> _checked = [];
     private int _refused;
     private long _done;
@@ -52,9 +53,11 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                     groups = manifest.Groups;
                     var wanted = manifest.Objects.Where(id => _checked.Add($"{manifest.Group}/{id}")).ToArray();
                     _total += wanted.Length;
-                    foreach (string id in wanted)
+                    var parts = ReadAhead.Default.ReadAsync(
+                        wanted.ToAsyncEnumerable(), _ => UsualPartBytes, (id, token) => archive.ReadPartAsync(manifest.Group, id, token), cancellation);
+                    await foreach (var (_, part) in parts.ConfigureAwait(false))
                     {
-                        bytes += await TryAsync(() => archive.ReadPartAsync(manifest.Group, id, cancellation), $"base {new Lsn(at)}", problems).ConfigureAwait(false);
+                        bytes += await TryAsync(() => part, $"base {new Lsn(at)}", problems).ConfigureAwait(false);
                     }
 
                     // Behind the first base; behind a later one only when the log did not get so far.
@@ -77,11 +80,11 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
 
     private async Task<(ulong End, ulong At, long Time, long Bytes)> CheckLogAsync(BaseManifest start, List<string> problems, CancellationToken cancellation)
     {
-        var pieces = new List<LogObject>();
+        var pieces = new List<ListedLog>();
         var (at, time, bytes, last) = (start.At, start.Time, 0L, start.GroupEnd);
         try
         {
-            await foreach (var piece in LogChain.FollowAsync(archive, start.Group, start.GroupEnd, cancellation).ConfigureAwait(false))
+            await foreach (var piece in LogChain.ListAsync(archive, start.Group, start.GroupEnd, cancellation).ConfigureAwait(false))
             {
                 pieces.Add(piece);
                 _total++;
@@ -92,12 +95,13 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
             problems.Add(e.Message);
         }
 
-        foreach (var piece in pieces)
+        var reads = ReadAhead.Default.ReadAsync(pieces.ToAsyncEnumerable(), p => p.Bytes, (p, token) => archive.ReadLogAsync(p.Piece, token), cancellation);
+        await foreach (var ((piece, _), reading) in reads.ConfigureAwait(false))
         {
             long read = await TryAsync(
                 async () =>
                 {
-                    var frames = await archive.ReadLogAsync(piece, cancellation).ConfigureAwait(false);
+                    var frames = await reading.ConfigureAwait(false);
                     last = Follow(frames, last, piece);
                     return frames;
                 },
@@ -107,7 +111,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
             (at, time) = (Math.Max(at, piece.At), Math.Max(time, piece.Time));
         }
 
-        return (pieces.Count == 0 ? start.GroupEnd : pieces[^1].To, at, time, bytes);
+        return (pieces.Count == 0 ? start.GroupEnd : pieces[^1].Piece.To, at, time, bytes);
     }
 
     private static ulong Follow(ReadOnlyMemory<byte> frames, ulong last, LogObject piece)

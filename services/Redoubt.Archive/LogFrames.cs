@@ -16,4 +16,24 @@ public static class LogFrames
             frames = frames[length..];
         }
     }
+
+    /// <summary>The frames that have entries between two ends of entries; the first and the last may have more.</summary>
+    /// <exception cref="LogFrameException">One is damaged.</exception>
+    public static ReadOnlyMemory<byte> Between(ReadOnlyMemory<byte> frames, ulong from, ulong to)
+    {
+        int start = 0, end = 0;
+        foreach (var bytes in Split(frames))
+        {
+            var frame = LogFrame.Checked(bytes.Span);
+            if (frame.PrevEnd.Value >= to)
+            {
+                break;
+            }
+
+            end += bytes.Length;
+            start = frame.End.Value <= from ? end : start;
+        }
+
+        return frames[start..end];
+    }
 }

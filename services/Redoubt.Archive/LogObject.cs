@@ -25,6 +25,9 @@ public readonly record struct LogObject(int Group, ulong From, ulong To, ulong A
     /// <summary>The object's name.</summary>
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{Folder(Group)}{To:x16}-{From:x16}-{At:x16}-{Time:x16}");
 
+    /// <summary>Whether this is another object that has all of a piece's log, and is complete at least as far.</summary>
+    public bool Covers(LogObject piece) => this != piece && From <= piece.From && To >= piece.To && At >= piece.At;
+
     /// <summary>Reads a name; false: it is none of these.</summary>
     public static bool TryParse(string name, out LogObject piece)
     {

@@ -123,20 +123,21 @@ public sealed class RestorePlanner(VolumeArchive archive)
         {
             ulong until = index + 1 < bases.Count ? bases[index + 1] : ulong.MaxValue;
             var start = await archive.ReadBaseAsync(bases[index], 0, cancellation).ConfigureAwait(false);
-            var pieces = new Stack<LogObject>();
-            await foreach (var piece in LogChain.FollowAsync(archive, 0, start.GroupEnd, cancellation).ConfigureAwait(false))
+            var pieces = new Stack<ListedLog>();
+            await foreach (var piece in LogChain.ListAsync(archive, 0, start.GroupEnd, cancellation).ConfigureAwait(false))
             {
                 pieces.Push(piece);
-                if (piece.To > until)
+                if (piece.Piece.To > until)
                 {
                     break;
                 }
             }
 
-            foreach (var piece in pieces)
+            var reads = ReadAhead.Default.ReadAsync(pieces.ToAsyncEnumerable(), p => p.Bytes, (p, token) => archive.ReadLogAsync(p.Piece, token), cancellation);
+            await foreach (var (_, read) in reads.ConfigureAwait(false))
             {
                 // It may have begun before the base, and other groups may not have come so far.
-                if (LastRedo(await archive.ReadLogAsync(piece, cancellation).ConfigureAwait(false), end.At) is { } redo && redo.Value >= bases[0])
+                if (LastRedo(await read.ConfigureAwait(false), end.At) is { } redo && redo.Value >= bases[0])
                 {
                     return await AtLsnAsync(redo, cancellation).ConfigureAwait(false);
                 }

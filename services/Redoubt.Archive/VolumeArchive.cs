@@ -19,20 +19,53 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     /// <summary>Stores a piece of log.</summary>
     public Task<long> PutLogAsync(LogObject piece, ReadOnlyMemory<byte> frames, CancellationToken cancellation) => PutAsync(piece.Name, frames, cancellation);
 
-    /// <summary>Log frames of a piece.</summary>
-    public Task<ReadOnlyMemory<byte>> ReadLogAsync(LogObject piece, CancellationToken cancellation) => ReadAsync(piece.Name, cancellation);
+    /// <summary>Log frames of a piece. One that was merged since it was listed is read from the object that has its log now.</summary>
+    public async Task<ReadOnlyMemory<byte>> ReadLogAsync(LogObject piece, CancellationToken cancellation)
+    {
+        if (await TryReadLogAsync(piece, cancellation).ConfigureAwait(false) is { } frames)
+        {
+            return frames;
+        }
+
+        await foreach (var other in LogAsync(piece.Group, piece.To, cancellation).Take(LogChain.Lookahead).ConfigureAwait(false))
+        {
+            if (other.Covers(piece) && await TryReadLogAsync(other, cancellation).ConfigureAwait(false) is { } merged)
+            {
+                return LogFrames.Between(merged, piece.From, piece.To).ToArray();
+            }
+        }
+
+        throw Missing(piece.Name);
+    }
+
+    /// <summary>Log frames of exactly this object; null: it is not there.</summary>
+    public async Task<ReadOnlyMemory<byte>?> TryReadLogAsync(LogObject piece, CancellationToken cancellation)
+    {
+        if (await store.GetAsync(Full(piece.Name), null, cancellation).ConfigureAwait(false) is not { } bytes)
+        {
+            return null;
+        }
+
+        return seal.Open(Full(piece.Name), bytes);
+    }
 
     /// <summary>Pieces of a group's log that end at or after a position, in the order of their ends.</summary>
-    public async IAsyncEnumerable<LogObject> LogAsync(int group, ulong from, [EnumeratorCancellation] CancellationToken cancellation)
+    public IAsyncEnumerable<LogObject> LogAsync(int group, ulong from, CancellationToken cancellation) =>
+        LogListing.ListAsync(this, group, from, cancellation).Select(listed => listed.Piece);
+
+    /// <summary>One listing of a group's log, from the name after <paramref name="after"/> on.</summary>
+    internal async IAsyncEnumerable<ListedLog> ListLogAsync(int group, string after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var found in store.ListAsync(Full(LogObject.Folder(group)), Full(LogObject.Before(group, from)), cancellation).ConfigureAwait(false))
+        await foreach (var found in store.ListAsync(Full(LogObject.Folder(group)), Full(after), cancellation).ConfigureAwait(false))
         {
             if (LogObject.TryParse(Short(found.Name), out var piece))
             {
-                yield return piece;
+                yield return new ListedLog(piece, found.Length);
             }
         }
     }
+
+    internal ArchiveException Missing(string name) => new($"{Full(name)} is missing");
 
     /// <summary>Id of an object that holds something of a base.</summary>
     public string IdOf(ReadOnlySpan<byte> contents) => seal.NameOf(contents);
@@ -118,7 +151,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     }
 
     private async Task<ReadOnlyMemory<byte>> ReadAsync(string name, CancellationToken cancellation, byte[]? spare = null) =>
-        seal.Open(Full(name), await store.GetAsync(Full(name), spare, cancellation).ConfigureAwait(false) ?? throw new ArchiveException($"{Full(name)} is missing"));
+        seal.Open(Full(name), await store.GetAsync(Full(name), spare, cancellation).ConfigureAwait(false) ?? throw Missing(name));
 
     private string Full(string name) => $"{volume}/{name}";
 

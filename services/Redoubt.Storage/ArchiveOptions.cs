@@ -16,6 +16,15 @@ public sealed record ArchiveOptions(string Url, string? KeyFile = null)
     /// <summary>After so much log, or a quarter of the volume when that is more, a new base is made: a restore applies no more than that.</summary>
     public long BaseBytes { get; init; } = 256L << 20;
 
+    /// <summary>A base is also made when a restore would read more log objects than this, after merging.</summary>
+    public long BaseObjects { get; init; } = 50_000;
+
+    /// <inheritdoc cref="LogMerger.RunLength"/>
+    public int MergeRunLength { get; init; } = LogMerger.DefaultRunLength;
+
+    /// <inheritdoc cref="LogMerger.Grace"/>
+    public TimeSpan MergeGrace { get; init; } = TimeSpan.FromMinutes(10);
+
     /// <summary>Any moment younger than this can be restored, and what only older ones need is deleted; zero: nothing is.</summary>
     public TimeSpan Retention { get; init; }
 

@@ -29,6 +29,11 @@ try
     await server.WaitForShutdownAsync();
     return 0;
 }
+catch (OperationCanceledException e) when (e.CancellationToken.IsCancellationRequested && args is not ["locate", ..])
+{
+    // Stopped during a restore.
+    return 0;
+}
 catch (ConfigurationException e)
 {
     ClosingWords.Say("redoubt-storage", e.Message);

@@ -53,6 +53,7 @@ public sealed class StorageMetrics
     private readonly Gauge _archiveLag;
     private readonly Gauge _archiveWriter;
     private readonly Counter _archivedBytes;
+    private readonly Gauge _restoreEstimate;
 
     public StorageMetrics()
     {
@@ -100,6 +101,8 @@ public sealed class StorageMetrics
         _archiveLag = factory.CreateGauge("redoubt_storage_archive_lag_seconds", "Since when there is durable log that is not in the archive.", group);
         _archiveWriter = factory.CreateGauge("redoubt_storage_archive_writer", "1: this copy writes the group's archive.", group);
         _archivedBytes = factory.CreateCounter("redoubt_storage_archived_bytes_total", "Bytes stored in the archive.", group);
+        _restoreEstimate = factory.CreateGauge(
+            "redoubt_storage_archive_restore_estimate_seconds", "Estimated time until a restore to the end of the archive answers queries; only from the copy that writes it.", group);
         _connections = factory.CreateGauge("redoubt_storage_connections", "Connections of peers that have said who they are.");
     }
 
@@ -244,6 +247,19 @@ public sealed class StorageMetrics
         }
 
         public void Archived(long bytes) => m._archivedBytes.WithLabels(group).Inc(bytes);
+
+        /// <summary>Seconds that a restore would take; null: this copy does not know.</summary>
+        public void RestoreEstimate(double? seconds)
+        {
+            if (seconds is { } known)
+            {
+                m._restoreEstimate.WithLabels(group).Set(known);
+            }
+            else
+            {
+                m._restoreEstimate.RemoveLabelled(group);
+            }
+        }
 
         public void ScrubbedLog(long bytes) => _scrubbedLog.Inc(bytes);
 

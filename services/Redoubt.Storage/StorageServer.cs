@@ -60,6 +60,7 @@ public sealed class StorageServer : IAsyncDisposable
     /// <exception cref="ConfigurationException">The configuration does not fit the volume.</exception>
     /// <exception cref="LogFiles.LogFormatException">The data directory cannot be used.</exception>
     /// <exception cref="IOException">A port is in use, or the disk fails.</exception>
+    /// <exception cref="OperationCanceledException">The process was asked to stop during a restore, which resumes at the next start.</exception>
     public static async Task<StorageServer> StartAsync(StorageOptions options, CancellationToken cancellation = default)
     {
         // Nothing but what is named here: the usual builders read appsettings.json and watch the working directory, with all below it, for changes.
@@ -140,6 +141,7 @@ public sealed class StorageServer : IAsyncDisposable
 
         RestoreSource? source = null;
         SegmentHost? host = null;
+        SeedingServer? seeding = null;
         builder.Services.AddSingleton(_ => host!);
         var app = builder.Build();
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Storage");
@@ -156,10 +158,12 @@ public sealed class StorageServer : IAsyncDisposable
 
         try
         {
-            if (options.RestoreFile is { } restore && (source = RestoreSource.Open(restore, options, drills)) is not null)
+            if (options.RestoreFile is { } restore && (source = RestoreSource.Open(restore, options, drills)) is not null && Seeding.IsNeeded(options))
             {
+                var progress = new SeedingProgress(options.Shape.Groups);
+                seeding = await SeedingServer.StartAsync(options, progress, metrics, cancellation).ConfigureAwait(false);
                 using var cache = new RocksCache(8 << 20);
-                await Seeding.PrepareAsync(options, source, cache, logger, cancellation).ConfigureAwait(false);
+                await Seeding.PrepareAsync(options, source, cache, progress, logger, seeding.Stopping).ConfigureAwait(false);
             }
 
             host = new SegmentHost(options, source, metrics, drills, logger);
@@ -169,6 +173,11 @@ public sealed class StorageServer : IAsyncDisposable
             app.MapGrpcService<SegmentGrpcService>();
             app.MapGrpcService<SnapshotGrpcService>();
             StatusEndpoints.Map(app, host, metrics, options, logger);
+            if (seeding is not null)
+            {
+                await seeding.HandOverAsync().ConfigureAwait(false);
+            }
+
             await app.StartAsync(cancellation).ConfigureAwait(false);
         }
         catch
@@ -177,6 +186,13 @@ public sealed class StorageServer : IAsyncDisposable
             source?.Dispose();
             await app.DisposeAsync().ConfigureAwait(false);
             throw;
+        }
+        finally
+        {
+            if (seeding is not null)
+            {
+                await seeding.DisposeAsync().ConfigureAwait(false);
+            }
         }
 
         app.Lifetime.ApplicationStopping.Register(host.DropStreams);

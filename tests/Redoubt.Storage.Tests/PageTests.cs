@@ -557,7 +557,7 @@ public sealed partial class PageTests
         return new GetPagesRequest { Segment = volume.Id(), Epoch = writer.Epoch, ReadPoint = at, CompleteAt = at, Keys = ByteString.CopyFrom(bytes) };
     }
 
-    private static async Task<byte[]?> ReadAsync(TestVolume volume, int index, TestWriter writer, ulong at, PageKey key)
+    internal static async Task<byte[]?> ReadAsync(TestVolume volume, int index, TestWriter writer, ulong at, PageKey key)
     {
         await writer.TellDurableAsync(index, at);
         var request = Request(volume, writer, at, key);

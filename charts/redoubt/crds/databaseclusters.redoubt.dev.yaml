@@ -1415,6 +1415,10 @@ spec:
                       description: For how long there has been a commit that is not in it.
                       type: integer
                       format: int64
+                    estimatedRestoreSeconds:
+                      description: Estimated time until a restore to the end of the archive answers queries.
+                      type: integer
+                      format: int64
                 restore:
                   description: What the cluster was made from, or put back to.
                   type: object

@@ -57,7 +57,7 @@ public sealed class FolderStore(string root) : IObjectStore
     public async IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await Task.Yield();
-        foreach (var found in Files(prefix).Where(f => string.CompareOrdinal(f.Name, after) > 0))
+        foreach (var found in Files(prefix, after))
         {
             cancellation.ThrowIfCancellationRequested();
             yield return found;
@@ -93,13 +93,14 @@ public sealed class FolderStore(string root) : IObjectStore
         // Nothing is open.
     }
 
-    private List<StoredObject> Files(string prefix)
+    private List<StoredObject> Files(string prefix, string after)
     {
         string folder = Path.Combine(root, prefix.Contains('/', StringComparison.Ordinal) ? prefix[..prefix.LastIndexOf('/')] : "");
         return Listed(folder, () => new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)
             .Where(f => !f.Name.EndsWith(Unfinished, StringComparison.Ordinal))
-            .Select(f => new StoredObject(Path.GetRelativePath(root, f.FullName), f.Length, f.LastWriteTimeUtc))
-            .Where(f => f.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(f => (Name: Path.GetRelativePath(root, f.FullName), File: f))
+            .Where(f => f.Name.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(f.Name, after) > 0 && f.File.Exists)
+            .Select(f => new StoredObject(f.Name, f.File.Length, f.File.LastWriteTimeUtc))
             .OrderBy(f => f.Name, StringComparer.Ordinal)
             .ToList());
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Archive;
 using Redoubt.Cli.Archives;
+using Redoubt.Cli.Bench.Archiving;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Cli.Bench;
@@ -22,12 +23,52 @@ internal static class ArchiveBench
     private const ulong LogWithoutBase = 256 << 20;
     private static readonly TimeSpan LeadIn = TimeSpan.FromSeconds(2);
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
+    public static async Task<BenchReport> RunAsync(BenchOptions options, ArchiveBenchOptions own, CancellationToken cancellation)
+    {
+        var report = new BenchReport("archive");
+        foreach (string part in own.Part is null ? ArchiveBenchOptions.Parts : [own.Part])
+        {
+            await (part switch
+            {
+                ArchiveBenchOptions.Commits => SmallCommitsBench.RunAsync(options, own, report, cancellation),
+                ArchiveBenchOptions.Load => BulkLoadBench.RunAsync(options, own, report, cancellation),
+                ArchiveBenchOptions.Requests => RequestsBench.RunAsync(options, own, report, cancellation),
+                _ => CostAsync(options, report, cancellation),
+            });
+        }
+
+        return report;
+    }
+
+    /// <summary>Loads rows that fill so many bytes of pages into the new table <c>load</c>.</summary>
+    public static async Task LoadAsync(BenchOptions options, BenchCluster cluster, long bytes, CancellationToken cancellation)
+    {
+        options.Say($"loading {bytes >> 20} MiB");
+        await BenchSql.ExecuteAsync(cluster.ConnectionString, CopyRows.Table, cancellation);
+        await CopyRows.SendAsync(cluster.ConnectionString, bytes / PageBytes * CopyBytesInPage, cancellation);
+    }
+
+    /// <summary>Waits until all that a cluster has logged can be restored.</summary>
+    public static async Task CaughtUpAsync(VolumeArchive archive, BenchCluster cluster, CancellationToken cancellation)
+    {
+        var (planner, clock) = (new RestorePlanner(archive), Stopwatch.StartNew());
+        ulong end = (ulong)await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation);
+        while ((await planner.CompleteBasesAsync(cancellation)).Count == 0 || (await planner.EndAsync(cancellation)).At + LongestPageHeader < end)
+        {
+            if (clock.Elapsed > TimeSpan.FromMinutes(30))
+            {
+                throw new CliException("The log was not archived within half an hour.");
+            }
+
+            await Task.Delay(200, cancellation);
+        }
+    }
+
+    private static async Task CostAsync(BenchOptions options, BenchReport report, CancellationToken cancellation)
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-bench-archive-").FullName, url = $"file://{folder}";
         try
         {
-            var report = new BenchReport("archive");
             await using (var archived = await BenchCluster.StartAsync(options, cancellation, archive: url))
             {
                 await CompareAsync(options, url, archived, report, cancellation);
@@ -35,7 +76,6 @@ internal static class ArchiveBench
             }
 
             await RestoreAsync(options, url, folder, report, cancellation);
-            return report;
         }
         finally
         {
@@ -75,7 +115,7 @@ internal static class ArchiveBench
                 {
                     runs.Add((began + LeadIn, DateTimeOffset.UtcNow));
                     log += await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation) - before;
-                    await ArchivedAsync(archive, await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation), cancellation);
+                    await CaughtUpAsync(archive.Archive, cluster, cancellation);
                 }
             }
         }
@@ -98,13 +138,11 @@ internal static class ArchiveBench
         long missing = ((long)options.MiB[0] << 20) - await SizeAsync(archived, cancellation);
         if (missing > 0)
         {
-            options.Say($"loading {missing >> 20} MiB more");
-            await BenchSql.ExecuteAsync(archived.ConnectionString, CopyRows.Table, cancellation);
-            await CopyRows.SendAsync(archived.ConnectionString, missing / PageBytes * CopyBytesInPage, cancellation);
+            await LoadAsync(options, archived, missing, cancellation);
         }
 
         using var archive = await ArchiveLocator.OpenAsync(url, null, archived.Volume, cancellation);
-        await ArchivedAsync(archive, await BenchSql.LogEndAsync(archived.ConnectionString, cancellation), cancellation);
+        await CaughtUpAsync(archive.Archive, archived, cancellation);
 
         // A backup as it is found when it is needed: a base follows a load as soon as the volume rests.
         options.Say("waiting for the base that follows");
@@ -149,21 +187,6 @@ internal static class ArchiveBench
         report.Add("pages restored, all copies together", "MB/s", arrived / whole, copied, "the archive's objects copied to this disk, durably");
         report.Notes.Add(
             $"The restored cluster has {megabytes:0} MB, {options.Copies} times, which take {arrived:0} MB on the disk; {log / 1e6:0} MB of log behind the base were applied before it answered. MB are 10^6 bytes; the time has the start of all processes in it.");
-    }
-
-    /// <summary>Waits until all log up to a position is archived.</summary>
-    private static async Task ArchivedAsync(ArchiveLocator archive, long end, CancellationToken cancellation)
-    {
-        var clock = Stopwatch.StartNew();
-        while ((await PiecesAsync(archive, cancellation)) is var pieces && (pieces.Count == 0 || pieces[^1].Piece.At + LongestPageHeader < (ulong)end))
-        {
-            if (clock.Elapsed > TimeSpan.FromMinutes(30))
-            {
-                throw new CliException("The log was not archived within half an hour.");
-            }
-
-            await Task.Delay(200, cancellation);
-        }
     }
 
     private static async Task<IReadOnlyList<(LogObject Piece, DateTimeOffset Written, long Length)>> PiecesAsync(ArchiveLocator archive, CancellationToken cancellation) =>

@@ -46,12 +46,13 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         return StartAsync(spec, ClusterPaths.Of(spec.Name, null), options.Say, cancellation);
     }
 
-    /// <summary>Makes one of all that is in an archive, and waits until it is ready; pages are copied still.</summary>
-    public static async Task<BenchCluster> RestoreAsync(BenchOptions options, string url, CancellationToken cancellation)
+    /// <summary>Makes one of an archive, by default of all that is in it, and waits until it is ready; pages are copied still.</summary>
+    public static async Task<BenchCluster> RestoreAsync(
+        BenchOptions options, string url, CancellationToken cancellation, RestorePoint? point = null, bool follows = false)
     {
         using var archive = await ArchiveLocator.OpenAsync(url, null, null, cancellation);
-        var point = await archive.AskAsync(a => new RestorePlanner(a).EndAsync(cancellation));
-        var spec = ArchiveRestore.Of(SpecOf(options, "-restored"), archive, point, follows: false);
+        point ??= await archive.AskAsync(a => new RestorePlanner(a).EndAsync(cancellation));
+        var spec = ArchiveRestore.Of(SpecOf(options, "-restored"), archive, point, follows);
         var paths = ClusterPaths.Of(spec.Name, null);
         ArchiveRestore.Write(paths, spec, archive, point);
         return await StartAsync(spec, paths, options.Say, cancellation);
@@ -225,9 +226,15 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     private static async Task<ClusterStatus> ReadyAsync(Supervisor supervisor, ClusterPaths paths, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
+        var restore = new SeedingWatch();
         while (clock.Elapsed < TimeSpan.FromMinutes(2))
         {
             var status = await supervisor.StatusAsync();
+            if (restore.HasAdvanced(status))
+            {
+                clock.Restart();
+            }
+
             if (status.Phase == ClusterPhases.Ready)
             {
                 return status;

@@ -20,7 +20,11 @@ internal static class ArchiveCommand
     /// <summary>What an archive holds, as JSON says it.</summary>
     /// <param name="LagMs">Since when there is log that is not in it; null: the cluster does not run.</param>
     /// <param name="Problem">Why it does not get on; null: it does.</param>
-    private sealed record Shown(string Url, string Volume, int Bases, string? From, string? To, string? LastCommit, long? LagMs, string? Writer, string? Problem);
+    private sealed record Shown(string Url, string Volume, int Bases, string? From, string? To, string? LastCommit, long? LagMs, string? Writer, string? Problem)
+    {
+        /// <summary>Until a restore to the end answers queries; null: there is no base.</summary>
+        public long? EstimatedRestoreSeconds { get; init; }
+    }
 
     private static Command Status()
     {
@@ -43,7 +47,10 @@ internal static class ArchiveCommand
                     end is null or { Time: 0 } ? null : RestoreCommand.Show(end.Time),
                     live.Count == 0 ? null : live.Where(s => s.Archive!.IsWriter).Select(s => s.Archive!.LagMs).DefaultIfEmpty(0).Max(),
                     live.Count == 0 ? null : string.Join(", ", live.Where(s => s.Archive!.IsWriter).Select(s => s.Name).Distinct()),
-                    problem);
+                    problem)
+                {
+                    EstimatedRestoreSeconds = end is null ? null : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation)).WholeSeconds,
+                };
             });
             if (parsed.GetValue(output) == "json")
             {
@@ -53,6 +60,11 @@ internal static class ArchiveCommand
 
             Console.WriteLine($"{shown.Url}, volume {shown.Volume}");
             Console.WriteLine(shown.From is null ? "No whole base yet: nothing can be restored." : $"Any moment from {shown.From} to {shown.To} can be restored; newest transaction {shown.LastCommit ?? "before that"}; {shown.Bases} base(s).");
+            if (shown.EstimatedRestoreSeconds is { } seconds)
+            {
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"A restore to the end would answer after about {seconds} s."));
+            }
+
             if (shown.LagMs is { } lag)
             {
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Written by {shown.Writer}, {lag / 1000.0:0.0} s behind.{(shown.Problem is null ? "" : $" It does not get on: {shown.Problem}")}"));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Bench;
+using Redoubt.Cli.Bench.Archiving;
 using Redoubt.Verify;
 
 namespace Redoubt.Cli.Commands;
@@ -107,9 +108,20 @@ internal static class BenchCommand
         var (seconds, scale) = (Seconds(30), Scale(50));
         var mib = new Option<int>("--mb") { Description = "MiB that the restored cluster has, at least.", DefaultValueFactory = _ => 1024 };
         mib.Within(1, MostMiB);
-        const string does = "What the archive costs the clients, and how far it is behind; then a cluster is made of it alone: how long until it answers, and until it is whole.";
-        return Make("archive", does, "archive --seconds 30 --copies 3", [seconds, scale, mib], (options, parsed, cancellation) =>
-            ArchiveBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), MiB = [parsed.GetValue(mib)] }, cancellation));
+        var part = new Option<string?>("--part")
+        {
+            Description = "Only one part. cost: throughput, lag, and a restore right after a base backup; commits: a restore after many small commits; "
+                + "load: a restore soon after a bulk load of --mb; requests: requests a month.",
+        };
+        part.AcceptOnlyFromAmong(ArchiveBenchOptions.Parts);
+        var objects = new Option<int>("--objects") { Description = "Small commits after the base backup, a log object each.", DefaultValueFactory = _ => 86_400 }.Within(1, 500_000);
+        var latency = new Option<int>("--latency-ms") { Description = "Of each request to the store, in the parts commits and requests.", DefaultValueFactory = _ => 30 }.Within(0, 2000);
+        var rest = new Option<int>("--after-load") { Description = "Seconds from the end of the bulk load to the restore.", DefaultValueFactory = _ => 60 }.Within(0, 3600);
+        const string does = "What the archive costs the clients and in requests, how far it is behind, and how long a restore takes.";
+        return Make("archive", does, "archive --seconds 30 --copies 3", [seconds, scale, mib, part, objects, latency, rest], (options, parsed, cancellation) => ArchiveBench.RunAsync(
+            options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), MiB = [parsed.GetValue(mib)] },
+            new ArchiveBenchOptions(parsed.GetValue(part), parsed.GetValue(objects), TimeSpan.FromMilliseconds(parsed.GetValue(latency)), TimeSpan.FromSeconds(parsed.GetValue(rest))),
+            cancellation));
     }
 
     private static Command Replica()

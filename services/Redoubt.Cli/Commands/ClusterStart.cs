@@ -12,6 +12,9 @@ namespace Redoubt.Cli.Commands;
 internal static class ClusterStart
 {
     private static readonly TimeSpan DegradedTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(5);
+
+    /// <summary>Counted from the last progress of a restore.</summary>
     private static readonly TimeSpan ReadyDeadline = TimeSpan.FromMinutes(3);
 
     /// <summary>Starts a cluster that does not run, and waits until it is ready.</summary>
@@ -115,10 +118,16 @@ internal static class ClusterStart
         Func<Task<ClusterStatus?>> read, Func<string?> complaint, string remedy, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
+        var (quiet, pause) = (Stopwatch.StartNew(), TimeSpan.FromSeconds(1));
+        var restore = new SeedingWatch();
         string? said = null;
         while (clock.Elapsed < ReadyDeadline)
         {
             var status = await read();
+            if (status is not null && restore.HasAdvanced(status))
+            {
+                clock.Restart();
+            }
 
             // All processes; after a while, or when the others cannot start, those that there are.
             if (status is { Phase: ClusterPhases.Ready }
@@ -137,9 +146,11 @@ internal static class ClusterStart
                 throw new CliException(words);
             }
 
-            if (status?.Message is { } message && message != said && clock.Elapsed > TimeSpan.FromSeconds(1))
+            if (status?.Message is { } message && message != said && quiet.Elapsed > pause)
             {
                 Console.WriteLine($"  {said = message}");
+                quiet.Restart();
+                pause = status.Processes.Any(p => p.Seeding is not null) ? ProgressEvery : TimeSpan.Zero;
             }
 
             if (status is null)

@@ -63,7 +63,7 @@ public sealed record ClusterStatus
     public sealed record Segment(uint Group, string Scl, string AppliedLsn, string State, string? Message, HydrationReport? Hydrating = null, ArchiveState? Archive = null);
 
     /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, and why it does not get on.</summary>
-    public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem);
+    public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem, long? EstimatedRestoreSeconds = null);
 
     /// <summary>One process.</summary>
     public sealed record Member
@@ -121,6 +121,9 @@ public sealed record ClusterStatus
 
         /// <summary>What storage holds.</summary>
         public IReadOnlyList<Segment>? Segments { get; init; }
+
+        /// <summary>Progress of storage in the state <c>restoring</c>.</summary>
+        public SeedingReport? Seeding { get; init; }
 
         /// <summary>Room on the disk of storage.</summary>
         public DiskReport? Disk { get; init; }

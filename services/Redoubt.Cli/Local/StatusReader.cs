@@ -31,9 +31,9 @@ internal sealed class StatusReader : IDisposable
 
     /// <summary>
     /// The cluster while it starts, with as little asked as can be, because every request costs the start: compute, and storage only when compute is
-    /// ready without all copies or a process cannot start.
+    /// ready without all copies, a process cannot start, or the progress of a restore is wanted.
     /// </summary>
-    public async Task<ClusterStatus> ReadStartingAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port)
+    public async Task<ClusterStatus> ReadStartingAsync(ClusterSpec spec, IReadOnlyList<ManagedProcess> processes, IReadOnlyList<ManagedProcess> replicas, int port, bool asksProgress)
     {
         var compute = await ObserveAsync(processes[^1]);
         bool ready = compute.Compute?.State == ProcessStates.Ready;
@@ -44,7 +44,7 @@ internal sealed class StatusReader : IDisposable
 
         var storage = await Task.WhenAll(processes.SkipLast(1).Select(async process =>
             ready ? new Observation(process, new StorageReport { State = ProcessStates.Ready })
-            : process.Problem is null ? new Observation(process)
+            : process.Problem is null && (spec.RestoredFrom is null || !asksProgress) ? new Observation(process)
             : await ObserveAsync(process)));
         return Assemble(spec, port, [.. storage, compute]);
     }
@@ -186,7 +186,7 @@ internal sealed class StatusReader : IDisposable
             Pid = process.Pid,
             PostgresPid = compute is { PostgresPid: > 0 } ? compute.PostgresPid : null,
             State = state,
-            Message = Text(compute?.Message) ?? failure ?? problem
+            Message = Text(compute?.Message) ?? failure ?? problem ?? storage?.Seeding?.Describe()
                 ?? Text(storage?.Segments.FirstOrDefault(s => s.State == SegmentStates.Failed)?.Message),
             Restarts = process.Restarts,
             DataDir = process.Is.DataDir,
@@ -199,6 +199,7 @@ internal sealed class StatusReader : IDisposable
             Metrics = $"http://{process.Is.Http}/metrics",
             Endpoint = process.Is.Endpoint,
             Segments = process.Is.Role != ProcessRoles.Storage ? null : [.. (storage?.Segments ?? []).Select(s => DescribeSegment(process.Is.Name, s, cutOff))],
+            Seeding = storage?.Seeding,
             Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
@@ -216,7 +217,7 @@ internal sealed class StatusReader : IDisposable
         return new ClusterStatus.Segment(
             (uint)segment.Group, segment.Scl ?? "0/0", segment.AppliedLsn ?? "0/0", unheard ? SegmentStates.Behind : state, unheard ? Unreached : Text(segment.Message),
             segment.Hydrating,
-            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem)) : null);
+            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds) : null);
     }
 
     /// <summary>The copies that a ready compute has no stream to.</summary>

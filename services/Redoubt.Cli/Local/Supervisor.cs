@@ -108,8 +108,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
         var clock = Stopwatch.StartNew();
         while (true)
         {
-            var status = WithPorts(await _status.ReadStartingAsync(_spec, _processes, Replicas, _port));
-            if (status.Phase is ClusterPhases.Ready or ClusterPhases.Failed || clock.Elapsed > StartingPatience)
+            bool isLast = clock.Elapsed > StartingPatience;
+            var status = WithPorts(await _status.ReadStartingAsync(_spec, _processes, Replicas, _port, asksProgress: isLast));
+            if (status.Phase is ClusterPhases.Ready or ClusterPhases.Failed || isLast)
             {
                 return status;
             }

@@ -128,11 +128,13 @@ internal sealed class ArchiveFollower(
 
     private async Task CopyAsync(ArchivedLog log, VolumeWriter writer, Lsn at, CancellationToken stop)
     {
+        long active = Stopwatch.GetTimestamp();
         while (true)
         {
             long looked = Environment.TickCount64;
             await foreach (var entries in log.ReadAsync(stop).ConfigureAwait(false))
             {
+                active = Stopwatch.GetTimestamp();
                 int bytes = 0;
                 foreach (var entry in entries)
                 {
@@ -153,7 +155,7 @@ internal sealed class ArchiveFollower(
 
             await writer.WhenDurableAsync(at).WaitAsync(stop).ConfigureAwait(false);
             _progress.Complete(looked);
-            await Task.Delay(LookEvery, stop).ConfigureAwait(false);
+            await Task.Delay(ListingPace.After(Stopwatch.GetElapsedTime(active)), stop).ConfigureAwait(false);
         }
     }
 }

@@ -23,10 +23,12 @@ internal sealed class ArchivedLog(VolumeArchive archive, RecoveredEnd end)
     /// <exception cref="LogFrameException">Log is damaged.</exception>
     public async IAsyncEnumerable<List<TailEntry>> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        IAsyncEnumerator<LogObject>?[] pieces = [.. _read.Select((from, group) => LogChain.FollowAsync(archive, group, from, cancellationToken).GetAsyncEnumerator(cancellationToken))];
+        var ahead = ReadAhead.Default.SharedBy(_read.Length);
+        IAsyncEnumerator<(LogObject Piece, ReadOnlyMemory<byte> Frames)>?[] pieces =
+            [.. _read.Select((from, group) => LogReader.ReadAsync(archive, group, from, ulong.MaxValue, ahead, cancellationToken).GetAsyncEnumerator(cancellationToken))];
         try
         {
-            // What is furthest behind holds up the others, and comes next: so hardly more than a piece of each group is in memory.
+            // What is furthest behind holds up the others, and comes next: so little more than what is read ahead is in memory.
             while (Enumerable.Range(0, pieces.Length).Where(g => pieces[g] is not null).OrderBy(g => _read[g]).Select(g => (int?)g).FirstOrDefault() is { } group)
             {
                 if (!await pieces[group]!.MoveNextAsync().ConfigureAwait(false))
@@ -36,7 +38,7 @@ internal sealed class ArchivedLog(VolumeArchive archive, RecoveredEnd end)
                     continue;
                 }
 
-                Take(group, await archive.ReadLogAsync(pieces[group]!.Current, cancellationToken).ConfigureAwait(false));
+                Take(group, pieces[group]!.Current.Frames);
                 var ready = new List<TailEntry>();
                 while (Next() is { } entry)
                 {
@@ -52,7 +54,7 @@ internal sealed class ArchivedLog(VolumeArchive archive, RecoveredEnd end)
         }
         finally
         {
-            foreach (var rest in pieces.OfType<IAsyncEnumerator<LogObject>>())
+            foreach (var rest in pieces.OfType<IAsyncDisposable>())
             {
                 await rest.DisposeAsync().ConfigureAwait(false);
             }

@@ -13,4 +13,7 @@ public sealed class ArchiveStatus
 
     /// <summary>For how long there has been a commit that is not in it.</summary>
     [JsonPropertyName("lagSeconds")] public long? LagSeconds { get; set; }
+
+    /// <summary>Estimated time until a restore to the end of the archive answers queries.</summary>
+    [JsonPropertyName("estimatedRestoreSeconds")] public long? EstimatedRestoreSeconds { get; set; }
 }

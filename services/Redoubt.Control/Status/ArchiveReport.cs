@@ -24,6 +24,9 @@ public sealed record ArchiveReport
     /// <summary>LSN of the newest base backup, without which nothing can be restored.</summary>
     public string? Base { get; init; }
 
+    /// <summary>Estimated seconds until a restore to the end of the archive answers queries; null when it is not known.</summary>
+    public long? EstimatedRestoreSeconds { get; init; }
+
     /// <summary>Why archiving is stalled; null when it is not.</summary>
     public string? Problem { get; init; }
 }

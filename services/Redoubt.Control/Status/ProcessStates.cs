@@ -15,6 +15,9 @@ public static class ProcessStates
     /// <summary>The compute runs initdb for a new volume.</summary>
     public const string Importing = "importing";
 
+    /// <summary>Storage applies the WAL of an archive, or reads a snapshot, before it serves.</summary>
+    public const string Restoring = "restoring";
+
     /// <summary>The process serves.</summary>
     public const string Ready = "ready";
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Status;
 
 /// <summary>The <c>/status</c> document of a storage process. A member that its release does not have is null or 0.</summary>
@@ -20,4 +22,8 @@ public sealed record StorageReport
 
     /// <summary>Free space on its disk.</summary>
     public DiskReport? Disk { get; init; }
+
+    /// <summary>Progress while the state is <see cref="ProcessStates.Restoring"/>; otherwise null, and left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SeedingReport? Seeding { get; init; }
 }

@@ -42,7 +42,7 @@ internal sealed class Archived
         _groups = new (ulong, ulong, TimeSpan)[shape.Groups];
         _seen = new VolumeArchive(_store.Open(), new ObjectSeal(), Volume);
         _store.Storing = Store;
-        Options = new ArchiveOptions("file:///archive") { BaseBytes = 2 << 10, Retention = random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(20) };
+        Options = new ArchiveOptions("file:///archive") { BaseBytes = 2 << 10, MergeRunLength = 3, MergeGrace = TimeSpan.FromSeconds(2), Retention = random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(20) };
     }
 
     /// <summary>How it is written: bases soon, and in some schedules what is old goes.</summary>
@@ -108,7 +108,7 @@ internal sealed class Archived
                 }
             }
 
-            await foreach (var frame in pages.LogAsync(default).ConfigureAwait(false))
+            await foreach (var frame in pages.LogAsync(0, default).ConfigureAwait(false))
             {
                 foreach (var entry in LogFrame.Checked(frame.Span).Entries)
                 {

@@ -27,6 +27,7 @@ internal sealed class GroupCopy
     private readonly LogForPeers _logForPeers;
     private readonly LogArchiver? _archive;
     private readonly BaseArchiver? _bases;
+    private readonly LogBacklog? _backlog;
     private readonly SimulatedTime _time;
     private readonly ILogger _logger;
     private LogPlace _scrubAt;
@@ -60,6 +61,7 @@ internal sealed class GroupCopy
             _archive = new LogArchiver(context, Ledger, set, archive, archiving!);
             var snapshots = new SnapshotMaker(options.Volume, options.Shape, [.. set.All.Append(self).OrderBy(p => p.Index)], clock);
             _bases = new BaseArchiver(context, Ledger, () => default, new ModelPinnedPages(Ledger, Pages), snapshots, _archive, archive, archiving!);
+            _backlog = new LogBacklog(context, () => _archive.State with { Base = _bases.Newest }, archive, archiving!);
         }
 
         Ledger.OpenLog();
@@ -75,7 +77,8 @@ internal sealed class GroupCopy
     public Task RunGossipAsync(CancellationToken cancellation) => _sync.RunAsync(cancellation);
 
     /// <summary>Archives, or leaves it to another copy, until the process ends.</summary>
-    public Task RunArchiveAsync(CancellationToken cancellation) => _archive?.RunAsync(cancellation) ?? Task.CompletedTask;
+    public Task RunArchiveAsync(CancellationToken cancellation) =>
+        _archive is null ? Task.CompletedTask : Task.WhenAll(_archive.RunAsync(cancellation), _backlog!.RunAsync(cancellation));
 
     /// <summary>Writes bases until the process ends.</summary>
     public void RunBases(CancellationToken cancellation) => _time.After(_pause, () =>

@@ -44,6 +44,9 @@ internal sealed class BaseArchiver(
     /// <summary>LSN of the newest base; 0: none is known.</summary>
     public ulong Newest => Volatile.Read(ref _newest)?.At ?? 0;
 
+    /// <summary>Log objects that a restore from the newest base would read.</summary>
+    public Func<long> LogObjects { get; init; } = () => 0;
+
     /// <summary>Goes on until cancelled; on a thread of its own. Once there is a base it is behind everything else: before, nothing can be restored.</summary>
     /// <param name="nice">Of the thread from then on.</param>
     /// <param name="cancellation">Ends it.</param>
@@ -169,6 +172,11 @@ internal sealed class BaseArchiver(
         // Log that is small beside the volume is cheaper to keep than another base; not when it has changed few pages, each a good part, and nobody waits for the disk.
         ulong at = ledger.Durable().At, since = at - Math.Min(at, Newest);
         _rest = at > _rest.End + LogAtRest ? (at, 0) : (_rest.End, _rest.Turns + 1);
+        if (context.Group == 0 && since > 0 && LogObjects() > options.BaseObjects)
+        {
+            return true;
+        }
+
         var (bytes, rows) = pages();
         bool isOld = options.Retention > TimeSpan.Zero && context.Time.GetUtcNow() - _newest?.Made > options.Retention / BasesInRetention;
         bool isCheap = _rest.Turns >= TurnsAtRest && (ulong)(rows - _rowsBefore ?? long.MaxValue / PageRedo.PageSize) * PageRedo.PageSize < since * MostForLog;

@@ -11,22 +11,27 @@ internal sealed class SegmentArchive
 {
     private readonly LogArchiver _log;
     private readonly BaseArchiver _bases;
+    private readonly LogBacklog _backlog;
 
     public SegmentArchive(
         SegmentContext context, SegmentLedger ledger, Func<(long Bytes, long RowsWritten)> pages, PeerSet peers, IPinnedPages pinned, SnapshotMaker snapshots, VolumeArchive archive, ArchiveOptions options)
     {
         _log = new LogArchiver(context, ledger, peers, archive, options);
-        _bases = new BaseArchiver(context, ledger, pages, pinned, snapshots, _log, archive, options);
+        _bases = new BaseArchiver(context, ledger, pages, pinned, snapshots, _log, archive, options) { LogObjects = () => Estimate?.Objects ?? 0 };
+        _backlog = new LogBacklog(context, () => State, archive, options);
     }
 
     /// <summary>How it is.</summary>
     public ArchiveState State => _log.State with { Base = _bases.Newest };
 
+    /// <inheritdoc cref="LogBacklog.Estimate"/>
+    public RestoreEstimate? Estimate => _backlog.Estimate;
+
     /// <inheritdoc cref="LogArchiver.Works"/>
     public bool Works => _log.Works;
 
     /// <inheritdoc cref="LogArchiver.RunAsync"/>
-    public Task RunLogAsync(CancellationToken cancellation) => _log.RunAsync(cancellation);
+    public Task RunLogAsync(CancellationToken cancellation) => Task.WhenAll(_log.RunAsync(cancellation), _backlog.RunAsync(cancellation));
 
     /// <inheritdoc cref="BaseArchiver.Run"/>
     public void RunBases(int nice, CancellationToken cancellation) => _bases.Run(nice, cancellation);

@@ -5,6 +5,7 @@ using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
@@ -24,16 +25,29 @@ internal static class StatusEndpoints
                 : Results.Text($"group {failed.Segment.Group}: {failed.Message}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
         });
         app.MapGet("/status", () => Results.Json(StatusOf(host), StatusJson.Storage));
-        app.MapGet("/metrics", async context =>
-        {
-            context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-            await metrics.Registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
-        });
+        MapMetrics(app, metrics);
         if (options.Drills)
         {
             MapDrills(app, host, logger);
         }
     }
+
+    /// <summary>What a process answers that is still making its segments from an archive or a snapshot: it is alive, and not ready.</summary>
+    public static void MapSeeding(WebApplication app, SeedingProgress progress, StorageMetrics metrics, StorageOptions options)
+    {
+        app.MapGet("/healthz", () => Results.Text("ok\n"));
+        app.MapGet("/readyz", () => Results.Text($"{progress.Report.Describe()}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
+        app.MapGet("/status", () => Results.Json(
+            new StorageReport { Name = options.Name, Zone = options.Zone, Index = options.Index, State = ProcessStates.Restoring, Seeding = progress.Report },
+            StatusJson.Storage));
+        MapMetrics(app, metrics);
+    }
+
+    private static void MapMetrics(WebApplication app, StorageMetrics metrics) => app.MapGet("/metrics", async context =>
+    {
+        context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+        await metrics.Registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
+    });
 
     private static void MapDrills(WebApplication app, SegmentHost host, ILogger logger)
     {
@@ -129,6 +143,7 @@ internal static class StatusEndpoints
                 Bytes = a.Bytes,
                 Base = new Lsn(a.Base).ToString(),
                 Problem = a.Problem,
+                EstimatedRestoreSeconds = segment.Archive.Estimate?.WholeSeconds,
             },
             Disk = s.Disk,
             Generation = (long)s.Membership,

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Restore;
 /// <summary>A group in an archive: a base, and the log behind it up to a moment.</summary>
 internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoint point) : IVolumePages
 {
-    /// <summary>Packs, or pieces of log, that are read ahead, so that the store, the checking and the disk work at the same time.</summary>
+    /// <summary>Packs that are read ahead, so that the store, the checking and the disk work at the same time.</summary>
     private const int Ahead = 3;
     private readonly RecentPacks _packs = new();
     private readonly RecentPacks _changes = new();
@@ -94,7 +94,7 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
         }
     }
 
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync([EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(ulong from, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var manifest = await ManifestAsync(cancellation).ConfigureAwait(false);
         if (point.At <= manifest.At)
@@ -102,24 +102,12 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
             yield break;
         }
 
-        var coming = new Queue<Task<ReadOnlyMemory<byte>>>();
         bool isWhole = false;
-        await using var pieces = LogChain.FollowAsync(archive, group, manifest.GroupEnd, cancellation).GetAsyncEnumerator(cancellation);
-        while (true)
+        var pieces = LogReader.ReadAsync(archive, group, Math.Max(from, manifest.GroupEnd), point.At, ReadAhead.Default, cancellation);
+        await foreach (var (piece, frames) in pieces.ConfigureAwait(false))
         {
-            while (!isWhole && coming.Count <= Ahead && await pieces.MoveNextAsync().ConfigureAwait(false))
-            {
-                var piece = pieces.Current;
-                coming.Enqueue(archive.ReadLogAsync(piece, cancellation));
-                isWhole = piece.At >= point.At;
-            }
-
-            if (coming.Count == 0)
-            {
-                break;
-            }
-
-            foreach (var frame in LogFrames.Split(await coming.Dequeue().ConfigureAwait(false)))
+            isWhole = piece.At >= point.At;
+            foreach (var frame in LogFrames.Split(frames))
             {
                 yield return frame;
             }

@@ -23,6 +23,6 @@ internal interface IVolumePages
     /// <summary>All pages of relations in key order, from the one after a key on (17 bytes; empty: from the first). Keys and pages are good until the next ones are asked for.</summary>
     IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation);
 
-    /// <summary>Log frames from the pages' LSN on; the last ones may reach beyond <see cref="LogEnd"/>.</summary>
-    IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(CancellationToken cancellation);
+    /// <summary>Log frames from an LSN on (0: the pages' LSN); the first may begin earlier, and the last may reach beyond <see cref="LogEnd"/>.</summary>
+    IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(ulong from, CancellationToken cancellation);
 }

@@ -200,7 +200,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
     private (List<PageKey> Keys, PageKey? Next) NextKeys(SnapshotPin pin, PageKey? after, bool slru, Predicate<PageKey> isWanted)
     {
         using var lease = reads.Acquire(pin.GroupEnd);
-        using var scan = lease.Store.NewIterator(scan: true);
+        using var scan = lease.Store.NewWalk();
         var keys = new List<PageKey>();
         for (int looked = 0; keys.Count < PagesPerChunk && looked < MostLooked; looked++)
         {

@@ -133,7 +133,7 @@ internal sealed class RegroupedPages(IReadOnlyList<IVolumePages> source, int gro
         }
     }
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(CancellationToken cancellation) => AsyncEnumerable.Empty<ReadOnlyMemory<byte>>();
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(ulong from, CancellationToken cancellation) => AsyncEnumerable.Empty<ReadOnlyMemory<byte>>();
 
     private static ReadOnlyMemory<byte> KeyAt(ReadOnlyMemory<byte> keys, int i) => keys.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
 

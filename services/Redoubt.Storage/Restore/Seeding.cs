@@ -20,18 +20,26 @@ internal static class Seeding
 {
     private const int FirstGeneration = 1;
     private const int ArchiveAttempts = 3;
+
+    /// <summary>In the group's folder while log is applied to a store that has all rows of the base. It names the restore.</summary>
+    private const string ResumeFile = "seeding";
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Whether any segment is still to be made.</summary>
+    public static bool IsNeeded(StorageOptions options) =>
+        Enumerable.Range(0, options.Shape.Groups).Any(group => !IsSeeded(FolderOf(options, group)));
 
     /// <summary>Makes what is missing; waits for the source as long as it must.</summary>
     /// <exception cref="ConfigurationException">The snapshot is of a volume of another kind.</exception>
-    public static async Task PrepareAsync(StorageOptions options, RestoreSource source, RocksCache cache, ILogger logger, CancellationToken cancellation)
+    public static async Task PrepareAsync(
+        StorageOptions options, RestoreSource source, RocksCache cache, SeedingProgress progress, ILogger logger, CancellationToken cancellation)
     {
         using var peers = new PeerSet(options, new DrillState());
         for (int group = 0; group < options.Shape.Groups; group++)
         {
-            string folder = Path.Combine(options.DataDir, $"group-{group}");
+            string folder = FolderOf(options, group);
             Directory.CreateDirectory(folder);
-            if (RealDisk.Instance.FileExists(Path.Combine(folder, SegmentFile.FileName)))
+            if (IsSeeded(folder))
             {
                 continue;
             }
@@ -39,24 +47,34 @@ internal static class Seeding
             int g = group;
             string? said = null;
             int unreadable = 0;
+            progress.Begin(g);
             while (true)
             {
                 try
                 {
-                    await source.AskAsync(g, pages => SeedAsync(options, g, folder, cache, pages, cancellation), cancellation).ConfigureAwait(false);
+                    await source.AskAsync(g, pages => SeedAsync(options, g, source.Name, cache, pages, progress, cancellation), cancellation).ConfigureAwait(false);
                     logger.Seeded(g, source.Name);
                     break;
                 }
                 catch (Exception e) when (e is RpcException or StoreCorruptException)
                 {
+                    cancellation.ThrowIfCancellationRequested();
+                    if (e is StoreCorruptException)
+                    {
+                        File.Delete(Path.Combine(folder, ResumeFile));
+                    }
+
                     // A copy that lost its disk after all others were whole: it is rebuilt from them, as in any volume.
                     var states = await peers.StatesAsync(g, cancellation).ConfigureAwait(false);
                     if (states.Any(s => s.State is { Joined: true, Hydrating: false }))
                     {
+                        // Half a store must not be taken for the segment's own.
+                        Discard(folder);
                         break;
                     }
 
                     string why = e is RpcException rpc ? rpc.Reason() : e.Message;
+                    progress.Fail(why);
 
                     // An object store that is down comes back; an archive with the wrong key or a damaged object does not.
                     unreadable = source is ArchiveSource && e is RpcException { StatusCode: StatusCode.DataLoss } ? unreadable + 1 : 0;
@@ -85,47 +103,55 @@ internal static class Seeding
         }
     }
 
-    private static async Task<bool> SeedAsync(
-        StorageOptions options, int group, string folder, RocksCache cache, IVolumePages pages, CancellationToken cancellation)
+    private static string FolderOf(StorageOptions options, int group) => Path.Combine(options.DataDir, $"group-{group}");
+
+    private static bool IsSeeded(string folder) => RealDisk.Instance.FileExists(Path.Combine(folder, SegmentFile.FileName));
+
+    private static void Discard(string folder)
     {
-        string path = StoreFolders.Of(folder, FirstGeneration);
-        if (Directory.Exists(path))
+        File.Delete(Path.Combine(folder, ResumeFile));
+        RealDisk.Instance.SyncFolder(folder);
+        StoreFolders.Remove(StoreFolders.Of(folder, FirstGeneration));
+    }
+
+    private static async Task<bool> SeedAsync(
+        StorageOptions options, int group, string source, RocksCache cache, IVolumePages pages, SeedingProgress progress, CancellationToken cancellation)
+    {
+        string folder = FolderOf(options, group), path = StoreFolders.Of(folder, FirstGeneration), resume = Path.Combine(folder, ResumeFile);
+        await using var chunks = pages.BaseAsync(cancellation).GetAsyncEnumerator(cancellation);
+        if (!await chunks.MoveNextAsync().ConfigureAwait(false) || chunks.Current is not { Pin: { } pin } first)
         {
-            Directory.Delete(path, recursive: true);
+            throw new StoreCorruptException("the source ended early");
         }
 
-        BaseChunk? first = null;
+        RequireSound(first);
+        RequireFit(options, first);
+        string restore = $"from {new Lsn(pin.At)} to {source}\n";
+        bool resumes = Directory.Exists(path) && File.Exists(resume) && await File.ReadAllTextAsync(resume, cancellation).ConfigureAwait(false) == restore;
+        if (!resumes)
+        {
+            Discard(folder);
+        }
+
         SnapshotPin end;
-        using (var store = PageStore.Open(path, cache, 4 << 20, isSeed: true))
+        using (var store = PageStore.Open(path, cache, StorageOptions.WriteBufferBytes, isSeed: true))
         {
             using var batch = new WriteBatch();
-            bool complete = false;
-            await foreach (var chunk in pages.BaseAsync(cancellation).ConfigureAwait(false))
+            if (!resumes)
             {
-                RequireSound(chunk);
-                if (first is null)
+                await WriteBaseAsync(store, batch, chunks).ConfigureAwait(false);
+                if (pages.LogEnd > pin.At)
                 {
-                    first = chunk;
-                    RequireFit(options, chunk);
+                    store.Flush();
+                    await File.WriteAllTextAsync(resume, restore, CancellationToken.None).ConfigureAwait(false);
                 }
-
-                StoreRows.ForEach(chunk.Rows.Span, batch.Put);
-                store.Write(batch);
-                batch.Clear();
-                complete = chunk.Last;
             }
-
-            if (!complete || first!.Pin is null)
+            else if (store.Get(StoreKeys.Applied) is null)
             {
-                throw new StoreCorruptException("the source ended early");
+                throw new StoreCorruptException($"{path} has lost the rows of the base");
             }
 
-            var number = new byte[8];
-            BinaryPrimitives.WriteUInt64LittleEndian(number, first.Pin.GroupEnd);
-            batch.Put(StoreKeys.Applied, number);
-            batch.Put(StoreKeys.Hydrated, Hydration.Begin(first.Pin.At, first.Pages));
-            store.Write(batch);
-            end = await SeedingLog.ApplyAsync(options, group, store, pages, SnapshotPin.Of(first.Pin), cancellation).ConfigureAwait(false);
+            end = await SeedingLog.ApplyAsync(options, group, store, pages, SnapshotPin.Of(pin), progress, cancellation).ConfigureAwait(false);
             ForgetSlots(store, end.At, batch);
             store.Flush();
         }
@@ -141,7 +167,37 @@ internal static class Seeding
             GroupVdl = end.GroupEnd,
             StoreGeneration = FirstGeneration,
         }.Fix((int)options.PgVersion, options.Shape).Write(RealDisk.Instance, folder);
+        File.Delete(resume);
         return true;
+    }
+
+    /// <param name="store">Empty.</param>
+    /// <param name="batch">Empty.</param>
+    /// <param name="chunks">At the first one.</param>
+    private static async Task WriteBaseAsync(PageStore store, WriteBatch batch, IAsyncEnumerator<BaseChunk> chunks)
+    {
+        var first = chunks.Current;
+        bool complete;
+        do
+        {
+            RequireSound(chunks.Current);
+            StoreRows.ForEach(chunks.Current.Rows.Span, batch.Put);
+            store.Write(batch);
+            batch.Clear();
+            complete = chunks.Current.Last;
+        }
+        while (await chunks.MoveNextAsync().ConfigureAwait(false));
+
+        if (!complete)
+        {
+            throw new StoreCorruptException("the source ended early");
+        }
+
+        var number = new byte[8];
+        BinaryPrimitives.WriteUInt64LittleEndian(number, first.Pin.GroupEnd);
+        batch.Put(StoreKeys.Applied, number);
+        batch.Put(StoreKeys.Hydrated, Hydration.Begin(first.Pin.At, first.Pages));
+        store.Write(batch);
     }
 
     /// <summary>Replication slots are of the volume that they were made in: their consumers follow that one, and the log that they need is there.</summary>

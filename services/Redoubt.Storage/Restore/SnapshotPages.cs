@@ -52,7 +52,7 @@ internal sealed class SnapshotPages(SnapshotService.SnapshotServiceClient client
         }
     }
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(CancellationToken cancellation) => AsyncEnumerable.Empty<ReadOnlyMemory<byte>>();
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(ulong from, CancellationToken cancellation) => AsyncEnumerable.Empty<ReadOnlyMemory<byte>>();
 
     private static ReadOnlyMemory<byte>[] Split(ReadOnlyMemory<byte> pages)
     {

@@ -93,7 +93,11 @@ internal sealed class GoldenCase
             var pod = StoragePodBuilder.Build(cluster, options.RunAsUser, description.Index, zones[description.Index], volume, description.Image ?? cluster.Spec.Images.Storage ?? options.StorageImage);
             description.Describe(pod, "127.0.9." + (10 + description.Index), Nodes[description.Index % Nodes.Count].Name);
             pods.Add(pod);
-            if (description.State is not null)
+            if (description.State == ProcessStates.Restoring)
+            {
+                reports[pod.Metadata.Name] = new PodReport(new StorageReport { State = description.State, Seeding = new SeedingReport(25, 1 << 22, 1 << 24) }, null, null);
+            }
+            else if (description.State is not null)
             {
                 reports[pod.Metadata.Name] = new PodReport(
                     new StorageReport
@@ -104,7 +108,7 @@ internal sealed class GoldenCase
                             Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, Quarantined = description.Quarantined,
                             Membership = description.Membership,
                             Archive = cluster.Spec.ObjectStore is null ? null
-                                : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000" }
+                                : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000", EstimatedRestoreSeconds = 7 }
                                 : new ArchiveReport { At = "0/0" },
                         })],
                     },

@@ -76,6 +76,7 @@ status:
     lsn: 0/1E00000
     time: 2026-01-02T03:03:05Z
     lagSeconds: 60
+    estimatedRestoreSeconds: 7
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

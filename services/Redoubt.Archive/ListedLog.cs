@@ -1,0 +1,12 @@
+namespace Redoubt.Archive;
+
+/// <summary>A log object as a listing shows it.</summary>
+/// <param name="Piece">What its name says.</param>
+/// <param name="Length">Bytes in the store, compressed.</param>
+public readonly record struct ListedLog(LogObject Piece, long Length)
+{
+    private const int MostCompression = 32;
+
+    /// <summary>Estimated bytes in memory. The LSN span alone would also count the log of other groups.</summary>
+    public long Bytes => Math.Max(Length, (long)Math.Min(Piece.To - Piece.From, (ulong)Length * MostCompression));
+}

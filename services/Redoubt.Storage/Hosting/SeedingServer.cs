@@ -1,0 +1,76 @@
+using Microsoft.AspNetCore.Connections;
+using Redoubt.Hosting;
+using Redoubt.Protocol.Sockets;
+using Redoubt.Storage.Restore;
+
+namespace Redoubt.Storage.Hosting;
+
+/// <summary>
+/// Answers on the HTTP port while a restore makes the segments, which may take longer than any startup probe waits. The gRPC port stays
+/// closed: to peers and computes the process is not there yet.
+/// </summary>
+internal sealed class SeedingServer : IAsyncDisposable
+{
+    private const int MaxConnections = 64;
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(200);
+    private readonly WebApplication _app;
+    private readonly CancellationTokenSource _stopping;
+
+    private SeedingServer(WebApplication app, CancellationToken cancellation)
+    {
+        _app = app;
+        _stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellation, app.Lifetime.ApplicationStopping);
+    }
+
+    /// <summary>Cancelled when the process is asked to stop.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
+    /// <exception cref="IOException">The port is in use.</exception>
+    public static async Task<SeedingServer> StartAsync(
+        StorageOptions options, SeedingProgress progress, StorageMetrics metrics, CancellationToken cancellation)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.Services.AddRoutingCore().AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.AddServerHeader = false;
+            kestrel.Limits.RequestHeadersTimeout = options.HelloTimeout;
+            var places = new ConnectionPlaces(MaxConnections);
+            kestrel.Listen(options.HttpListen, listen => listen.Use(next => async connection =>
+            {
+                using var place = places.Enter(connection.Abort, out _);
+                await next(connection).ConfigureAwait(false);
+            }));
+        });
+        var server = new SeedingServer(builder.Build(), cancellation);
+        try
+        {
+            StatusEndpoints.MapSeeding(server._app, progress, metrics, options);
+            await server._app.StartAsync(cancellation).ConfigureAwait(false);
+            return server;
+        }
+        catch
+        {
+            await server.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Frees the port for the server that stays.</summary>
+    /// <exception cref="OperationCanceledException">The process was asked to stop meanwhile.</exception>
+    public async Task HandOverAsync()
+    {
+        Stopping.ThrowIfCancellationRequested();
+        using var soon = new CancellationTokenSource(StopTimeout);
+        await _app.StopAsync(soon.Token).ConfigureAwait(false);
+        await _app.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _stopping.Dispose();
+        await _app.DisposeAsync().ConfigureAwait(false);
+    }
+}

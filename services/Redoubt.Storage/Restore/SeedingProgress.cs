@@ -1,0 +1,58 @@
+using Redoubt.Control.Status;
+
+namespace Redoubt.Storage.Restore;
+
+/// <summary>How far <see cref="Seeding"/> is. It makes the groups one after the other, and each counts for an equal share.</summary>
+/// <param name="groups">Of the volume.</param>
+internal sealed class SeedingProgress(int groups)
+{
+    private readonly Lock _gate = new();
+    private double _done;
+    private long _total;
+    private long _pages;
+    private string? _problem;
+
+    /// <summary>For <c>/status</c>.</summary>
+    public SeedingReport Report
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return new SeedingReport((int)(100 * _done), (long)(_total * _done), _total, _pages, _problem);
+            }
+        }
+    }
+
+    /// <summary>The groups before this one are done.</summary>
+    public void Begin(int group) => Applied(group, 0, 0, 0);
+
+    /// <summary>A group's log is applied up to <paramref name="at"/>, on its way between two volume LSNs.</summary>
+    public void Applied(int group, ulong from, ulong at, ulong to)
+    {
+        double done = (group + (at > from ? (double)(at - from) / (to - from) : 0)) / groups;
+        lock (_gate)
+        {
+            _problem = done > _done ? null : _problem;
+            (_done, _total) = (done, Math.Max(_total, (long)(to - from)));
+        }
+    }
+
+    /// <summary>Pages were copied.</summary>
+    public void Copied(int pages)
+    {
+        lock (_gate)
+        {
+            (_pages, _problem) = (_pages + pages, null);
+        }
+    }
+
+    /// <summary>An attempt failed; the reason stands until there is progress.</summary>
+    public void Fail(string problem)
+    {
+        lock (_gate)
+        {
+            _problem = problem;
+        }
+    }
+}
