@@ -1,10 +1,11 @@
 #!/bin/sh
 # The agent in an image that somebody else has built (spec.postgres.image), beside its PostgreSQL.
-#   agent.sh copy FOLDER   in our image, as init container: puts the agent, its C library and pgshim there
+#   agent.sh copy FOLDER   in our image, as init container: puts the agent, its C library, CA roots and pgshim there
 #   FOLDER/agent.sh        in the other one: finds PostgreSQL and becomes the agent, or says in a sentence why it cannot
 here=${0%/*}
 if [ "$1" = copy ]; then
-  cp -R "$here/." "$2/"
+  cp -R "$here/." "$2/" || exit
+  [ ! -s /etc/ssl/certs/ca-certificates.crt ] || cp /etc/ssl/certs/ca-certificates.crt "$2/"
   exit
 fi
 
@@ -25,6 +26,12 @@ done
 
 # The user that the pod runs as may have no name and no home here.
 export HOME=/tmp DOTNET_GCgen0MaxBudget=1000000 MALLOC_ARENA_MAX=2
+
+# The official postgres image has no CA roots, and a follower reads its archive over HTTPS.
+if [ -z "${SSL_CERT_FILE:-}${SSL_CERT_DIR:-}" ] && [ -s "$here/ca-certificates.crt" ] &&
+  [ ! -s /etc/ssl/certs/ca-certificates.crt ] && [ ! -s /etc/pki/tls/certs/ca-bundle.crt ]; then
+  export SSL_CERT_FILE="$here/ca-certificates.crt"
+fi
 
 # Where the image's glibc is older than the agent needs, the agent runs on ours. PostgreSQL stays on the image's: nothing of this is inherited.
 case $(LD_TRACE_LOADED_OBJECTS=1 "$here/Redoubt.Compute" 2>&1) in

@@ -59,7 +59,7 @@ public sealed class ExampleTests(InstalledFixture installed)
     public async Task Clients_are_shown_a_certificate_of_the_companys_authority()
     {
         _ = Target.Simulated; // a real cluster's definitions are not ours to change, and the object store is on this machine
-        await using var store = await S3Server.StartAsync(Repository.Home);
+        await using var store = await S3Server.StartAsync();
         var ledger = new Database(Target, $"{installed.Namespace}-authority", "ledger");
         await Target.MakeNamespaceAsync(ledger.Namespace);
         using var authority = Authority("Example Corporation");

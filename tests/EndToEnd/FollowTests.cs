@@ -13,7 +13,7 @@ public sealed class FollowTests(InstalledFixture installed)
     public async Task A_cluster_follows_an_archive_and_has_everything_when_it_is_promoted()
     {
         _ = Target.Simulated; // the server is on this machine
-        await using var store = await S3Server.StartAsync(Repository.Home);
+        await using var store = await S3Server.StartAsync();
         var clock = Stopwatch.StartNew();
         var home = new Database(Target, $"{installed.Namespace}-follow", "home");
         var away = new Database(Target, home.Namespace, "shop-elsewhere");

@@ -11,7 +11,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
     [Fact]
     public async Task A_cluster_goes_back_to_a_snapshot_and_a_time_and_again_to_what_it_was()
     {
-        await using var store = Target.IsTestCluster ? await S3Server.StartAsync(Repository.Home) : null; // it is on this machine
+        await using var store = Target.IsTestCluster ? await S3Server.StartAsync() : null; // it is on this machine
         var clock = Stopwatch.StartNew();
         var shop = new Database(Target, $"{installed.Namespace}-back", "shop");
         await Target.MakeNamespaceAsync(shop.Namespace);

@@ -31,10 +31,8 @@ public sealed class ArchiveTests : IDisposable
     public async Task Every_moment_comes_back_from_S3_after_all_disks_are_gone_whatever_the_store_did_before(string fault)
     {
         string old = Path.Combine(_home, "old"), made = Path.Combine(_home, "made");
-        await using var server = await S3Server.StartAsync(RepositoryLayout.Home);
-        await File.WriteAllTextAsync(Path.Combine(_home, "AWS_ACCESS_KEY_ID"), S3Server.Key);
-        await File.WriteAllTextAsync(Path.Combine(_home, "AWS_SECRET_ACCESS_KEY"), S3Server.Key);
-        string archive = $"s3://{S3Server.Bucket}/demo?endpoint={server.Endpoint}&credentials={_home}";
+        await using var server = await S3Server.StartAsync();
+        string archive = server.Url("demo");
         try
         {
             await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");

@@ -25,7 +25,7 @@ public sealed class ManifestEffectTests : IAsyncDisposable
     [Fact]
     public async Task Roles_rules_parameters_replicas_archive_and_bootstrap_are_as_written()
     {
-        await using var s3 = await S3Server.StartAsync(RepositoryLayout.Home);
+        await using var s3 = await S3Server.StartAsync();
         string store = $"{{url: s3://{S3Server.Bucket}/shop, endpoint: '{s3.Endpoint}', secretName: keys}}";
         string Shop(string rule, int replicas) => $$$"""
             storage: {copies: 1, size: 1Gi}

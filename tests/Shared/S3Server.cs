@@ -1,80 +1,122 @@
 using System.Diagnostics;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Redoubt.Cli.Local;
 
 namespace Redoubt.Shared;
 
-/// <summary>A real server that speaks S3 (s3rver, by npm) with one bucket, on this machine.</summary>
+/// <summary>A real server that speaks S3, MinIO or SeaweedFS from conda-forge, on loopback with one bucket.</summary>
 internal sealed class S3Server : IAsyncDisposable
 {
     public const string Bucket = "backups";
 
-    /// <summary>The only account that it knows.</summary>
-    public const string Key = "S3RVER";
-    private const string Package = "s3rver@3.7.1";
+    /// <summary>Access key and secret key of its only account.</summary>
+    public const string Key = "redoubt-tester";
 
-    /// <summary>An object of S3 is there whole or not at all. The server writes it as it comes, and keeps what an upload leaves that breaks off: it gets another way of storing.</summary>
-    private const string StoresWhole = """
-        const { createHash } = require('crypto'), { mkdir, rename, writeFile } = require('fs/promises'), { dirname } = require('path');
-        require(process.argv[1].replace(/bin.s3rver.js$/, 'lib/stores/filesystem')).prototype.putObject = async function ({ bucket, key, content, metadata }) {
-          const parts = [];
-          for await (const part of Buffer.isBuffer(content) ? [content] : content) parts.push(part);
-          const whole = Buffer.concat(parts), md5 = createHash('md5').update(whole).digest('hex'), written = this.getResourcePath(bucket, key, 'upload');
-          await mkdir(dirname(written), { recursive: true });
-          await writeFile(written, whole);
-          await this.putMetadata(bucket, key, metadata, md5);
-          await rename(written, this.getResourcePath(bucket, key, 'object'));
-          return { size: whole.length, md5 };
-        };
-        """;
-    private readonly Process _process;
-    private readonly string _folder;
+    private static readonly TimeSpan StartDeadline = TimeSpan.FromMinutes(2);
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-s3").FullName;
+    private Process? _process;
 
-    private S3Server(Process process, string folder, string endpoint) => (_process, _folder, Endpoint) = (process, folder, endpoint);
+    private S3Server(int port)
+    {
+        Endpoint = $"http://127.0.0.1:{port}";
+        Client = new AmazonS3Client(
+            new BasicAWSCredentials(Key, Key),
+            new AmazonS3Config { ServiceURL = Endpoint, ForcePathStyle = true, AuthenticationRegion = "us-east-1", MaxErrorRetry = 0 });
+        File.WriteAllText(Path.Combine(_folder, "AWS_ACCESS_KEY_ID"), Key);
+        File.WriteAllText(Path.Combine(_folder, "AWS_SECRET_ACCESS_KEY"), Key);
+    }
 
     /// <summary>Its URL.</summary>
     public string Endpoint { get; }
 
-    /// <summary>Starts it; skips the test where npm is missing.</summary>
-    /// <param name="home">Where downloads are kept.</param>
-    public static async Task<S3Server> StartAsync(string home)
-    {
-        var path = Environment.GetEnvironmentVariable("PATH")!.Split(':');
-        Assert.SkipUnless(path.Any(folder => File.Exists(Path.Combine(folder, "npm"))), "npm is not installed, and it brings the server that speaks S3");
-        var tools = Path.Combine(home, "tools", "s3rver");
-        var program = Path.Combine(tools, "node_modules", "s3rver", "bin", "s3rver.js");
-        var installed = Path.Combine(tools, "installed");
-        if (!File.Exists(installed))
-        {
-            // Suites run side by side: one installs, the others wait for it.
-            const string Once = """[ -e "$0" ] || { npm install --prefix "$1" --no-audit --no-fund --silent "$2" && touch "$0"; }""";
-            Directory.CreateDirectory(tools);
-            using var install = Process.Start("flock", [tools, "sh", "-c", Once, installed, tools, Package]);
-            await install.WaitForExitAsync();
-            Assert.Equal(0, install.ExitCode);
-        }
+    /// <summary>For what a bucket's owner does.</summary>
+    public AmazonS3Client Client { get; }
 
-        var folder = Directory.CreateTempSubdirectory("redoubt-s3").FullName;
-        string storesWhole = Path.Combine(folder, "stores-whole.js");
-        await File.WriteAllTextAsync(storesWhole, StoresWhole);
-        var process = Process.Start(new ProcessStartInfo("node", ["--require", storesWhole, program, "--directory", Path.Combine(folder, "buckets"), "--address", "127.0.0.1", "--port", "0", "--silent", "--configure-bucket", Bucket])
+    /// <summary>Starts it; skips the test where it cannot be had.</summary>
+    /// <param name="product"><c>minio</c> or <c>seaweedfs</c>.</param>
+    /// <param name="locked">Whether the bucket has versioning, and Object Lock with a default retention.</param>
+    public static async Task<S3Server> StartAsync(string product = "minio", bool locked = false)
+    {
+        string program = product == "minio" ? await CondaForge.RequireAsync("minio", "minio", "minio-server", "minio-client")
+            : await CondaForge.RequireAsync("weed", "seaweedfs", "seaweedfs");
+        int[] ports = FreePorts.Take(8);
+        string arguments = product == "minio" ? $"server --quiet --certs-dir certs --address 127.0.0.1:{ports[0]} data"
+            : $"server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=64 "
+            + $"-volume.max=32 -volume.minFreeSpace=1MiB -s3 -s3.port={ports[0]} -s3.port.grpc={ports[1]} -s3.port.iceberg=0 "
+            + $"-master.port={ports[2]} -master.port.grpc={ports[3]} -volume.port={ports[4]} -volume.port.grpc={ports[5]} "
+            + $"-filer.port={ports[6]} -filer.port.grpc={ports[7]} -filer.localSocket=filer.sock -s3.localSocket=s3.sock";
+        var server = new S3Server(ports[0]);
+        try
         {
-            RedirectStandardOutput = true,
-        })!;
-        const string Listening = "S3rver listening on ";
-        string? said;
-        do
-        {
-            said = await process.StandardOutput.ReadLineAsync() ?? throw new IOException("s3rver ended at once");
+            server.Start(program, arguments);
+            await server.MakeBucketAsync(locked);
+            return server;
         }
-        while (!said.StartsWith(Listening, StringComparison.Ordinal));
-        return new S3Server(process, folder, "http://" + said[Listening.Length..]);
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
     }
+
+    /// <summary>The URL of a prefix in its bucket, with endpoint and keys.</summary>
+    public string Url(string prefix) => $"s3://{Bucket}/{prefix}?endpoint={Endpoint}&credentials={_folder}";
 
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        Client.Dispose();
+        if (_process is not null)
+        {
+            _process.Kill();
+            await _process.WaitForExitAsync();
+            _process.Dispose();
+        }
+
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private void Start(string program, string arguments) => _process = Process.Start(
+        new ProcessStartInfo("sh", ["-c", "exec \"$0\" \"$@\" >log 2>&1", program, .. arguments.Split(' ')])
+        {
+            WorkingDirectory = _folder,
+            Environment =
+            {
+                ["HOME"] = _folder, ["MINIO_UPDATE"] = "off", ["MINIO_BROWSER"] = "off", ["MINIO_CALLHOME_ENABLE"] = "off",
+                ["MINIO_ROOT_USER"] = Key, ["MINIO_ROOT_PASSWORD"] = Key, ["MINIO_CI_CD"] = "on",
+                ["AWS_ACCESS_KEY_ID"] = Key, ["AWS_SECRET_ACCESS_KEY"] = Key, ["AWS_EC2_METADATA_DISABLED"] = "true",
+            },
+        });
+
+    private async Task MakeBucketAsync(bool locked)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
+        {
+            try
+            {
+                _ = await Client.PutBucketAsync(
+                    new PutBucketRequest { BucketName = Bucket, ObjectLockEnabledForBucket = locked ? true : null });
+                break;
+            }
+            catch (Exception e) when (e is HttpRequestException or AmazonServiceException or IOException)
+            {
+                if (_process!.HasExited || clock.Elapsed > StartDeadline)
+                {
+                    Assert.Fail($"{e.Message}\n{await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}");
+                }
+            }
+        }
+
+        if (locked)
+        {
+            var rule = new ObjectLockRule { DefaultRetention = new() { Mode = ObjectLockRetentionMode.Governance, Days = 1 } };
+            _ = await Client.PutObjectLockConfigurationAsync(new PutObjectLockConfigurationRequest
+            {
+                BucketName = Bucket,
+                ObjectLockConfiguration = new() { ObjectLockEnabled = ObjectLockEnabled.Enabled, Rule = rule },
+            });
+        }
     }
 }

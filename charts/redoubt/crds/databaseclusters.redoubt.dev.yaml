@@ -759,12 +759,17 @@ spec:
                               maxLength: 64
                               pattern: ^[-a-z0-9]+$
                             secretName:
-                              description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN. Changed ones are in force within two minutes. When absent the pods use the role of their node.
+                              description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN. Changed ones are in force within two minutes. When absent the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity, the role of the node).
                               type: string
                               minLength: 1
                               maxLength: 253
                             encryptionSecretName:
                               description: Secret whose value "key" (openssl rand -hex 32) encrypts everything before it leaves. Without that key nothing can be restored; keep it elsewhere too.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            caSecretName:
+                              description: Secret whose ca.crt has the private CA that signed the certificate of the server. A changed one is in force within two minutes.
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -858,12 +863,17 @@ spec:
                       maxLength: 64
                       pattern: ^[-a-z0-9]+$
                     secretName:
-                      description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN. Changed ones are in force within two minutes. When absent the pods use the role of their node.
+                      description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN. Changed ones are in force within two minutes. When absent the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity, the role of the node).
                       type: string
                       minLength: 1
                       maxLength: 253
                     encryptionSecretName:
                       description: Secret whose value "key" (openssl rand -hex 32) encrypts everything before it leaves. Without that key nothing can be restored; keep it elsewhere too.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    caSecretName:
+                      description: Secret whose ca.crt has the private CA that signed the certificate of the server. A changed one is in force within two minutes.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -1257,6 +1267,16 @@ spec:
                         x-kubernetes-validations:
                           - rule: '!has(self.minDomains) || self.whenUnsatisfiable == "DoNotSchedule"'
                             message: "minDomains needs whenUnsatisfiable DoNotSchedule: write that, or remove minDomains"
+                serviceAccountAnnotations:
+                  description: Annotations of the ServiceAccount of the pods, for example eks.amazonaws.com/role-arn for access to S3 without keys. A change replaces the pods one by one.
+                  type: object
+                  maxProperties: 16
+                  additionalProperties:
+                    type: string
+                    maxLength: 4096
+                  x-kubernetes-validations:
+                    - rule: self.all(k, !k.startsWith('redoubt.dev/'))
+                      message: annotations that begin with redoubt.dev/ are Redoubt's own; choose another prefix in spec.serviceAccountAnnotations
                 podMetadata:
                   description: What all pods carry beside Redoubt's own, for example for a cost report, a log collector or a service mesh. A change restarts nothing; what is taken out here stays on pods until they are replaced.
                   type: object
@@ -1462,6 +1482,7 @@ spec:
                         region: {type: string}
                         secretName: {type: string}
                         encryptionSecretName: {type: string}
+                        caSecretName: {type: string}
                     groups:
                       description: Of a cluster whose spec.storage.groups has changed, how many there are from then on.
                       type: integer
@@ -1523,6 +1544,7 @@ spec:
                         region: {type: string}
                         secretName: {type: string}
                         encryptionSecretName: {type: string}
+                        caSecretName: {type: string}
                     groups:
                       description: Of a cluster whose spec.storage.groups has changed, how many there are from then on.
                       type: integer

@@ -133,7 +133,7 @@ public static class ObjectStoreParts
     public static IEnumerable<V1Volume> FollowedKeys(DatabaseCluster cluster) =>
         VolumeOrigin.Of(cluster) is VolumeOrigin.Following { Store: { } store } && NeedsFiles(store) ? [Files("source", store)] : [];
 
-    private static bool NeedsFiles(ObjectStoreSpec store) => store.SecretName is not null || store.EncryptionSecretName is not null;
+    private static bool NeedsFiles(ObjectStoreSpec store) => store.SecretName is not null || store.EncryptionSecretName is not null || store.CaSecretName is not null;
 
     private static string? KeyFile(ObjectStoreSpec store, string folder) => store.EncryptionSecretName is null ? null : $"{folder}/key";
 
@@ -150,6 +150,11 @@ public static class ObjectStoreParts
         if (store.EncryptionSecretName is { } encryption)
         {
             sources.Add(Secret(encryption, "key"));
+        }
+
+        if (store.CaSecretName is { } authority)
+        {
+            sources.Add(Secret(authority, "ca.crt"));
         }
 
         return new V1Volume { Name = name, Projected = new V1ProjectedVolumeSource { DefaultMode = 0x120, Sources = sources } };

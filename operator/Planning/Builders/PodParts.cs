@@ -224,7 +224,10 @@ public static class PodParts
 
         PodMetadataPlan.Put(cluster, pod.Metadata);
         pod.Metadata.Annotations ??= new Dictionary<string, string>();
-        pod.Metadata.Annotations[Names.SpecHashAnnotation] = Hash(KubernetesJson.Serialize(pod.Spec));
+
+        // A cloud's webhook reads the ServiceAccount's annotations only when a pod is created.
+        var identity = cluster.Spec.ServiceAccountAnnotations?.Select(a => $"\0{a.Key}={a.Value}").Order(StringComparer.Ordinal);
+        pod.Metadata.Annotations[Names.SpecHashAnnotation] = Hash(KubernetesJson.Serialize(pod.Spec) + string.Concat(identity ?? Enumerable.Empty<string>()));
         return pod;
     }
 

@@ -35,11 +35,12 @@ public static class PolicyBuilder
     };
 
     /// <summary>An identity of its own without any right; no token is mounted.</summary>
-    public static V1ServiceAccount ServiceAccount(DatabaseCluster cluster) => new()
+    public static V1ServiceAccount ServiceAccount(DatabaseCluster cluster)
     {
-        Metadata = Owners.Owned(cluster, Names.ServiceAccount(cluster.Metadata.Name)),
-        AutomountServiceAccountToken = false,
-    };
+        var metadata = Owners.Owned(cluster, Names.ServiceAccount(cluster.Metadata.Name));
+        metadata.Annotations = cluster.Spec.ServiceAccountAnnotations?.ToDictionary();
+        return new V1ServiceAccount { Metadata = metadata, AutomountServiceAccountToken = false };
+    }
 
     /// <summary>Storage takes log and page requests from its own cluster, and from storage of one that is made from its snapshot; the operator orders snapshots.</summary>
     public static V1NetworkPolicy StorageNetwork(DatabaseCluster cluster, string operatorNamespace) => Network(

@@ -6,6 +6,9 @@ namespace Redoubt.Archive.Stores;
 /// <param name="Credentials">Folder with the keys (<see cref="FileCredentials"/>); null: those of the environment.</param>
 public sealed record S3Access(string? Endpoint, string? Region, string? Credentials)
 {
+    /// <summary>File with CA certificates (PEM) that are trusted beside the system's, <c>ca=/file</c>; null: that of <c>AWS_CA_BUNDLE</c>, if any.</summary>
+    public string? Authorities { get; init; }
+
     /// <summary>Reads what is behind the <c>?</c> of a URL.</summary>
     /// <exception cref="FormatException">It says something else; the message is one sentence.</exception>
     public static S3Access Parse(string query)
@@ -21,7 +24,8 @@ public sealed record S3Access(string? Endpoint, string? Region, string? Credenti
                 "endpoint" => throw new FormatException($"the endpoint '{value}' is no URL; write one such as https://minio.example:9000"),
                 "region" when value.Length > 0 => access with { Region = value },
                 "credentials" when value.StartsWith('/') => access with { Credentials = value },
-                _ => throw new FormatException($"'{part}' says nothing about a bucket; behind the ? write endpoint=URL, region=NAME or credentials=/FOLDER"),
+                "ca" when value.StartsWith('/') => access with { Authorities = value },
+                _ => throw new FormatException($"'{part}' says nothing about a bucket; behind the ? write endpoint=URL, region=NAME, credentials=/FOLDER or ca=/FILE"),
             };
         }
 

@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Amazon.SecurityToken;
 
 namespace Redoubt.Archive.Stores;
 
@@ -12,7 +15,9 @@ namespace Redoubt.Archive.Stores;
 public sealed class S3Store : IObjectStore
 {
     private const string NoKeys = "there are no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>An upload gets time for its size at this rate: socket buffers hide its progress.</summary>
+    private const double SlowestUploadBytesPerSecond = 32 * 1024;
     private readonly AmazonS3Client _client;
     private readonly string _bucket;
     private readonly string _prefix;
@@ -20,16 +25,24 @@ public sealed class S3Store : IObjectStore
     /// <param name="bucket">It must be there.</param>
     /// <param name="prefix">Before all names; empty, or ends in <c>/</c>.</param>
     /// <param name="access">What the URL names of endpoint, region and keys.</param>
+    /// <remarks>To assume a role, by web identity or by a profile, the SDK makes an STS client by reflection: native programs must keep it.</remarks>
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceClient))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     public S3Store(string bucket, string prefix, S3Access access)
     {
+        if (bucket.EndsWith("--x-s3", StringComparison.Ordinal))
+        {
+            throw new FormatException($"s3://{bucket} is a directory bucket, whose listings are not sorted; use a general purpose bucket");
+        }
+
         (_bucket, _prefix) = (bucket, prefix);
         string? endpoint = access.Endpoint ?? Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL");
         var config = new AmazonS3Config
         {
-            Timeout = Patience,
+            HttpClientFactory = new S3Transport(access.Authorities ?? Variable("AWS_CA_BUNDLE")),
             MaxErrorRetry = 1,
 
-            // Other servers than Amazon's know neither the newer checksums nor a host name for each bucket. What is stored has checksums of its own.
+            // Other servers than Amazon's know neither the newer checksums nor a host name for each bucket. Uploads carry Content-MD5, which all know.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
             ForcePathStyle = endpoint is not null,
@@ -54,28 +67,35 @@ public sealed class S3Store : IObjectStore
         }
     }
 
-    /// <inheritdoc/>
-    public async Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation) => await AskAsync(name, async () =>
-    {
-        using var stream = new MemoryStream(contents.ToArray(), writable: false);
-        return await _client.PutObjectAsync(
-            new PutObjectRequest { BucketName = _bucket, Key = _prefix + name, InputStream = stream, UseChunkEncoding = false, ContentType = "application/octet-stream" },
-            cancellation).ConfigureAwait(false);
-    }).ConfigureAwait(false);
+    /// <summary>A request fails when the server sends nothing for so long: before its answer, or in the middle of it.</summary>
+    public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <inheritdoc/>
-    public Task<ArraySegment<byte>?> GetAsync(string name, byte[]? spare, CancellationToken cancellation) => AskAsync<ArraySegment<byte>?>(name, async () =>
+    public async Task PutAsync(string name, ReadOnlyMemory<byte> contents, CancellationToken cancellation) => await AskAsync(name, async deadline =>
+    {
+        deadline.CancelAfter(StallTimeout + TimeSpan.FromSeconds(contents.Length / SlowestUploadBytesPerSecond));
+        using var stream = new MemoryStream(contents.ToArray(), writable: false);
+        var request = new PutObjectRequest
+        {
+            BucketName = _bucket, Key = _prefix + name, InputStream = stream, UseChunkEncoding = false, ContentType = "application/octet-stream",
+            MD5Digest = Convert.ToBase64String(MD5.HashData(contents.Span)),
+        };
+        return await _client.PutObjectAsync(request, deadline.Token).ConfigureAwait(false);
+    }, cancellation).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public Task<ArraySegment<byte>?> GetAsync(string name, byte[]? spare, CancellationToken cancellation) => AskAsync<ArraySegment<byte>?>(name, async deadline =>
     {
         try
         {
-            using var found = await _client.GetObjectAsync(new GetObjectRequest { BucketName = _bucket, Key = _prefix + name }, cancellation).ConfigureAwait(false);
-            return await StoreReads.ReadAsync(found.ResponseStream, found.ContentLength, spare, cancellation).ConfigureAwait(false);
+            using var found = await _client.GetObjectAsync(new GetObjectRequest { BucketName = _bucket, Key = _prefix + name }, deadline.Token).ConfigureAwait(false);
+            return await StoreReads.ReadAsync(found.ResponseStream, found.ContentLength, spare, deadline.Token, () => deadline.CancelAfter(StallTimeout)).ConfigureAwait(false);
         }
         catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.NotFound && e.ErrorCode != "NoSuchBucket")
         {
             return null;
         }
-    });
+    }, cancellation);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, [EnumeratorCancellation] CancellationToken cancellation)
@@ -84,10 +104,15 @@ public sealed class S3Store : IObjectStore
         ListObjectsV2Response page;
         do
         {
-            page = await AskAsync(prefix, () => _client.ListObjectsV2Async(request, cancellation)).ConfigureAwait(false);
-            foreach (var found in page.S3Objects ?? [])
+            page = await AskAsync(prefix, deadline => _client.ListObjectsV2Async(request, deadline.Token), cancellation).ConfigureAwait(false);
+
+            // In a versioned bucket SeaweedFS lists the key that it was to start after.
+            foreach (var found in (page.S3Objects ?? []).Where(o => string.CompareOrdinal(o.Key, request.StartAfter) > 0))
             {
-                yield return new StoredObject(found.Key[_prefix.Length..], found.Size ?? 0, found.LastModified ?? default);
+                yield return new StoredObject(found.Key[_prefix.Length..], found.Size ?? 0, found.LastModified ?? default)
+                {
+                    IsCold = found.StorageClass == S3StorageClass.Glacier || found.StorageClass == S3StorageClass.DeepArchive,
+                };
             }
 
             request.ContinuationToken = page.NextContinuationToken;
@@ -102,7 +127,7 @@ public sealed class S3Store : IObjectStore
         ListObjectsV2Response page;
         do
         {
-            page = await AskAsync("", () => _client.ListObjectsV2Async(request, cancellation)).ConfigureAwait(false);
+            page = await AskAsync("", deadline => _client.ListObjectsV2Async(request, deadline.Token), cancellation).ConfigureAwait(false);
             folders.AddRange((page.CommonPrefixes ?? []).Select(p => p[_prefix.Length..].TrimEnd('/')));
             request.ContinuationToken = page.NextContinuationToken;
         }
@@ -112,24 +137,44 @@ public sealed class S3Store : IObjectStore
 
     /// <inheritdoc/>
     public async Task DeleteAsync(string name, CancellationToken cancellation) =>
-        await AskAsync(name, () => _client.DeleteObjectAsync(new DeleteObjectRequest { BucketName = _bucket, Key = _prefix + name }, cancellation)).ConfigureAwait(false);
+        await AskAsync(name, deadline => _client.DeleteObjectAsync(new DeleteObjectRequest { BucketName = _bucket, Key = _prefix + name }, deadline.Token), cancellation).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
 
-    private async Task<T> AskAsync<T>(string name, Func<Task<T>> ask)
+    /// <summary>The SDK's own timeout ends with the headers, and it repeats no request whose body breaks off: both are done here.</summary>
+    private async Task<T> AskAsync<T>(string name, Func<CancellationTokenSource, Task<T>> ask, CancellationToken cancellation)
     {
-        try
+        for (bool isLast = false; ; isLast = true)
         {
-            return await ask().ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is AmazonClientException or AmazonServiceException or HttpRequestException or IOException or TimeoutException or WebException)
-        {
-            // The client tells of every place where it looked for keys, on a line each.
-            throw new ObjectStoreException(
-                $"s3://{_bucket}/{_prefix}{name}: {(e.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) && e.Message.Contains('\n', StringComparison.Ordinal) ? NoKeys : e.Message.ReplaceLineEndings(" "))}", e);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            deadline.CancelAfter(StallTimeout);
+            try
+            {
+                return await ask(deadline).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is AmazonClientException or AmazonServiceException or HttpRequestException or IOException or TimeoutException or WebException
+                or InvalidOperationException or OperationCanceledException)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                bool stalled = e is OperationCanceledException || deadline.IsCancellationRequested;
+                if (isLast || !(stalled || e is IOException))
+                {
+                    throw new ObjectStoreException($"s3://{_bucket}/{_prefix}{name}: {(stalled ? "the store stopped answering" : Reason(e))}", e);
+                }
+            }
         }
     }
+
+    private static string Reason(Exception e) => e switch
+    {
+        AmazonS3Exception { ErrorCode: "InvalidObjectState" } => "it is in an archive storage class; restore it there, and take the archive out of the bucket's transition rules",
+        { InnerException: { } inner } when e.Message.Contains("inner exception", StringComparison.Ordinal) || inner is HttpRequestException => Reason(inner),
+
+        // The client tells of every place where it looked for keys, on a line each.
+        _ when e.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) && e.Message.Contains('\n', StringComparison.Ordinal) => NoKeys,
+        _ => e.Message.ReplaceLineEndings(" "),
+    };
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -5,7 +5,7 @@ internal static class StoreReads
 {
     /// <summary>Reads as many bytes as there are said to be, into an array that is free when they fit.</summary>
     /// <exception cref="IOException">There are fewer, or more than an array takes.</exception>
-    public static async Task<ArraySegment<byte>> ReadAsync(Stream from, long length, byte[]? spare, CancellationToken cancellation)
+    public static async Task<ArraySegment<byte>> ReadAsync(Stream from, long length, byte[]? spare, CancellationToken cancellation, Action? progress = null)
     {
         if (length < 0 || length > Array.MaxLength)
         {
@@ -13,7 +13,12 @@ internal static class StoreReads
         }
 
         var bytes = new ArraySegment<byte>(spare?.Length >= length ? spare : GC.AllocateUninitializedArray<byte>((int)length), 0, (int)length);
-        await from.ReadExactlyAsync(bytes, cancellation).ConfigureAwait(false);
+        for (int read = 0; read < bytes.Count;)
+        {
+            progress?.Invoke();
+            read += await from.ReadAtLeastAsync(bytes[read..], 1, throwOnEndOfStream: true, cancellation).ConfigureAwait(false);
+        }
+
         return bytes;
     }
 }

@@ -4,4 +4,8 @@ namespace Redoubt.Archive.Stores;
 /// <param name="Name">Relative to the store's URL.</param>
 /// <param name="Length">Bytes.</param>
 /// <param name="Written">When.</param>
-public readonly record struct StoredObject(string Name, long Length, DateTimeOffset Written);
+public readonly record struct StoredObject(string Name, long Length, DateTimeOffset Written)
+{
+    /// <summary>True when it is in a storage class that cannot be read at once, such as GLACIER or DEEP_ARCHIVE.</summary>
+    public bool IsCold { get; init; }
+}

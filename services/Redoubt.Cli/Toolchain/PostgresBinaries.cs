@@ -169,18 +169,27 @@ public static class PostgresBinaries
         }
 
         // Beside its place first, so that a half-unpacked folder never looks complete.
-        string staged = $"{folder}.{Environment.ProcessId}";
+        string staged = $"{folder}.{Guid.NewGuid():N}";
         var copied = await Tool.RunAsync("cp", ["-a", native, staged], cancellation: cancellation);
         if (copied.ExitCode != 0)
         {
             throw new CliException($"PostgreSQL could not be put into {folder}: {copied.LastLine}");
         }
 
-        if (Directory.Exists(folder))
+        // Another start may have got there first, and runs from it.
+        bool IsThere() => File.Exists(Path.Combine(folder, "bin", "postgres"));
+        try
         {
-            Directory.Delete(folder, recursive: true);
-        }
+            if (Directory.Exists(folder) && !IsThere())
+            {
+                Directory.Delete(folder, recursive: true);
+            }
 
-        Directory.Move(staged, folder);
+            Directory.Move(staged, folder);
+        }
+        catch (IOException) when (IsThere())
+        {
+            Directory.Delete(staged, recursive: true);
+        }
     }
 }

@@ -36,6 +36,9 @@ public sealed class DatabaseClusterSpec
 
     /// <summary>Labels and annotations of all pods beside Redoubt's own.</summary>
     [JsonPropertyName("podMetadata")] public PodMetadataSpec? PodMetadata { get; set; }
+
+    /// <summary>Annotations of the pods' ServiceAccount, by which a cloud gives them a role.</summary>
+    [JsonPropertyName("serviceAccountAnnotations")] public IDictionary<string, string>? ServiceAccountAnnotations { get; set; }
     [JsonPropertyName("images")] public ImagesSpec Images { get; set; } = new();
     [JsonPropertyName("monitoring")] public MonitoringSpec Monitoring { get; set; } = new();
 

@@ -21,8 +21,11 @@ public sealed class ObjectStoreSpec
     /// <summary>Secret whose <c>key</c> encrypts everything before it leaves; null: nothing is encrypted.</summary>
     [JsonPropertyName("encryptionSecretName")] public string? EncryptionSecretName { get; set; }
 
+    /// <summary>Secret whose <c>ca.crt</c> has the CA of the server's certificate; null: a public one.</summary>
+    [JsonPropertyName("caSecretName")] public string? CaSecretName { get; set; }
+
     /// <summary>The URL that storage opens, with endpoint and region behind a <c>?</c>.</summary>
-    /// <param name="credentials">Folder with the keys of <see cref="SecretName"/>; null: they come from the environment.</param>
+    /// <param name="credentials">Folder with the files of the Secrets; null: the environment has keys and CA.</param>
     public string Locator(string? credentials)
     {
         string?[] access =
@@ -30,6 +33,7 @@ public sealed class ObjectStoreSpec
             Endpoint is null ? null : "endpoint=" + Uri.EscapeDataString(Endpoint),
             Region is null ? null : "region=" + Region,
             SecretName is null || credentials is null ? null : "credentials=" + credentials,
+            CaSecretName is null || credentials is null ? null : $"ca={credentials}/ca.crt",
         ];
         return string.Join('&', access.OfType<string>()) is [_, ..] query ? $"{Url}?{query}" : Url;
     }

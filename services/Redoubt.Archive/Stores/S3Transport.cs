@@ -1,0 +1,74 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Amazon.Runtime;
+
+namespace Redoubt.Archive.Stores;
+
+/// <summary>Connections to an object store: any number at once, trusting a private CA beside the system's.</summary>
+/// <param name="authorities">File with CA certificates, read at each handshake so that a renewed one needs no restart; null: none.</param>
+internal sealed class S3Transport(string? authorities) : HttpClientFactory
+{
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+
+    /// <summary>The client has no timeout: <see cref="S3Store"/> gives each request a deadline.</summary>
+    public override HttpClient CreateHttpClient(IClientConfig clientConfig) => new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        SslOptions = { RemoteCertificateValidationCallback = Validate },
+    })
+    { Timeout = Timeout.InfiniteTimeSpan };
+
+    /// <exception cref="AuthenticationException">Instead of false, for which .NET has no more to say than that it was rejected.</exception>
+    private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (errors == SslPolicyErrors.None)
+        {
+            return true;
+        }
+
+        if (certificate is not X509Certificate2 shown || chain is null)
+        {
+            throw new AuthenticationException("the store showed no certificate");
+        }
+
+        string which = $"the store's certificate ({shown.Subject}, issued by {shown.Issuer})";
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+        {
+            throw new AuthenticationException(
+                $"{which} is not for {(sender as SslStream)?.TargetHostName}; write one of its names into the endpoint");
+        }
+
+        if (DateTime.Now > shown.NotAfter || DateTime.Now < shown.NotBefore)
+        {
+            throw new AuthenticationException(
+                $"{which} is valid from {shown.NotBefore.ToUniversalTime():u} to {shown.NotAfter.ToUniversalTime():u}; renew it");
+        }
+
+        return authorities is not null && IsSignedByAuthority(shown, chain) ? true : throw new AuthenticationException(
+            $"{which} is not trusted{(authorities is null ? "" : $" by the system or by {authorities}")}; "
+            + "name its CA with AWS_CA_BUNDLE, with ca=/FILE in the URL, or with objectStore.caSecretName");
+    }
+
+    private bool IsSignedByAuthority(X509Certificate2 shown, X509Chain sent)
+    {
+        using var chain = new X509Chain();
+        var policy = chain.ChainPolicy;
+        (policy.TrustMode, policy.RevocationMode, policy.DisableCertificateDownloads) =
+            (X509ChainTrustMode.CustomRootTrust, X509RevocationMode.NoCheck, true);
+        _ = policy.ApplicationPolicy.Add(new Oid(ServerAuthentication));
+        policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
+        try
+        {
+            policy.CustomTrustStore.ImportFromPemFile(authorities!);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new AuthenticationException($"the CA certificates in {authorities} cannot be read: {e.Message}");
+        }
+
+        return chain.Build(shown);
+    }
+}

@@ -1,0 +1,40 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Operator.Tests;
+
+/// <summary>What pods get to reach an object store without keys, or one with a private CA.</summary>
+public sealed class ObjectStoreAccessTests
+{
+    private readonly DatabaseCluster _cluster = new()
+    {
+        Metadata = new V1ObjectMeta { Name = "shop", NamespaceProperty = "default", Uid = Guid.Empty.ToString() },
+        Spec = { ObjectStore = new ObjectStoreSpec { Url = "s3://backups/shop", Region = "eu-central-1" } },
+    };
+
+    [Fact]
+    public void A_role_goes_to_the_ServiceAccount_and_replaces_the_pods()
+    {
+        string before = Storage().Metadata.Annotations[Names.SpecHashAnnotation];
+        _cluster.Spec.ServiceAccountAnnotations = new Dictionary<string, string> { ["eks.amazonaws.com/role-arn"] = "backups" };
+        Assert.Equal("backups", PolicyBuilder.ServiceAccount(_cluster).Metadata.Annotations["eks.amazonaws.com/role-arn"]);
+        Assert.NotEqual(before, Storage().Metadata.Annotations[Names.SpecHashAnnotation]);
+    }
+
+    [Fact]
+    public void The_archives_URL_names_the_CA_where_its_Secret_is_mounted()
+    {
+        _cluster.Spec.ObjectStore!.CaSecretName = "corporate";
+        var pod = Storage().Spec;
+        var secret = Assert.Single(pod.Volumes.Single(volume => volume.Name == "archive").Projected.Sources).Secret;
+        string folder = pod.Containers[0].VolumeMounts.Single(mount => mount.Name == "archive").MountPath;
+        Assert.Equal("corporate", secret.Name);
+        Assert.Equal(
+            $"s3://backups/shop?region=eu-central-1&ca={folder}/{Assert.Single(secret.Items).Path}",
+            pod.Containers[0].Env.Single(variable => variable.Name == "REDOUBT_ARCHIVE").Value);
+    }
+
+    private V1Pod Storage() => StoragePodBuilder.Build(_cluster, null, 0, "a", Guid.Empty.ToString(), "redoubt");
+}
