@@ -1552,6 +1552,9 @@ spec:
                     copied:
                       description: Whether all pages are copied; until then the cluster needs what it is made from.
                       type: boolean
+                copyId:
+                  description: Identifies a cluster that is a copy of another one. Such a cluster disables its subscriptions once, before it first starts.
+                  type: string
                 restoredTo:
                   description: The last spec.restoreTo.id that was dealt with.
                   type: string

@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
@@ -71,6 +72,12 @@ internal static class ComputePlan
         {
             // After the pod's hash is taken: the pod that made the database is not replaced for lacking it.
             pod.Spec.Containers[0].Env.Add(PodParts.Env("REDOUBT_VOLUME_EXISTS", "1"));
+        }
+
+        if (draft.CopyId is { } copy)
+        {
+            // After the hash too: a follower that an earlier release made is not restarted for it.
+            pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.CopyId, copy));
         }
 
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);

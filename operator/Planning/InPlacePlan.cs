@@ -313,6 +313,12 @@ internal static class InPlacePlan
         (status.Restore, status.Restoring, status.RestoredTo) = (decided, null, decided.Groups is null ? decided.Id : status.RestoredTo);
         (status.Epoch, status.Vdl, status.Archive, status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null, null, null, null);
 
+        // With its own past it stays the cluster that it is; with the archive of a volume that it does not hold it is a copy of that one.
+        if (decided.ObjectStore is not null && draft.Snapshot.Claims.All(c => c.Metadata.Label(Names.VolumeLabel) != decided.VolumeId))
+        {
+            status.CopyId = status.VolumeId;
+        }
+
         // Storage that is new is not storage that was lost.
         status.Conditions = status.Conditions?.Where(c => c.Type is not (ConditionTypes.WriteQuorum or ConditionTypes.StorageHealthy)).ToList();
         status.Message = $"{What(decided)}: making a volume of that moment";

@@ -57,6 +57,9 @@ public sealed class PlanDraft
         VolumeId = Cluster.Status?.VolumeId
             ?? claims.Values.Select(c => c.Metadata.Label(Names.VolumeLabel)).FirstOrDefault(v => v is not null)
             ?? Cluster.Metadata.Uid;
+
+        // A follower that an earlier release made has not run any subscription yet.
+        CopyId = OldStatus.CopyId ?? (IsFollowing ? VolumeId : null);
     }
 
     public ClusterSnapshot Snapshot { get; }
@@ -131,6 +134,9 @@ public sealed class PlanDraft
     /// <summary>Filled in by <see cref="InPlacePlan"/>: to where the cluster is about to go back, and the last request that was dealt with.</summary>
     public RestoreStatus? Restoring { get; set; }
     public string? RestoredTo { get; set; }
+
+    /// <summary>Identifies a cluster that is a copy of another one; null: it is none.</summary>
+    public string? CopyId { get; set; }
 
     /// <summary>Filled in by <see cref="ComputePlan"/>.</summary>
     public string? Primary { get; set; }

@@ -104,6 +104,7 @@ internal static class RestorePlan
         }
 
         draft.Restore = new RestoreStatus { VolumeId = draft.VolumeId, Copied = true, Follows = false };
+        draft.CopyId = draft.VolumeId;
         draft.CheckAgain(TimeSpan.Zero);
         return false;
     }
@@ -139,6 +140,7 @@ internal static class RestorePlan
 
     private static void Begin(PlanDraft draft)
     {
+        draft.CopyId = draft.VolumeId;
         draft.Event("Restoring", $"The cluster begins with {draft.Restore!.Lsn} of volume {draft.Restore.VolumeId}{(draft.Restore.Time is null ? "" : $", as of {draft.Restore.Time}")}");
         draft.CheckAgain(TimeSpan.Zero);
     }

@@ -65,6 +65,8 @@ internal static class StatusPlan
                 behind?.Message ?? (archive.Lsn is null ? "The archive begins" : $"What is committed is in {draft.Spec.ObjectStore!.Url} within seconds"));
         }
 
+        conditions.SetHeld(report?.HeldSubscriptions);
+
         // A compute that starts knows no epoch yet; what was last seen stays.
         var epoch = Math.Max(draft.OldStatus.Epoch ?? 0, report?.Epoch ?? 0);
         var status = new DatabaseClusterStatus
@@ -88,6 +90,7 @@ internal static class StatusPlan
             Archive = archive,
             Restore = draft.Restore ?? draft.OldStatus.Restore,
             Restoring = draft.Restoring,
+            CopyId = draft.CopyId,
             Follow = FollowPlan.Status(draft),
             RestoredTo = draft.RestoredTo ?? draft.OldStatus.RestoredTo,
             StorageGeneration = draft.OldStatus.StorageGeneration,
@@ -316,6 +319,24 @@ internal static class StatusPlan
                         Events.Add(new PlannedEvent(true, reason, told ?? message));
                         break;
                 }
+            }
+        }
+
+        /// <summary>A primary that has not looked yet leaves the condition as it was.</summary>
+        public void SetHeld(IReadOnlyList<HeldSubscription>? held)
+        {
+            var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.SubscriptionsHeld);
+            if ((held is null ? old?.Message : held.Count > 0 ? HeldSubscription.Describe(held) : null) is { } message)
+            {
+                Set(ConditionTypes.SubscriptionsHeld, true, "ClusterIsCopy", message);
+                if (old is null)
+                {
+                    Events.Add(new PlannedEvent(true, ConditionTypes.SubscriptionsHeld, message));
+                }
+            }
+            else if (old is not null)
+            {
+                Events.Add(new PlannedEvent(false, "SubscriptionsReleased", "No subscription is held back any more"));
             }
         }
 

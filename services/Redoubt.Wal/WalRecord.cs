@@ -55,4 +55,7 @@ public readonly ref struct WalRecord(Lsn start, Lsn end, ReadOnlySpan<byte> byte
 
     /// <summary>True when it prepares a transaction, or ends a prepared one.</summary>
     public bool IsOfPrepared => Rmgr == RmgrId.Transaction && XactRecord.Op(Info) is XactRecord.Prepare or XactRecord.CommitPrepared or XactRecord.AbortPrepared;
+
+    /// <summary>True for the record of PREPARE TRANSACTION.</summary>
+    public bool IsPrepare => Rmgr == RmgrId.Transaction && XactRecord.Op(Info) == XactRecord.Prepare;
 }

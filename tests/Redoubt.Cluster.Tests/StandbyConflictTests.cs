@@ -59,6 +59,46 @@ public sealed class StandbyConflictTests
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 20);
     }
 
+    [Fact]
+    public async Task The_first_client_of_a_new_primary_cannot_remove_what_a_replica_sees()
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 2, parameters: Parameters("on"));
+        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 1000) i");
+        await ReplayedAsync(cluster);
+        await using var reader = await cluster.ConnectAsync(process: "replica-0");
+        await using var read = new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM t", reader);
+        Assert.Equal(1000L, await read.ExecuteScalarAsync());
+        const string Kept = "SELECT count(*) FROM pg_stat_replication WHERE backend_xmin IS NOT NULL";
+        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>(Kept) == 1, "the primary to know what the replica needs");
+        await cluster.ExecuteAsync("DELETE FROM t");
+        foreach (var replace in new Func<Task>[] { () => cluster.DrillAsync("kill", "compute"), () => cluster.Supervisor.FailoverAsync("replica-1", isPlanned: true) })
+        {
+            // Vacuums from the old primary's last moment to the new one's first.
+            const string Started = "SELECT pg_postmaster_start_time()";
+            var before = await cluster.QueryAsync<DateTime>(Started);
+            var replacing = replace();
+            await TestCluster.UntilAsync(
+                async () =>
+                {
+                    try
+                    {
+                        await cluster.ExecuteAsync("VACUUM (TRUNCATE off) t");
+                        return await cluster.QueryAsync<DateTime>(Started) != before;
+                    }
+                    catch (NpgsqlException)
+                    {
+                        return false;
+                    }
+                },
+                "a new primary");
+            await cluster.ExecuteAsync("VACUUM (TRUNCATE off) t");
+            await replacing;
+            await ReplayedAsync(cluster);
+            read.CommandText = "SELECT count(*) FROM t";
+            Assert.Equal(1000L, await read.ExecuteScalarAsync());
+        }
+    }
+
     private static async Task ReplayedAsync(TestCluster cluster)
     {
         string lsn = await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");

@@ -22,6 +22,7 @@ internal static class ArchiveRestore
             Postgres = point.Base.PgVersion,
             Copies = point.Base.Copies,
             Groups = point.Base.Groups,
+            CopyId = spec.Volume,
             RestoredFrom = new RestoredFrom(archive.Url, null, volume, new Lsn(point.At).ToString(), null, null),
             Follows = follows ? new FollowedArchive(archive.Url, volume, archive.KeyFile) : null,
         };

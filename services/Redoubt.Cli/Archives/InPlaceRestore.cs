@@ -64,7 +64,7 @@ internal static class InPlaceRestore
             }
         }
 
-        // It archives no more: what it is told from now on is nobody's past.
-        (ClusterSpec.Load(new ClusterPaths(folder).Spec)! with { Name = kept, Archive = null }).Save(new ClusterPaths(folder).Spec);
+        // It archives no more: what it is told from now on is nobody's past. Beside the restored cluster it is a copy.
+        (ClusterSpec.Load(new ClusterPaths(folder).Spec)! with { Name = kept, Archive = null, CopyId = Guid.NewGuid() }).Save(new ClusterPaths(folder).Spec);
     }
 }

@@ -178,12 +178,17 @@ internal static class ClusterStart
 
     public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
 
-    /// <summary>Prints each parameter's warning once, though primary and replicas all have it.</summary>
+    /// <summary>Prints each parameter's warning once, though primary and replicas all have it, and what a copy holds back.</summary>
     public static void PrintWarnings(ClusterStatus status, TextWriter to)
     {
         foreach (string warning in status.Processes.SelectMany(p => p.ParameterWarnings ?? []).DistinctBy(w => w.Split(' ')[0]))
         {
             to.WriteLine($"Warning: {warning}.");
+        }
+
+        if (status.Processes.Select(p => p.HeldSubscriptions).FirstOrDefault(h => h is not null) is { } held)
+        {
+            Console.WriteLine($"{HeldSubscription.Describe(held)}.");
         }
     }
 

@@ -29,6 +29,7 @@ internal static class PromoteCommand
             }
 
             Console.WriteLine((await ControlClient.AskAsync(paths, new ControlRequest("promote"), cancellation)).Done);
+            ClusterStart.PrintWarnings(await ControlClient.StatusAsync(paths, cancellation), Console.Error);
             return 0;
         });
         return command;

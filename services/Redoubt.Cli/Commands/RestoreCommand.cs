@@ -78,6 +78,8 @@ internal static class RestoreCommand
             spec = ArchiveRestore.Of(spec, archive, point, follows);
             if (puts)
             {
+                // With its own past it stays the cluster that it is; with another volume's it is a copy of that one.
+                spec = spec.RestoredFrom!.Volume == before!.Volume ? spec with { CopyId = before.CopyId } : spec;
                 await InPlaceRestore.RunAsync(before!, paths, made => ArchiveRestore.Write(made, spec, archive, point), cancellation);
             }
             else

@@ -100,7 +100,7 @@ internal static class SnapshotRestoreCommand
         {
             Directory.CreateDirectory(paths.Folder);
             Directory.CreateDirectory(paths.Logs);
-            spec = spec with { RestoredFrom = from };
+            spec = spec with { RestoredFrom = from, CopyId = spec.Volume };
             RestoreFiles.IssueCertificate(source, of, paths);
             RestoreFiles.Write(paths, from, of.WithoutTls, status.Processes.Where(p => p.Role == "storage").Select(p => p.Endpoint!));
             RestoreFiles.Register(source, name, paths);

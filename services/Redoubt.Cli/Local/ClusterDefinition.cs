@@ -97,6 +97,7 @@ internal static class ClusterDefinition
         Name = name,
         Role = role,
         Follow = "",
+        CopyId = spec.CopyId?.ToString("D") ?? "",
         DataDir = paths.Process(name),
         HttpListen = $"127.0.0.1:{httpPort}",
         PgBin = pgBin,

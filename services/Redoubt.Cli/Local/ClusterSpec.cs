@@ -101,6 +101,9 @@ public sealed record ClusterSpec
     /// <summary>The archive that it follows, read-only; null: it has a primary.</summary>
     public FollowedArchive? Follows { get; init; }
 
+    /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
+    public Guid? CopyId { get; init; }
+
     /// <summary>Copies that must have a record before it counts: 4 of 6, 2 of 3, 1 of 1.</summary>
     public int WriteQuorum => Shape.WriteQuorum;
 
@@ -138,7 +141,10 @@ public sealed record ClusterSpec
                 ?? throw new JsonException("it is no JSON object");
             RequireKnownFormat(file, members);
             AddDefaults(members);
-            return members.Deserialize(ControlJson.Indented.ClusterSpec);
+
+            // A follower that an earlier release made has not run any subscription yet.
+            var spec = members.Deserialize(ControlJson.Indented.ClusterSpec);
+            return spec is { Follows: not null, CopyId: null } ? spec with { CopyId = spec.Volume } : spec;
         }
         catch (Exception e) when (e is JsonException or ArgumentException) // the latter: a member is there twice
         {

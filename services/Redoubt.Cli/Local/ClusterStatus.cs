@@ -134,6 +134,9 @@ public sealed record ClusterStatus
         /// <summary>A sentence for each parameter that compute took and that does not have its usual effect.</summary>
         public IReadOnlyList<string>? ParameterWarnings { get; init; }
 
+        /// <summary>The subscriptions that the primary of a copy holds back.</summary>
+        public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
+
         /// <summary>SHA-256 of the parameters file that compute has judged, in hexadecimal digits.</summary>
         public string? ParametersHash { get; init; }
 

@@ -203,6 +203,7 @@ internal sealed class StatusReader : IDisposable
             Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
+            HeldSubscriptions = compute?.HeldSubscriptions is { Count: > 0 } held ? held : null,
             ParametersHash = Text(compute?.ParametersHash),
             StartedMs = compute?.StartedMs?.ToDictionary(stage => stage.Key, stage => (double)stage.Value),
         };

@@ -29,6 +29,9 @@ public sealed record ComputeOptions
     /// <summary>File that says whether it does; null: it does.</summary>
     public string? FollowFile { get; init; }
 
+    /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
+    public Guid? CopyId { get; init; }
+
     public required string Volume { get; init; }
     public required string DataDir { get; init; }
     public required IPEndPoint HttpListen { get; init; }
@@ -144,6 +147,8 @@ public sealed record ComputeOptions
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,
             FollowFile = followFile,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
+            CopyId = s.Optional(Variables.CopyId) is not { } copy ? null
+                : Guid.TryParse(copy, out var id) ? id : throw new ConfigurationException($"REDOUBT_COPY_ID must be a UUID, not '{copy}'."),
             Volume = volume.Volume,
             DataDir = Path.GetFullPath(s.Required(Variables.DataDir)),
             HttpListen = s.EndPoint(Variables.HttpListen),

@@ -62,6 +62,7 @@ public static class StatusEndpoints
             PendingRestart = status.PendingRestart,
             ParametersRejected = parameters.Rejected,
             ParameterWarnings = status.ParameterWarnings,
+            HeldSubscriptions = status.HeldSubscriptions,
             ParametersHash = parameters.Hash,
             AdministrationProblem = status.AdministrationProblem,
             DeclarationProblem = status.DeclarationProblem,

@@ -17,4 +17,7 @@ public enum LifeEnd
 
     /// <summary>Storage has not confirmed the epoch for too long.</summary>
     Isolated,
+
+    /// <summary>The subscriptions of a copy were disabled; the next start serves.</summary>
+    Held,
 }

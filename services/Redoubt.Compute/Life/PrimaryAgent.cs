@@ -1,4 +1,5 @@
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Copies;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Status;
@@ -17,6 +18,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private const int QuickDeathMs = 10_000;
 
     private readonly ServerSettings _settings = new(options, account, status, logger);
+    private readonly SubscriptionHold _hold = new(options, account);
     private PrimaryLife? _life;
 
     /// <summary>Runs until the end; the result is the exit status (docs/processes.md).</summary>
@@ -92,7 +94,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
             LifeEnd end;
             long livedMs;
-            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, clock, logger, serverLog))
+            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, clock, logger, serverLog))
             {
                 end = await life.RunAsync(stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
@@ -103,6 +105,8 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             {
                 case LifeEnd.Stopped:
                     return 0;
+                case LifeEnd.Held:
+                    continue;
                 case LifeEnd.Fenced:
                     status.Set(ProcessStates.Fenced, $"a newer writer than epoch {volume.Epoch} has the volume");
                     return 3;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Copies;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
@@ -24,6 +25,7 @@ internal sealed class PrimaryLife(
     AgentMetrics metrics,
     AgentStatus status,
     ServerSettings settings,
+    SubscriptionHold hold,
     StageClock clock,
     ILogger logger,
     ILogger serverLog) : IAsyncDisposable
@@ -63,12 +65,14 @@ internal sealed class PrimaryLife(
     private Administration? _administration;
     private AgentStatement? _checkpoints;
     private readonly CancellationTokenSource _serving = new();
-    private Task _replicasNeeds = Task.CompletedTask;
-    private Task _remaking = Task.CompletedTask;
+    private ReplicasNeeds? _needs;
+    private Task _background = Task.CompletedTask;
     private IReadOnlyCollection<RelFileLocator> _unlogged = [];
 
     /// <summary>When PostgreSQL became ready; 0 before.</summary>
     public long ReadyAt { get; private set; }
+
+    private bool IsClosedAtFirst => _administration!.ComesFirst || _needs!.ComeFirst;
 
     /// <summary>Runs until PostgreSQL ends or <paramref name="stop"/> asks for the end.</summary>
     public async Task<LifeEnd> RunAsync(CancellationToken stop)
@@ -99,7 +103,13 @@ internal sealed class PrimaryLife(
             }
 
             var (router, control, begin) = await BootstrapAsync(stop).ConfigureAwait(false);
-            await StartServerAsync(router, control, begin, stop).ConfigureAwait(false);
+            PrepareServer(router, control, begin);
+            if (hold.IsDue && await HoldAsync(stop).ConfigureAwait(false) is { } held)
+            {
+                return held;
+            }
+
+            await StartServerAsync(begin, stop).ConfigureAwait(false);
             var ended = await WatchAsync(stop).ConfigureAwait(false);
             _isFollowed = ended is LifeEnd.Died or LifeEnd.Isolated or LifeEnd.Broken;
             return ended;
@@ -178,8 +188,8 @@ internal sealed class PrimaryLife(
     private async Task EndServingAsync()
     {
         await _serving.CancelAsync().ConfigureAwait(false);
-        await _replicasNeeds.ConfigureAwait(false);
-        await _remaking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _background.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _needs?.Dispose();
     }
 
     private void SetRoom(bool mayGrow)
@@ -252,17 +262,23 @@ internal sealed class PrimaryLife(
             }
         }
 
-        _files.PreparedTransactions = data.Prepared.Count;
+        _files.Prepared = PreparedLoad.Of(data);
         _unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
         var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
         var facts = new LogFacts(control, data.Forks.Keys);
         var router = new RecordRouter(options.PgVersion, _router, control, facts);
+        var records = new AgentRecords(options, _writer, router, control, logger);
         LogBegin begin;
         if (left is { } began && _directory.ReadControl() is { } last && control.IsCleanEnd(last))
         {
             HoleProbe.Require(options.PgData);
             await Task.Run(() => _directory.CompleteUnlogged(data, () => reader.ReadInitForks(data)), stop).ConfigureAwait(false);
             await settings.SettleAsync(last, stop).ConfigureAwait(false);
+            if (hold.Advance(data, control) is { } record)
+            {
+                await records.AppendAsync(_directory, [record], Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
+            }
+
             Lsn first = _directory.LogBegins(began, control.Lsn, control.Timeline);
             begin = new LogBegin(first, control.LastRecordStart, control.Lsn);
 
@@ -276,9 +292,14 @@ internal sealed class PrimaryLife(
         else
         {
             old ??= _directory.Recreate();
-            await EndDeadTransactionsAsync(data, router, control, fetcher, stop).ConfigureAwait(false);
-            await DropLostSlotsAsync(data, router, control, stop).ConfigureAwait(false);
-            begin = await MakeDirectoryAsync(reader, data, router, control, stop).ConfigureAwait(false);
+            await records.EndDeadTransactionsAsync(data, fetcher, stop).ConfigureAwait(false);
+            await records.DropLostSlotsAsync(data, LogOfStorage(), stop).ConfigureAwait(false);
+            if (hold.Advance(data, control) is { } record)
+            {
+                records.ShipNext(record);
+            }
+
+            begin = await MakeDirectoryAsync(reader, data, records, control, stop).ConfigureAwait(false);
             foreach (var (path, contents) in statistics)
             {
                 _directory.WriteFile(path, contents);
@@ -300,7 +321,7 @@ internal sealed class PrimaryLife(
     }
 
     /// <summary>Everything a hole, and a checkpoint of our own making.</summary>
-    private async Task<LogBegin> MakeDirectoryAsync(BootstrapReader reader, BootstrapData data, RecordRouter router, ControlState control, CancellationToken stop)
+    private async Task<LogBegin> MakeDirectoryAsync(BootstrapReader reader, BootstrapData data, AgentRecords records, ControlState control, CancellationToken stop)
     {
         var initForks = await Task.Run(() => reader.ReadInitForks(data), stop).ConfigureAwait(false);
         _directory.Write(data, initForks);
@@ -314,7 +335,7 @@ internal sealed class PrimaryLife(
         }
 
         await settings.SettleAsync(control.MakeControlFile(options.PgVersion, checkpoint), stop).ConfigureAwait(false);
-        Ship(router, new MadeRecord(checkpoint.Start, checkpoint.End, checkpoint.Record));
+        records.Ship(new MadeRecord(checkpoint.Start, checkpoint.End, checkpoint.Record));
         return new LogBegin(checkpoint.Start, checkpoint.Start, checkpoint.End);
     }
 
@@ -331,54 +352,7 @@ internal sealed class PrimaryLife(
         }
     }
 
-    /// <summary>Before anything else is made of what storage knows.</summary>
-    private async Task EndDeadTransactionsAsync(BootstrapData data, RecordRouter router, ControlState control, PageFetcher fetcher, CancellationToken stop)
-    {
-        if (data.Undecided.Count == 0)
-        {
-            return;
-        }
-
-        var dead = await Task.Run(() => DeadTransactions.Find(data, fetcher), stop).ConfigureAwait(false);
-        foreach (var record in DeadTransactions.RollBack(dead, control))
-        {
-            ShipNext(router, control, record);
-        }
-
-        data.Remove(dead.SelectMany(d => d.Made).ToHashSet());
-        await _writer!.WhenDurableAsync(control.Lsn).WaitAsync(stop).ConfigureAwait(false);
-        logger.RolledBack(dead.Count, dead.Sum(d => d.Made.Length));
-    }
-
-    /// <summary>A slot whose log is gone is gone for good: a later compute, whose storage may have that log again, must not go on with it, because nobody has kept dead rows for it meanwhile.</summary>
-    private async Task DropLostSlotsAsync(BootstrapData data, RecordRouter router, ControlState control, CancellationToken stop)
-    {
-        if (data.Files.Exists(f => KeptFile.SlotOf(f.Path) is not null))
-        {
-            foreach (string path in await new SlotsAtStart(LogOfStorage(), control, logger).TakeLostAsync(data.Files, stop).ConfigureAwait(false))
-            {
-                ShipNext(router, control, KeptFile.Gone(control, path));
-            }
-        }
-    }
-
-    /// <summary>Ships a record that continues the log, and moves the counters to its end.</summary>
-    private void ShipNext(RecordRouter router, ControlState control, in MadeRecord record)
-    {
-        Ship(router, record);
-        if (options.Shape.Groups == 1)
-        {
-            control.Apply(options.PgVersion, record.AsRead); // with several groups the router does
-        }
-    }
-
-    private void Ship(RecordRouter router, in MadeRecord record)
-    {
-        _writer!.Add(LogEntryKind.WalRecord, record.Start, record.End, router.GroupsOf(record.AsRead) | 1, record.Bytes, Stopwatch.GetTimestamp());
-        _writer.Ship();
-    }
-
-    private async Task StartServerAsync(RecordRouter router, ControlState control, LogBegin begin, CancellationToken stop)
+    private void PrepareServer(RecordRouter router, ControlState control, LogBegin begin)
     {
         status.Set(ProcessStates.Recovering, "starting postgres");
         _logBegins = begin.First;
@@ -397,10 +371,30 @@ internal sealed class PrimaryLife(
             gate,
             new WalStreamReader(options.PgVersion, begin.End, begin.Last) { PartLength = LogFollower.PartLength });
         _follower.Start();
+    }
+
+    /// <summary>Disables the subscriptions of a copy; null when PostgreSQL refuses, and has to start without their workers.</summary>
+    private async Task<LifeEnd?> HoldAsync(CancellationToken stop)
+    {
+        status.Set(ProcessStates.Recovering, "disabling the subscriptions of this copy");
+        _files.WriteConfiguration(_directory, settings, isOpen: false);
+        var disabling = hold.DisableAsync(_files, _names!, stop);
+        if (await Task.WhenAny(disabling, _fenced.Task, _follower!.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != disabling)
+        {
+            return _fenced.Task.IsCompleted ? LifeEnd.Fenced : LifeEnd.Broken; // disposing kills it
+        }
+
+        _files.HoldFailure = await disabling.ConfigureAwait(false) ? null : hold.Failure;
+        return _files.HoldFailure is null ? LifeEnd.Held : null;
+    }
+
+    private async Task StartServerAsync(LogBegin begin, CancellationToken stop)
+    {
         var login = new AgentLogin(_files, options.Port, _names!);
+        _needs = new ReplicasNeeds(_writer!, volume.ReplicasXmin, new StandbyFeedback(_files.ServerSocket, () => login.Role), login, logger);
         _administration = new Administration(
             new Accounts(options), new Declarations(options, login), login, _files, _directory, settings, status, logger);
-        _files.WriteConfiguration(_directory, settings, isOpen: !_administration.ComesFirst);
+        _files.WriteConfiguration(_directory, settings, isOpen: !IsClosedAtFirst);
         if (!await LaunchAsync(stop).ConfigureAwait(false))
         {
             return; // the watch sees it
@@ -411,12 +405,14 @@ internal sealed class PrimaryLife(
         options.Creation.Record();
         clock.End("quorum");
         var administered = AdministerAsync(stop);
-        if (await Task.WhenAny(administered, _follower.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != administered)
+        if (await Task.WhenAny(administered, _follower!.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != administered)
         {
             return; // no commit returns any more; the watch sees it
         }
 
         await administered.ConfigureAwait(false);
+        var held = new HeldSubscriptions(hold.Record, login, status, logger);
+        await held.LookAsync(stop).ConfigureAwait(false);
         if (!_server!.Exited.IsCompleted)
         {
             settings.Proven();
@@ -427,8 +423,8 @@ internal sealed class PrimaryLife(
             _writer.StandbySnapshotAsked = () => _ = snapshots.RunAsync(stop);
             status.StartedMs = new Dictionary<string, long>(clock.Stages) { ["total"] = clock.TotalMs };
             status.Login = new AgentLogin(_files, options.Port, _names!);
-            _remaking = new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token);
-            _replicasNeeds = new ReplicasNeeds(_writer, new StandbyFeedback(_files.ServerSocket, () => login.Role), logger).RunAsync(_serving.Token);
+            _background = Task.WhenAll(
+                new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token), _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token));
             status.Set(ProcessStates.Ready);
             logger.Ready(_server.Pid, options.Port, volume.Epoch, clock.TotalMs, clock.ToString());
         }
@@ -461,19 +457,19 @@ internal sealed class PrimaryLife(
     /// <summary>What comes before the server is reported ready: passwords, then the declared roles, databases and extensions.</summary>
     private async Task AdministerAsync(CancellationToken stop)
     {
-        if (_administration!.ComesFirst)
+        if (IsClosedAtFirst)
         {
             await LetInAsync(stop).ConfigureAwait(false);
             clock.End("accounts");
         }
 
-        if (!_server!.Exited.IsCompleted && await _administration.DeclareAsync(stop).ConfigureAwait(false))
+        if (!_server!.Exited.IsCompleted && await _administration!.DeclareAsync(stop).ConfigureAwait(false))
         {
             clock.End("declarations");
         }
     }
 
-    /// <summary>Passwords first, then everybody. When no superuser may log in, PostgreSQL is stopped once more to mend that.</summary>
+    /// <summary>Passwords and the replicas' xmin first, then everybody. When no superuser may log in, PostgreSQL is stopped once more to mend that.</summary>
     private async Task LetInAsync(CancellationToken stop)
     {
         try
@@ -501,6 +497,7 @@ internal sealed class PrimaryLife(
             }
         }
 
+        await _needs!.EstablishAsync(stop).ConfigureAwait(false);
         await _administration!.LetInAsync(_server!, stop).ConfigureAwait(false);
     }
 
@@ -559,14 +556,15 @@ internal sealed class PrimaryLife(
 
         status.Set(ProcessStates.Stopping);
         logger.Stopping();
-        await EndServingAsync().ConfigureAwait(false); // PostgreSQL would send all log there before it ends
         if (ReadyAt != 0 && _writer!.HasWriteQuorum)
         {
             // While it still serves; what there is to write after its sessions have ended is short then.
             await Task.WhenAny(WriteCheckpointAsync(CancellationToken.None), _fenced.Task, _server.Exited, Task.Delay(CheckpointPatience, CancellationToken.None)).ConfigureAwait(false);
         }
 
+        // The replicas' feedback ends after the sessions, which could remove rows; PostgreSQL would send all log there before it ends.
         _server.StopFast();
+        await EndServingAsync().ConfigureAwait(false);
         long began = Stopwatch.GetTimestamp(), quorumAt = began;
         while (!_server.Exited.IsCompleted && !_fenced.Task.IsCompleted && Stopwatch.GetElapsedTime(began).TotalMilliseconds < options.StopTimeoutMs)
         {

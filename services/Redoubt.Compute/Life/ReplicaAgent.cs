@@ -25,6 +25,7 @@ public sealed class ReplicaAgent(
 {
     private const int QuickDeathMs = 10_000;
     private readonly ServerSettings _settings = new(options, account, status, logger);
+    private readonly StandbyMinimums _minimums = new(options.PgVersion);
     private readonly CancellationTokenSource _promoted = new();
     private ReplicaLife? _life;
 
@@ -63,7 +64,7 @@ public sealed class ReplicaAgent(
             for (int quickDeaths = 0; ;)
             {
                 long readyAt;
-                await using (var life = _life = new ReplicaLife(options, account, storage, metrics, status, _settings, isAgain: quickDeaths > 0, logger, serverLog))
+                await using (var life = _life = new ReplicaLife(options, account, storage, metrics, status, _settings, _minimums, isAgain: quickDeaths > 0, logger, serverLog))
                 {
                     string reason;
                     try

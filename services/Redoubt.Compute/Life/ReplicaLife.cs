@@ -1,4 +1,3 @@
-using System.Globalization;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Pages;
@@ -21,6 +20,7 @@ internal sealed class ReplicaLife(
     AgentMetrics metrics,
     AgentStatus status,
     ServerSettings settings,
+    StandbyMinimums minimums,
     bool isAgain,
     ILogger logger,
     ILogger serverLog) : IAsyncDisposable
@@ -85,7 +85,7 @@ internal sealed class ReplicaLife(
         status.Replica = progress;
         await MakeDirectoryAsync(stop).ConfigureAwait(false);
         _sender = new WalSender(
-            _files.SocketFolder, account, receiver => new WalSenderSession(receiver, start, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay()), logger);
+            _files.SocketFolder, account, receiver => new WalSenderSession(receiver, start, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay(), minimums), logger);
         _files.WriteConfiguration(_directory, settings, isOpen: true, Parameters());
         status.Set(ProcessStates.Recovering, "starting postgres");
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
@@ -261,6 +261,7 @@ internal sealed class ReplicaLife(
         _directory.WriteFile("global/pg_control", controlFile);
         _directory.WriteFile("standby.signal", []);
         await settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
+        minimums.Begin(_control, data.Prepared.Count, data.Origins.Count, settings.InForce);
         _names = new CatalogNames(options.PgData, fetcher);
         _facts = new LogFacts(_control, data.Forks.Keys);
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
@@ -296,14 +297,9 @@ internal sealed class ReplicaLife(
         yield return ("wal_receiver_create_temp_slot", "off"); // the agent has no slots, and the walreceiver would never begin
         yield return ("sync_replication_slots", "off");
         yield return ("ignore_invalid_pages", "off"); // a promoted replica goes on with its pages
-        foreach (var (name, primarys) in ((string, int)[])
-            [
-                ("max_connections", _control!.MaxConnections), ("max_worker_processes", _control.MaxWorkerProcesses), ("max_wal_senders", _control.MaxWalSenders),
-                ("max_prepared_transactions", _control.MaxPreparedTransactions), ("max_locks_per_transaction", _control.MaxLocksPerTransaction),
-            ])
+        foreach (var parameter in minimums.Parameters(settings.InForce))
         {
-            int value = (int)Math.Round(ParameterValue.Number(settings.InForce.GetValueOrDefault(name)) ?? 0);
-            yield return (name, Math.Max(value, primarys).ToString(CultureInfo.InvariantCulture));
+            yield return parameter;
         }
     }
 
@@ -326,6 +322,7 @@ internal sealed class ReplicaLife(
 
         int exitStatus = await _server.Exited.ConfigureAwait(false);
         status.LastWords = $"postgres ended with status {exitStatus}{(_server.Output.Reason is { } words ? $" ({words})" : "")}";
+        minimums.Died();
         if (ReadyAt == 0)
         {
             settings.Died();

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Npgsql;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
@@ -8,18 +9,53 @@ namespace Redoubt.Compute.Life;
 
 /// <summary>Asks storage, while a replica follows the log there, which rows the queries of replicas need, and has the primary's PostgreSQL keep them.</summary>
 /// <param name="writer">Knows the copies.</param>
+/// <param name="atStart">What storage said when the volume was opened; 0: they need nothing.</param>
 /// <param name="feedback">To PostgreSQL.</param>
+/// <param name="login">The way in.</param>
 /// <param name="logger">Told when PostgreSQL refuses.</param>
-internal sealed class ReplicasNeeds(VolumeWriter writer, StandbyFeedback feedback, ILogger logger)
+internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyFeedback feedback, AgentLogin login, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EstablishTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Runs until cancelled; then nothing is kept any more.</summary>
+    /// <summary>True when <see cref="EstablishAsync"/> must come before any client, whose first VACUUM would cancel the replicas' queries.</summary>
+    public bool ComeFirst => atStart != 0;
+
+    /// <summary>Tells PostgreSQL what was known at the start, and waits until it is in force. A failure is logged and keeps nobody out.</summary>
+    public async Task EstablishAsync(CancellationToken stop)
+    {
+        if (!ComeFirst)
+        {
+            return;
+        }
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(EstablishTimeout);
+        try
+        {
+            await feedback.TellAsync(atStart, timeout.Token).ConfigureAwait(false);
+            await using var connection = await login.OpenAsync(timeout.Token).ConfigureAwait(false);
+            await using var inForce = new NpgsqlCommand("SELECT 1 FROM pg_catalog.pg_stat_replication WHERE backend_xmin IS NOT NULL", connection);
+            while (await inForce.ExecuteScalarAsync(timeout.Token).ConfigureAwait(false) is null)
+            {
+                await Task.Delay(1, timeout.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is Postgres.PostgresException or NpgsqlException or IOException or SocketException or TimeoutException
+            or LockedOutException or Pages.PageUnavailableException || (e is OperationCanceledException && !stop.IsCancellationRequested))
+        {
+            logger.NoFeedback(e is OperationCanceledException ? "PostgreSQL has not taken the replicas' xmin in time" : e.Message);
+        }
+    }
+
+    /// <summary>Nothing is kept any more.</summary>
+    public void Dispose() => feedback.Dispose();
+
+    /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var end = feedback;
-        ulong xmin = 0;
+        ulong xmin = atStart;
         string told = "";
         try
         {
@@ -32,7 +68,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, StandbyFeedback feedbac
                     await feedback.TellAsync(xmin, stop).ConfigureAwait(false);
                     told = "";
                 }
-                catch (Exception e) when (e is PostgresException or IOException or SocketException)
+                catch (Exception e) when (e is Postgres.PostgresException or IOException or SocketException)
                 {
                     if (told != e.Message)
                     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Postgres;
@@ -28,30 +27,8 @@ internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writ
             }
 
             var router = new RecordRouter(options.PgVersion, new GroupRouter(options.Shape.Groups), control, new LogFacts(control, []));
-            Lsn end = control.Lsn, page = WalAddress.PageStart(end);
-            var log = new LogImage(options.PgVersion, control.Timeline, control.SystemIdentifier, page);
-            foreach (var record in KeptStatistics.Records(control, options.PgData))
-            {
-                Continue(record);
-            }
-
-            var checkpoint = control.MakeShutdownCheckpoint(options.PgVersion, DateTimeOffset.UtcNow);
-            byte[] controlFile = control.MakeControlFile(options.PgVersion, checkpoint);
-            Continue(new MadeRecord(checkpoint.Start, checkpoint.End, checkpoint.Record));
-            await writer.WhenDurableAsync(checkpoint.End).WaitAsync(patience).ConfigureAwait(false);
-            directory.ContinueLog(end, log.Bytes.Span[(int)(end - page)..], control.Timeline);
-            directory.WriteFile("global/pg_control", controlFile);
-
-            void Continue(MadeRecord record)
-            {
-                log.Add(record.Start, record.End, record.Bytes);
-                writer.Add(LogEntryKind.WalRecord, record.Start, record.End, router.GroupsOf(record.AsRead) | 1, record.Bytes, Stopwatch.GetTimestamp());
-                writer.Ship();
-                if (options.Shape.Groups == 1)
-                {
-                    control.Apply(options.PgVersion, record.AsRead); // with several groups the router does
-                }
-            }
+            await new AgentRecords(options, writer, router, control, logger)
+                .AppendAsync(directory, KeptStatistics.Records(control, options.PgData), patience, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException or FencedException or WalFormatException)
         {

@@ -14,6 +14,9 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="fetcher">Where pages come from.</param>
 public sealed class CatalogNames(string data, PageFetcher fetcher)
 {
+    /// <summary>The map of shared relations, in the data directory.</summary>
+    internal const string SharedMap = "global/pg_filenode.map";
+
     private const uint BootstrapSuperuser = 10; // BOOTSTRAP_SUPERUSERID, catalog/pg_authid.dat
     private const uint AuthId = 1260; // AuthIdRelationId
     private const uint Database = 1262; // DatabaseRelationId
@@ -42,7 +45,7 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
     /// <summary>The first bytes of every row that is on a page, whoever may see it.</summary>
     private List<byte[]> Rows(uint relation, int length)
     {
-        uint file = FileNumber(relation);
+        uint file = FileNumber(File.ReadAllBytes(Path.Combine(data, SharedMap)), relation);
         var rel = new RelFileLocator(RelPath.GlobalSpace, 0, file);
         uint blocks = (uint)(new FileInfo(Path.Combine(data, RelPath.RelationFile(PgVersion.Pg17, rel, Fork.Main))).Length / PageRedo.PageSize);
         var rows = new List<byte[]>();
@@ -83,17 +86,16 @@ public sealed class CatalogNames(string data, PageFetcher fetcher)
     }
 
     /// <summary>From the map of shared relations (utils/cache/relmapper.c): magic, count, then pairs of OID and file number.</summary>
-    private uint FileNumber(uint relation)
+    internal static uint FileNumber(ReadOnlySpan<byte> map, uint relation)
     {
-        byte[] map = File.ReadAllBytes(Path.Combine(data, "global/pg_filenode.map"));
-        int count = BinaryPrimitives.ReadInt32LittleEndian(map.AsSpan(4));
+        int count = BinaryPrimitives.ReadInt32LittleEndian(map[4..]);
         if (BinaryPrimitives.ReadInt32LittleEndian(map) == MapMagic && count >= 0 && 8 + (8 * count) <= map.Length)
         {
             for (int i = 0; i < count; i++)
             {
-                if (BinaryPrimitives.ReadUInt32LittleEndian(map.AsSpan(8 + (8 * i))) == relation)
+                if (BinaryPrimitives.ReadUInt32LittleEndian(map[(8 + (8 * i))..]) == relation)
                 {
-                    return BinaryPrimitives.ReadUInt32LittleEndian(map.AsSpan(12 + (8 * i)));
+                    return BinaryPrimitives.ReadUInt32LittleEndian(map[(12 + (8 * i))..]);
                 }
             }
         }

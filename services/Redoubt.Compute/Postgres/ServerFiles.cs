@@ -44,7 +44,10 @@ public sealed class ServerFiles
     }
 
     /// <summary>Prepared transactions that the volume holds at the start. PostgreSQL does not start with room for fewer.</summary>
-    public int PreparedTransactions { get; set; }
+    public PreparedLoad Prepared { get; set; }
+
+    /// <summary>Why the subscriptions of a copy could not be disabled; null: they were, or need not be.</summary>
+    public string? HoldFailure { get; set; }
 
     /// <summary>Through which PostgreSQL's messages come when logs are JSON; null: over its standard error.</summary>
     public LogPipes? LogPipes { get; }
@@ -206,16 +209,18 @@ public sealed class ServerFiles
     {
         Budget?.Reread();
         long disk = Budget?.Size ?? long.MaxValue;
-        var raised = VolumeMinimums.Of(settings.InForce, _options.PgData, _options.PgVersion, PreparedTransactions).ToList();
-        settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning)]);
+        var raised = VolumeMinimums.Of(settings.InForce, _options.PgData, _options.PgVersion, Prepared).ToList();
+        var ofCopy = _options is { CopyId: not null, IsReplica: false } ? CopyParameters.Of(settings.InForce, HoldFailure).ToList() : [];
+        settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning), .. ofCopy.Select(p => p.Warning)]);
         (string, string)[] forClients =
             [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];
         (string, string)[] agent =
         [
             ("unix_socket_directories", SocketFolder),
             .. LogPipes?.Parameters ?? [],
-            .. more ?? [],
             .. raised.Select(p => (p.Name, p.Value)),
+            .. ofCopy.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
+            .. more ?? [],
             .. LogOnDisk.Parameters(settings.InForce, disk),
         ];
         directory.WriteFile(OwnParameters, Encoding.UTF8.GetBytes(Parameters.Own(settings.InForce, agent)));

@@ -19,6 +19,9 @@ public class ServerStatus
     /// <summary>A sentence for each parameter that is taken and does not do what its user may expect.</summary>
     public IReadOnlyList<string> ParameterWarnings { get; set; } = [];
 
+    /// <summary>The subscriptions that a copy holds back; null until a primary has looked.</summary>
+    public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; set; }
+
     /// <summary>What became of the parameters file that was read last.</summary>
     public ParametersJudgement Parameters
     {

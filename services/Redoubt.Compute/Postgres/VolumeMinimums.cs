@@ -6,12 +6,14 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
-/// Raises the parameters without which PostgreSQL would not start on what the volume holds: prepared transactions, replication slots and
-/// replication origins. Only a running server can drop those, so a value that is too low would keep the cluster down.
+/// Raises the parameters without which PostgreSQL would not start on what the volume holds: prepared transactions and their locks,
+/// replication slots and replication origins. Only a running server can drop those, so a low value would keep the cluster down.
 /// </summary>
 internal static class VolumeMinimums
 {
     private const int DefaultSlots = 10;
+    private const int DefaultLocks = 64;
+    private const int DefaultConnections = 100;
 
     // ReplicationSlotOnDisk, slot.c: the header and the name come first.
     private const int DatabaseAt = 80;
@@ -25,16 +27,16 @@ internal static class VolumeMinimums
     /// <param name="user">The user's parameters.</param>
     /// <param name="data">The data directory; PostgreSQL may be running on it.</param>
     /// <param name="version">PostgreSQL's.</param>
-    /// <param name="prepared">How many prepared transactions the volume holds.</param>
+    /// <param name="prepared">The prepared transactions that the volume holds.</param>
     public static IEnumerable<(string Name, string Value, string Warning)> Of(
-        IReadOnlyDictionary<string, string> user, string data, PgVersion version, int prepared)
+        IReadOnlyDictionary<string, string> user, string data, PgVersion version, PreparedLoad prepared)
     {
         var (slots, hasLogical) = Slots(Path.Combine(data, "pg_replslot"));
         var origins = (Read(Path.Combine(data, "pg_logical", "replorigin_checkpoint")).Length - OriginsFrame) / OriginLength;
         var sharesLimit = version < PgVersion.Pg18;
         (string Name, int Default, int Count, string What)[] limits =
         [
-            ("max_prepared_transactions", 0, prepared, "prepared transactions"),
+            ("max_prepared_transactions", 0, prepared.Transactions, "prepared transactions"),
             sharesLimit && origins > slots
                 ? ("max_replication_slots", DefaultSlots, origins, "replication origins")
                 : ("max_replication_slots", DefaultSlots, slots, "replication slots"),
@@ -48,6 +50,21 @@ internal static class VolumeMinimums
                 var needed = count.ToString(CultureInfo.InvariantCulture);
                 yield return (name, needed, ParameterWarnings.Sentence(
                     name, given, $"it is raised to {needed}, because PostgreSQL does not start with less than the cluster has {what}"));
+            }
+        }
+
+        // The lock tables have that many entries for each connection. Half of them must stay free for the clients.
+        var connections = Math.Max(1, ParameterValue.Number(user.GetValueOrDefault("max_connections")) ?? DefaultConnections);
+        foreach (var (name, locks) in new[]
+            { ("max_locks_per_transaction", prepared.Locks), ("max_pred_locks_per_transaction", prepared.PredicateLocks) })
+        {
+            var given = user.GetValueOrDefault(name, DefaultLocks.ToString(CultureInfo.InvariantCulture));
+            var least = Math.Ceiling(2.0 * locks / connections);
+            if (ParameterValue.Number(given) < least)
+            {
+                var needed = least.ToString(CultureInfo.InvariantCulture);
+                yield return (name, needed, ParameterWarnings.Sentence(
+                    name, given, $"it is raised to {needed}, because prepared transactions hold {locks} locks"));
             }
         }
 

@@ -20,8 +20,10 @@ namespace Redoubt.Compute.Replica;
 /// <param name="progress">Told what is sent and replayed.</param>
 /// <param name="facts">Told of each record before PostgreSQL has it.</param>
 /// <param name="pages">Has the pages that it changes there by then; the session's own.</param>
+/// <param name="minimums">Says whether PostgreSQL can replay a record.</param>
 internal sealed partial class WalSenderSession(
-    WalReceiver receiver, ReplicaStart origin, PgVersion version, Func<Lsn, LogTail> follow, ReplicaProgress progress, LogFacts facts, ReplayPages pages) : IDisposable
+    WalReceiver receiver, ReplicaStart origin, PgVersion version, Func<Lsn, LogTail> follow, ReplicaProgress progress, LogFacts facts, ReplayPages pages,
+    StandbyMinimums minimums) : IDisposable
 {
     private const int AskWhileBehindMs = 100;
     private const int AskWhileIdleMs = 1_000;
@@ -142,12 +144,7 @@ internal sealed partial class WalSenderSession(
         if (entry.Kind == LogEntryKind.WalRecord)
         {
             var record = new WalRecord(entry.Start, entry.End, entry.Body);
-            if (_control.IsOutgrownBy(record))
-            {
-                // PostgreSQL would stop replaying and wait for somebody.
-                throw new OutdatedReplicaException("the primary's parameters have grown, and a replica's may not be smaller");
-            }
-
+            minimums.Admit(record);
             progress.LacksSubtransactions |= StandbySnapshot.IsOverflowed(record);
             facts.Follow(version, record);
             pages.Expect(record);

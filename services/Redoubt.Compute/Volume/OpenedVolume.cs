@@ -13,6 +13,9 @@ public sealed record OpenedVolume(ulong Epoch, RecoveredEnd End, IReadOnlyList<I
     /// <summary>The highest epoch that there was before this one was asked for: of the writer before, if nobody else has tried since.</summary>
     public ulong EpochBefore { get; init; }
 
+    /// <summary>The oldest transaction that matters to the queries of replicas, as the copies knew it; 0: none does.</summary>
+    public ulong ReplicasXmin { get; init; }
+
     /// <summary>Under which it was opened.</summary>
     public VolumeConfiguration? Configuration { get; init; }
 

@@ -168,8 +168,10 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
         while (isComplete is null && await IsMovingAsync(end, cut, scls, cancellationToken).ConfigureAwait(false));
 
+        ulong xmin = cut.Select(c => c.State.ReplicasXmin).Where(x => x != 0).DefaultIfEmpty().Min();
+
         // A disk that was replaced since may be all that had some of this log.
-        return isComplete == true && Generation == generation ? new OpenedVolume(epoch, end, histories) : null;
+        return isComplete == true && Generation == generation ? new OpenedVolume(epoch, end, histories) { ReplicasXmin = xmin } : null;
 
         Truncation Cut(int group) => new() { Epoch = epoch, Above = end.Vdl, GroupEnd = end.GroupEnds[group] };
     }

@@ -29,6 +29,9 @@ public sealed record ComputeEnvironment
     /// <summary>File with that archive's encryption key.</summary>
     public string? FollowKeyFile { get; init; }
 
+    /// <summary>Identifies a cluster that is a copy of another one.</summary>
+    public string? CopyId { get; init; }
+
     /// <summary>Its data folder.</summary>
     public required string DataDir { get; init; }
 
@@ -109,6 +112,7 @@ public sealed record ComputeEnvironment
         { Variables.Follow, Follow },
         { Variables.FollowVolume, FollowVolume },
         { Variables.FollowKeyFile, FollowKeyFile },
+        { Variables.CopyId, CopyId },
         { Variables.DataDir, DataDir },
         { Variables.HttpListen, HttpListen },
         { Variables.PgBin, PgBin },

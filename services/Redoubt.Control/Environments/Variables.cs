@@ -39,6 +39,7 @@ public static class Variables
     public const string Role = "REDOUBT_ROLE";
     public const string RoleFile = "REDOUBT_ROLE_FILE";
     public const string AsOf = "REDOUBT_AS_OF";
+    public const string CopyId = "REDOUBT_COPY_ID";
     public const string FollowFile = "REDOUBT_FOLLOW_FILE";
     public const string Follow = "REDOUBT_FOLLOW";
     public const string FollowVolume = "REDOUBT_FOLLOW_VOLUME";

@@ -24,6 +24,9 @@ public static class ConditionTypes
     /// <summary>What is committed reaches the object store. Only of a cluster that has one.</summary>
     public const string Archiving = "Archiving";
 
+    /// <summary>The cluster is a copy and holds back subscriptions. It is there only while it does.</summary>
+    public const string SubscriptionsHeld = "SubscriptionsHeld";
+
     /// <summary>Those that every cluster has.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, StorageHealthy, WriteQuorum, ParametersValid, Progressing, Degraded];
 }

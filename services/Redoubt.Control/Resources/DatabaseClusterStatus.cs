@@ -63,6 +63,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>The last <c>spec.restoreTo.id</c> that was dealt with: no request is met twice.</summary>
     [JsonPropertyName("restoredTo")] public string? RestoredTo { get; set; }
 
+    /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
+    [JsonPropertyName("copyId")] public string? CopyId { get; set; }
+
     /// <summary>How many volumes the cluster has had, with this one; null: one.</summary>
     [JsonPropertyName("storageGeneration")] public int? StorageGeneration { get; set; }
     [JsonPropertyName("service")] public string? Service { get; set; }

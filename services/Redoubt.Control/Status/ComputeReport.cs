@@ -50,6 +50,9 @@ public sealed record ComputeReport
     /// <summary>A sentence for each parameter that is taken and does not have its usual effect.</summary>
     public IReadOnlyList<string>? ParameterWarnings { get; init; }
 
+    /// <summary>Primary only: the subscriptions that a copy holds back; null until it has looked.</summary>
+    public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
+
     /// <summary>SHA-256 of the parameters file that was checked last, in hexadecimal digits.</summary>
     public string? ParametersHash { get; init; }
 

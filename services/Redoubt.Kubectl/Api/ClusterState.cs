@@ -21,6 +21,15 @@ internal static class ClusterState
             ? cluster.Condition(ConditionTypes.Progressing)!.Message
             : cluster.Status?.Message ?? "The operator has not reported on it yet";
 
+    /// <summary>Says which subscriptions a copy holds back, if any.</summary>
+    public static void PrintHeld(this DatabaseCluster cluster)
+    {
+        if (cluster.Condition(ConditionTypes.SubscriptionsHeld) is { } held)
+        {
+            Console.WriteLine(held.Message);
+        }
+    }
+
     /// <exception cref="PluginException">The operator would ignore a request.</exception>
     public static void RequireNotPaused(this DatabaseCluster cluster)
     {

@@ -40,6 +40,7 @@ internal static class InPlaceRestore
         Console.WriteLine(
             $"What it was until now is DatabaseSnapshot {restore.Before}. "
             + $"The way back: kubectl redoubt restore {name} --snapshot {restore.Before}");
+        cluster.PrintHeld();
 
         bool IsAsked(DatabaseCluster c) => c.Spec.RestoreTo?.Id == id;
         bool IsMet(DatabaseCluster c) => c.Status?.RestoredTo == id;

@@ -35,9 +35,11 @@ internal static class NewClusterRestore
         }
 
         var wait = new Wait(deadline, $"{name} to be ready", $"The operator goes on; see kubectl redoubt status {name}");
-        var restore = (await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready))).Status!.Restore;
+        var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
+        var restore = ready.Status!.Restore;
         Console.WriteLine($"{name} is ready, as {source.Name()} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
         Console.WriteLine($"Its passwords are in its own Secrets. Connect: kubectl redoubt psql {name}");
+        ready.PrintHeld();
     }
 
     /// <summary>The source's spec without its archive, its host names and its one-time requests.</summary>

@@ -55,9 +55,10 @@ internal sealed class PromoteVerb : Verb
         string aftermath = force
             ? $"The operator goes on; see kubectl redoubt status {name}"
             : "The operator goes on; if the archive cannot be read, --force promotes without the rest of it.";
-        await new Wait(invocation.Deadline, $"{name} to be promoted", aftermath).ForClusterAsync(
+        var promoted = await new Wait(invocation.Deadline, $"{name} to be promoted", aftermath).ForClusterAsync(
             api, name, c => !c.IsStandby() && c.Is(ConditionTypes.Ready) && c.Status!.Phase != "Following");
         Console.WriteLine($"{name} is a cluster of its own and follows nobody any more");
+        promoted.PrintHeld();
         return 0;
     }
 }

@@ -37,6 +37,7 @@ internal sealed class StatusVerb : Verb
         string name = cluster.Name();
         var status = cluster.Status ?? new DatabaseClusterStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? cluster.Progress()}");
+        cluster.PrintHeld();
         Section(Copies(status));
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         if (status.Archive?.Time is { } archived)

@@ -30,6 +30,9 @@ internal sealed class ComputeCase : PodCase
 
     /// <summary>What the agent warns of.</summary>
     [JsonPropertyName("warnings")] public List<string>? Warnings { get; init; }
+
+    /// <summary>Subscriptions of the database app that it holds back.</summary>
+    [JsonPropertyName("held")] public List<string>? Held { get; init; }
     [JsonPropertyName("lastWords")] public string? LastWords { get; init; }
     [JsonPropertyName("silences")] public int Silences { get; init; }
     [JsonPropertyName("pendingRestart")] public List<string>? PendingRestart { get; init; }

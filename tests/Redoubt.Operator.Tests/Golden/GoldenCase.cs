@@ -162,6 +162,7 @@ internal sealed class GoldenCase
                         Vdl = "0/2000000",
                         Message = description.Message,
                         PendingRestart = description.PendingRestart,
+                        HeldSubscriptions = description.Held?.Select(name => new HeldSubscription("app", name)).ToList(),
                         ParameterWarnings = description.Warnings,
                         ParametersRejected = description.Rejected?.Select(r => new RejectedParameter { Name = r.Key, Value = "x", Reason = r.Value }).ToList(),
                         LastWords = description.LastWords,

@@ -40,6 +40,14 @@ public sealed class GoldenPlannerTests
     }
 
     [Fact]
+    public void The_computes_of_a_copy_are_told_its_id()
+    {
+        var plan = ClusterPlanner.Plan(GoldenCase.Read(Path.Combine(Folder, "subscriptions-2-new-primary.input.yaml")).Snapshot());
+        var pod = Assert.Single(plan.Steps.OfType<PlanStep.Create>().Select(s => s.Object).OfType<V1Pod>());
+        Assert.Equal(plan.Status!.CopyId, Assert.Single(pod.Spec.Containers[0].Env, e => e.Name == "REDOUBT_COPY_ID").Value);
+    }
+
+    [Fact]
     public void Planning_twice_gives_the_same_plan()
     {
         foreach (var name in Cases.Select(c => c.Data))

@@ -75,6 +75,7 @@ public sealed class PluginVerbTests
         Assert.Contains("trial is ready", await plugin.RunAsync(0, "restore", "--snapshot", "good", "--as", "trial"));
         Assert.Equal(volume, harness.Cluster("trial")!.Status!.Restore!.VolumeId);
         Assert.Equal(volume, harness.Cluster()!.Status!.VolumeId);
+        Assert.Equal(harness.Cluster("trial")!.Status!.VolumeId, harness.Cluster("trial")!.Status!.CopyId);
         Assert.Contains("is a snapshot of demo", await plugin.ErrorAsync(1, "restore", "trial", "--snapshot", "good"));
         Assert.Contains("trial already", await plugin.ErrorAsync(1, "restore", "demo", "--snapshot", "good", "--as", "trial"));
         harness.Registry.Delete(harness.ClusterType, "default", "trial", new DeleteOptions());
@@ -85,6 +86,7 @@ public sealed class PluginVerbTests
         Assert.StartsWith("Restoring demo in place to snapshot good", said);
         Assert.Contains("The way back: kubectl redoubt restore demo --snapshot demo-until-", said);
         Assert.Equal(2, harness.Cluster()!.Status!.StorageGeneration);
+        Assert.Null(harness.Cluster()!.Status!.CopyId);
         await stop.CancelAsync();
         await storage;
     }
@@ -106,7 +108,11 @@ public sealed class PluginVerbTests
 
         var run = plugin.RunAsync(0, "restore", "--to-time", "2020-03-01 13:03:00.25+01", "--as", "new");
         await harness.UntilAsync(() => harness.Cluster("new") is not null || run.IsCompleted, () => "it is created");
-        SetStatus(harness, "new", $"{{conditions: [{Ready}]}}");
+        const string Held = "{type: SubscriptionsHeld, status: 'True', reason: ClusterIsCopy, message: orders is held back, "
+            + "lastTransitionTime: '2020-03-01T13:00:00Z'}";
+        SetStatus(harness, "new", $"{{conditions: [{Ready}, {Held}]}}");
+        Assert.Contains("orders is held back", await run);
+        Assert.Contains("orders is held back", await plugin.RunAsync(0, "status", "new"));
         Assert.StartsWith("Restoring demo to 2020-03-01 12:03:00.25+00 as the new cluster new", await run);
         var spec = harness.Cluster("new")!.Spec;
         var from = spec.Bootstrap.Restore!;

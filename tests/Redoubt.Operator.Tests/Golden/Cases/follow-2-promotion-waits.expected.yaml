@@ -73,6 +73,7 @@ status:
     follows: true
     until: 0/3000000
     copied: true
+  copyId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

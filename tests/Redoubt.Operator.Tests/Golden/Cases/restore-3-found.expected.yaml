@@ -64,6 +64,7 @@ status:
     time: 2026-01-01T11:59:58+00:00
     base: 0/1000000
     copied: false
+  copyId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0
   selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica

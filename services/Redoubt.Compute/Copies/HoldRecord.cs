@@ -1,0 +1,69 @@
+using System.Globalization;
+using System.Text;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Copies;
+
+/// <summary>
+/// The volume's record of the copies that have disabled its subscriptions, oldest first. It is a <see cref="KeptFile"/>, so it travels with
+/// snapshots, archives and followers. Format 1: a line <c>1</c>, then a line <c>copy-id first-xid end-xid</c> for each copy.
+/// </summary>
+/// <param name="Holds">Only the last one can be unfinished.</param>
+internal sealed record HoldRecord(IReadOnlyList<HoldRecord.Hold> Holds)
+{
+    /// <summary>Among the statistics, because storage of earlier releases keeps only files in the folders that it knows.</summary>
+    public const string Path = KeptFile.Statistics + ".holds";
+
+    private const string Format = "1";
+    private const int MostHolds = 32;
+
+    /// <summary>Reads it from the small files of a volume; it is empty when there is none.</summary>
+    /// <exception cref="InvalidOperationException">It is damaged, or of a newer release.</exception>
+    public static HoldRecord Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
+    {
+        var contents = files.FirstOrDefault(file => file.Path == Path).Contents;
+        return Encoding.UTF8.GetString(contents.Span).Split('\n', StringSplitOptions.RemoveEmptyEntries) switch
+        {
+            [] => new HoldRecord([]),
+            [Format, .. var lines] => new HoldRecord([.. lines.Select(Parse)]),
+            _ => throw Unreadable(),
+        };
+    }
+
+    /// <summary>The hold of a copy; null when it has not begun.</summary>
+    public Hold? Of(Guid copy) => Holds is [.., var last] && last.Copy == copy ? last : null;
+
+    /// <summary>The record with a hold added, or in place of the same copy's unfinished one.</summary>
+    public HoldRecord With(Hold hold)
+    {
+        // A source that was copied before it finished its own hold: its transactions end where this copy's begin.
+        var earlier = Holds.SkipLast(Of(hold.Copy) is null ? 0 : 1).Select(h => h.IsFinished ? h : h with { End = hold.First });
+        return new HoldRecord([.. earlier.Append(hold).TakeLast(MostHolds)]);
+    }
+
+    /// <summary>Whether a row with this <c>xmin</c> was written by a hold.</summary>
+    public bool Wrote(uint xmin) => Holds.Any(h => h.IsFinished && unchecked(xmin - (uint)h.First) < h.End - h.First);
+
+    /// <summary>The file's contents.</summary>
+    public byte[] Encode() => Encoding.UTF8.GetBytes(
+        $"{Format}\n{string.Concat(Holds.Select(h => string.Create(CultureInfo.InvariantCulture, $"{h.Copy:D} {h.First} {h.End}\n")))}");
+
+    private static Hold Parse(string line) =>
+        line.Split(' ') is [var copy, var first, var end] && Guid.TryParse(copy, out var id)
+        && ulong.TryParse(first, CultureInfo.InvariantCulture, out var from)
+        && ulong.TryParse(end, CultureInfo.InvariantCulture, out var to)
+            ? new Hold(id, from, to)
+            : throw Unreadable();
+
+    private static InvalidOperationException Unreadable() =>
+        new($"The volume's {Path} has a format that this release does not know; use the release that wrote it.");
+
+    /// <summary>One copy's hold.</summary>
+    /// <param name="Copy">Id of the copy.</param>
+    /// <param name="First">The first full transaction id that it could use.</param>
+    /// <param name="End">The first one after it; 0 while it is unfinished.</param>
+    internal sealed record Hold(Guid Copy, ulong First, ulong End)
+    {
+        public bool IsFinished => End != 0;
+    }
+}

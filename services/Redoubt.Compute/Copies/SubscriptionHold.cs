@@ -1,0 +1,86 @@
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Postgres;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Copies;
+
+/// <summary>
+/// Disables the subscriptions of a copy once, before its first primary starts (docs/decisions/0122). One start records that the hold has
+/// begun and disables them in single-user mode, which runs no worker. The next start records that it is finished, and serves.
+/// </summary>
+/// <remarks>Belongs to the agent, not to one start. After a crash in between the work is repeated; no client has been in.</remarks>
+internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account)
+{
+    private const uint SubscriptionRelation = 6100; // SubscriptionRelationId, catalog/pg_subscription.h
+
+    /// <summary>
+    /// What ALTER SUBSCRIPTION … DISABLE does, for all databases at once. Only a prepared transaction can hold a lock here, and it never
+    /// lets go.
+    /// </summary>
+    private static readonly string Commands =
+        Sql.Command("SET lock_timeout = '100ms'")
+        + Sql.Command("UPDATE pg_catalog.pg_subscription SET subenabled = false WHERE subenabled");
+
+    private bool _hasDisabled;
+
+    /// <summary>The volume's record, as of the current start.</summary>
+    public HoldRecord Record { get; private set; } = new([]);
+
+    /// <summary>Whether the current start has to call <see cref="DisableAsync"/>.</summary>
+    public bool IsDue => options.CopyId is { } copy && Record.Of(copy) is not { IsFinished: true };
+
+    /// <summary>Why the subscriptions could not be disabled at the current start; null when they were, or need not be.</summary>
+    public string? Failure { get; private set; }
+
+    /// <summary>Begins a start.</summary>
+    /// <param name="data">What storage holds.</param>
+    /// <param name="control">State at the end of the log.</param>
+    /// <returns>The record that must continue the log before PostgreSQL starts; null when there is none.</returns>
+    public MadeRecord? Advance(BootstrapData data, ControlState control)
+    {
+        Failure = null;
+        if (options.CopyId is not { } copy)
+        {
+            return null;
+        }
+
+        Record = HoldRecord.Find(data.Files);
+        var begun = Record.Of(copy);
+        var finishes = _hasDisabled || !MayHaveSubscriptions(data);
+        if (begun is not null && (begun.IsFinished || !finishes))
+        {
+            return null;
+        }
+
+        Record = Record.With(new HoldRecord.Hold(copy, begun?.First ?? control.NextFullXid, finishes ? control.NextFullXid : 0));
+        return KeptFile.Here(control, HoldRecord.Path, Record.Encode());
+    }
+
+    /// <summary>Disables all subscriptions. No server may run.</summary>
+    /// <returns>False when PostgreSQL refuses; <see cref="Failure"/> says why, and the server must start without workers.</returns>
+    public async Task<bool> DisableAsync(ServerFiles files, CatalogNames names, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var databases = await Task.Run(names.Databases, cancellationToken).ConfigureAwait(false);
+            await new SingleUser(new ServerProgram(options, account))
+                .RunAsync(options.PgData, databases.OrderBy(name => name != "template0"), Commands, files.Environment, cancellationToken)
+                .ConfigureAwait(false);
+            return _hasDisabled = true;
+        }
+        catch (PostgresException e)
+        {
+            Failure = e.Message;
+            return false;
+        }
+    }
+
+    /// <summary>False when pg_subscription has no page, as in nearly all clusters; they start without delay.</summary>
+    private static bool MayHaveSubscriptions(BootstrapData data)
+    {
+        var map = data.Files.Find(file => file.Path == CatalogNames.SharedMap).Contents;
+        var file = new RelFileLocator(RelPath.GlobalSpace, 0, CatalogNames.FileNumber(map.Span, SubscriptionRelation));
+        return data.Forks.GetValueOrDefault((file, Fork.Main)) > 0;
+    }
+}

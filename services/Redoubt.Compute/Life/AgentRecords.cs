@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Pages;
+using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Volume;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Life;
+
+/// <summary>Continues the log with records of the agent's own, while no PostgreSQL runs.</summary>
+/// <param name="options">The process's.</param>
+/// <param name="writer">Ships them.</param>
+/// <param name="router">Follows <paramref name="control"/>.</param>
+/// <param name="control">State at the end of the log; it moves with the records.</param>
+/// <param name="logger">The agent's.</param>
+internal sealed class AgentRecords(ComputeOptions options, VolumeWriter writer, RecordRouter router, ControlState control, ILogger logger)
+{
+    /// <summary>Rolls back transactions that died with files of their own; before anything else is made of what storage knows.</summary>
+    public async Task EndDeadTransactionsAsync(BootstrapData data, PageFetcher fetcher, CancellationToken stop)
+    {
+        if (data.Undecided.Count == 0)
+        {
+            return;
+        }
+
+        var dead = await Task.Run(() => DeadTransactions.Find(data, fetcher), stop).ConfigureAwait(false);
+        foreach (var record in DeadTransactions.RollBack(dead, control))
+        {
+            ShipNext(record);
+        }
+
+        data.Remove(dead.SelectMany(d => d.Made).ToHashSet());
+        await writer.WhenDurableAsync(control.Lsn).WaitAsync(stop).ConfigureAwait(false);
+        logger.RolledBack(dead.Count, dead.Sum(d => d.Made.Length));
+    }
+
+    /// <summary>
+    /// Drops slots whose log is gone. A later compute, whose storage may have that log again, must not go on with them, because nobody has
+    /// kept dead rows for them meanwhile.
+    /// </summary>
+    public async Task DropLostSlotsAsync(BootstrapData data, EarlierLog log, CancellationToken stop)
+    {
+        foreach (var path in await new SlotsAtStart(log, control, logger).TakeLostAsync(data.Files, stop).ConfigureAwait(false))
+        {
+            ShipNext(KeptFile.Gone(control, path));
+        }
+    }
+
+    /// <summary>Appends records and a shutdown checkpoint to storage, and then to a directory that was shut down cleanly.</summary>
+    /// <param name="directory">Its log ends where storage's does, before and after.</param>
+    /// <param name="records">Each is made when the one before has been applied.</param>
+    /// <param name="timeout">For a write quorum.</param>
+    /// <param name="stop">Gives up; the directory is unchanged then.</param>
+    public async Task AppendAsync(DataDirectory directory, IEnumerable<MadeRecord> records, TimeSpan timeout, CancellationToken stop)
+    {
+        Lsn end = control.Lsn, page = WalAddress.PageStart(end);
+        var log = new LogImage(options.PgVersion, control.Timeline, control.SystemIdentifier, page);
+        foreach (var record in records)
+        {
+            Continue(record);
+        }
+
+        var checkpoint = control.MakeShutdownCheckpoint(options.PgVersion, DateTimeOffset.UtcNow);
+        var controlFile = control.MakeControlFile(options.PgVersion, checkpoint);
+        Continue(new MadeRecord(checkpoint.Start, checkpoint.End, checkpoint.Record));
+        await writer.WhenDurableAsync(checkpoint.End).WaitAsync(timeout, stop).ConfigureAwait(false);
+        directory.ContinueLog(end, log.Bytes.Span[(int)(end - page)..], control.Timeline);
+        directory.WriteFile("global/pg_control", controlFile);
+
+        void Continue(MadeRecord record)
+        {
+            log.Add(record.Start, record.End, record.Bytes);
+            ShipNext(record);
+        }
+    }
+
+    /// <summary>Ships a record that continues the log, and moves the counters to its end.</summary>
+    public void ShipNext(in MadeRecord record)
+    {
+        Ship(record);
+        if (options.Shape.Groups == 1)
+        {
+            control.Apply(options.PgVersion, record.AsRead); // with several groups the router does
+        }
+    }
+
+    /// <summary>Ships the last record before PostgreSQL starts.</summary>
+    public void Ship(in MadeRecord record)
+    {
+        var groups = router.GroupsOf(record.AsRead) | 1;
+        writer.Add(LogEntryKind.WalRecord, record.Start, record.End, groups, record.Bytes, Stopwatch.GetTimestamp());
+        writer.Ship();
+    }
+}

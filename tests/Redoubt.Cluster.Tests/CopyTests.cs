@@ -1,0 +1,110 @@
+using Redoubt.Control.Status;
+using static Redoubt.Cluster.Tests.Commands;
+
+namespace Redoubt.Cluster.Tests;
+
+/// <summary>A cluster made from a snapshot or an archive runs no subscription until its owner says so.</summary>
+public sealed class CopyTests : IAsyncDisposable
+{
+    private const string Enabled = "SELECT count(*) FROM pg_subscription WHERE subenabled";
+    private const string WorkerStarted = "logical replication apply worker";
+    private const string Rows = "SELECT count(*) FROM t";
+    private static readonly HeldSubscription[] Both = [new("other db", "it's"), new("postgres", "s")];
+    private readonly CommandClusters _clusters = new();
+
+    public ValueTask DisposeAsync() => _clusters.DisposeAsync();
+
+    [Fact]
+    public async Task Copies_hold_back_subscriptions_until_each_is_enabled_and_an_in_place_restore_keeps_them()
+    {
+        await using var publisher = await StockServer.StartAsync();
+        await publisher.ExecuteAsync("CREATE TABLE t (i int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t; CREATE PUBLICATION empty");
+        await _clusters.UpSourceAsync("max_prepared_transactions: 1, wal_retrieve_retry_interval: 100ms");
+        var connection = $"CONNECTION '{publisher.ConnectionInfo}' PUBLICATION";
+        await _clusters.SqlAsync("source", "CREATE TABLE t (i int PRIMARY KEY)");
+        await _clusters.SqlAsync("source", "CREATE DATABASE \"other db\"");
+        await _clusters.SqlAsync("source", $"CREATE SUBSCRIPTION s {connection} p WITH (copy_data = false)");
+        await _clusters.SqlAsync("source", $"CREATE SUBSCRIPTION \"it's\" {connection} empty WITH (slot_name = other)", "other db");
+        await _clusters.SqlAsync("source", $"CREATE SUBSCRIPTION disabled_anyway {connection} p WITH (connect = false)");
+        await _clusters.SqlAsync("source", "CHECKPOINT");
+        await _clusters.ArchivedAsync();
+
+        await Task.WhenAll(FromSnapshotAsync(), FromFollowerAsync());
+        await WithLockedCatalogAsync();
+
+        // The original has missed nothing, and is still the subscriber after an in-place restore.
+        await publisher.ExecuteAsync("INSERT INTO t SELECT generate_series(1, 100)");
+        await _clusters.UntilAsync("source", Rows, "100");
+        await _clusters.ArchivedAsync();
+        var output = await _clusters.OnAsync("source", "restore", "--in-place", "--detach");
+        Assert.DoesNotContain("held back", output, StringComparison.Ordinal);
+        await publisher.ExecuteAsync("INSERT INTO t VALUES (101)");
+        await _clusters.UntilAsync("source", Rows, "101");
+    }
+
+    private async Task FromSnapshotAsync()
+    {
+        await _clusters.OnAsync("source", "snapshot", "create", "first");
+        AssertSaysHeld(await _clusters.OnAsync("source", ["snapshot", "restore", "first", "--groups", "2", .. _clusters.As("trial")]));
+        AssertSaysHeld(await _clusters.OnAsync("trial", "status"));
+        await _clusters.OnAsync("trial", "replica", "add");
+        await _clusters.OnAsync("trial", "failover");
+        await AssertHeldAsync("trial", Both);
+        Assert.DoesNotContain(WorkerStarted, _clusters.Logs("trial"), StringComparison.Ordinal);
+
+        await _clusters.SqlAsync("trial", "ALTER SUBSCRIPTION \"it's\" ENABLE", "other db");
+        await AssertHeldAsync("trial", Both[1..]);
+        await _clusters.OnAsync("trial", "drill", "wipe", "compute");
+        await AssertHeldAsync("trial", Both[1..]);
+        await TestCluster.UntilAsync(
+            () => Task.FromResult(_clusters.Logs("trial").Contains(WorkerStarted, StringComparison.Ordinal)), "the released worker");
+
+        // A copy of the copy holds back what was released there, and what was not.
+        await _clusters.OnAsync("trial", "snapshot", "create", "second");
+        await _clusters.OnAsync("trial", ["snapshot", "restore", "second", .. _clusters.As("nested")]);
+        await AssertHeldAsync("nested", Both);
+        await _clusters.OnAsync("nested", "down", "--destroy");
+        await _clusters.OnAsync("trial", "down", "--destroy", "--force");
+    }
+
+    private async Task FromFollowerAsync()
+    {
+        await SucceedAsync(["restore", "--from", _clusters.Archive, "--follow", .. _clusters.As("standby")]);
+        AssertSaysHeld(await _clusters.OnAsync("standby", "promote"));
+        await AssertHeldAsync("standby", Both);
+        Assert.DoesNotContain(WorkerStarted, _clusters.Logs("standby"), StringComparison.Ordinal);
+        await _clusters.OnAsync("standby", "down", "--destroy");
+    }
+
+    /// <summary>A prepared transaction keeps a subscription from being disabled: the copy starts, without workers.</summary>
+    private async Task WithLockedCatalogAsync()
+    {
+        await _clusters.SqlAsync("source", "BEGIN; ALTER SUBSCRIPTION s SET (disable_on_error = true); PREPARE TRANSACTION 'p'");
+        await _clusters.ArchivedAsync();
+        var restore = await RunAsync(["restore", "--from", _clusters.Archive, .. _clusters.As("locked")]);
+        Assert.Equal(0, restore.ExitCode);
+        Assert.Contains("end the prepared transaction", restore.Error, StringComparison.Ordinal);
+        Assert.Equal("0", await _clusters.SqlAsync("locked", "SHOW max_logical_replication_workers"));
+        await _clusters.SqlAsync("source", "ROLLBACK PREPARED 'p'");
+        await _clusters.SqlAsync("locked", "COMMIT PREPARED 'p'");
+        await _clusters.OnAsync("locked", "drill", "kill", "compute");
+        await AssertHeldAsync("locked", Both);
+        Assert.Equal("4", await _clusters.SqlAsync("locked", "SHOW max_logical_replication_workers"));
+        Assert.DoesNotContain(WorkerStarted, _clusters.Logs("locked"), StringComparison.Ordinal);
+    }
+
+    private static void AssertSaysHeld(string output)
+    {
+        Assert.Contains("'s' in database 'postgres'", output, StringComparison.Ordinal);
+        Assert.Contains("ALTER SUBSCRIPTION name ENABLE", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("disabled_anyway", output, StringComparison.Ordinal);
+    }
+
+    private async Task AssertHeldAsync(string name, HeldSubscription[] held)
+    {
+        await TestCluster.UntilAsync(
+            async () => (await _clusters.StatusAsync(name)).Processes.SelectMany(p => p.HeldSubscriptions ?? []).SequenceEqual(held),
+            $"{name} to hold back {held.Length}");
+        Assert.Equal($"{Both.Length - held.Length}", await _clusters.SqlAsync(name, Enabled));
+    }
+}
