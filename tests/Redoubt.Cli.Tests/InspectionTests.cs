@@ -64,7 +64,7 @@ public sealed class InspectionTests : IDisposable
     public void A_followed_log_loses_and_repeats_no_line_when_it_is_rotated()
     {
         string log = Make("demo").LogOf("compute");
-        using var reader = new LogReader(log);
+        using var reader = new Inspect.LogReader(log);
         Assert.Empty(reader.Read(final: false));
         File.WriteAllText(log, "one\ntw");
         Assert.Equal(["one"], reader.Read(final: false).Select(line => line.Text));
