@@ -851,6 +851,18 @@ spec:
                       type: string
                       maxLength: 512
                       pattern: ^s3://[a-z0-9][-a-z0-9.]{1,61}[a-z0-9](/[-A-Za-z0-9_.=/]*)?$
+                    verify:
+                      description: Cron schedule, in UTC, of test restores, for example "0 3 * * 0" or @daily. Each restores the archive into a scratch cluster <name>-verify with one copy, reports in status.verify, and deletes it.
+                      type: string
+                      maxLength: 100
+                      x-kubernetes-validations:
+                        - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
+                          message: spec.objectStore.verify has not the five fields of cron; write for example "0 3 * * 0" for every Sunday at three
+                    verifyTimeout:
+                      description: A test restore that takes longer has failed. In minutes, hours or days, for example 90m; 6h when absent.
+                      type: string
+                      maxLength: 4
+                      pattern: ^[1-9][0-9]{0,2}[mhd]$
                     endpoint:
                       description: URL of the server, where it is not Amazon's, for example https://minio.example:9000.
                       type: string
@@ -882,6 +894,8 @@ spec:
                       message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                     - rule: self.url != oldSelf.url || has(self.encryptionSecretName) == has(oldSelf.encryptionSecretName)
                       message: an archive is encrypted from its beginning or not at all; write another url together with the changed encryptionSecretName
+                    - rule: '!has(self.verifyTimeout) || has(self.verify)'
+                      message: spec.objectStore.verifyTimeout limits test restores, and none are scheduled; write verify, or remove verifyTimeout
                 retention:
                   description: So far back any moment can be restored, in days or hours, for example 35d; what only older ones need is deleted from the object store. When absent everything is kept.
                   type: string
@@ -1421,6 +1435,27 @@ spec:
                   description: Largest size that a volume of the cluster has been asked to have; spec.storage.size may go back to it.
                   type: string
                   maxLength: 24
+                verify:
+                  description: The test restores of spec.objectStore.verify.
+                  type: object
+                  properties:
+                    phase: {description: "Scheduled, Waiting, Starting, Running or Invalid.", type: string}
+                    message: {description: The phase as a sentence., type: string}
+                    schedule: {description: The schedule that nextTime was computed from., type: string}
+                    nextTime: {description: When the next test restore is due., type: string, format: date-time}
+                    startTime: {description: When the running test restore began., type: string, format: date-time}
+                    expectedLsn: {description: The LSN that the running test restore has to reach., type: string}
+                    lastSuccessTime: {description: When a test restore last succeeded., type: string, format: date-time}
+                    last:
+                      description: The last test restore that ended.
+                      type: object
+                      properties:
+                        result: {description: Succeeded or Failed., type: string}
+                        message: {type: string}
+                        completionTime: {type: string, format: date-time}
+                        durationSeconds: {type: integer, format: int64}
+                        lsn: {description: The recovery target., type: string}
+                        time: {description: Commit time of the newest transaction up to it., type: string}
                 archive:
                   description: How far the archive is. A few seconds old at most while the cluster is written to.
                   type: object

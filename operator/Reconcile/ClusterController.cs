@@ -52,6 +52,7 @@ public sealed class ClusterController(
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             tasks.Add(new SnapshotController(options, api, caches, metrics, time, log).RunAsync(stop.Token));
+            tasks.Add(new VerifyController(options, api, caches, events, metrics.Verify, time, log).RunAsync(stop.Token));
             tasks.AddRange(Enumerable.Range(0, Workers).Select(_ => WorkAsync(reconciler, caches, stop.Token)));
 
             // None of them ends before it is told to; one that does has failed, and the process must not go on half alive.

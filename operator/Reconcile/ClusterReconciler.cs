@@ -7,6 +7,7 @@ using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -107,7 +108,11 @@ public sealed class ClusterReconciler(
                 Log.Phase(log, key.ToString(), status.Phase == status.Message ? status.Phase ?? "" : $"{status.Phase} ({status.Message})");
             }
 
-            Measure(key, status);
+            // A scratch cluster is not ready for most of its life, and must raise no alert.
+            if (ScratchClusterBuilder.SourceOf(cluster) is null)
+            {
+                Measure(key, status);
+            }
         }
 
         foreach (var planned in done.Concat(plan.Events))

@@ -68,7 +68,13 @@ public sealed class StatusWriter(KubeApi api, TimeProvider time)
         refused.TryRemove(cluster, out _);
     }
 
-    private static JsonObject ToJson(DatabaseClusterStatus status) => JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();
+    /// <summary>Without <c>verify</c>, which <see cref="VerifyController"/> writes.</summary>
+    private static JsonObject ToJson(DatabaseClusterStatus status)
+    {
+        var json = JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();
+        json.Remove("verify");
+        return json;
+    }
 
     private static JsonObject WithoutLsns(JsonObject status)
     {

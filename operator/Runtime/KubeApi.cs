@@ -202,6 +202,11 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     /// <param name="subresource">For example <c>status</c>; null for the object itself.</param>
     /// <param name="cancel">Gives up.</param>
     public Task<T> ApplyAsync<T>(ObjectKey key, JsonObject fields, string? subresource, CancellationToken cancel)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        ApplyAsync<T>(key, fields, subresource, FieldManager, cancel);
+
+    /// <summary>The same as another field manager, whose fields the operator's other applies leave alone.</summary>
+    public Task<T> ApplyAsync<T>(ObjectKey key, JsonObject fields, string? subresource, string manager, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
         var type = ResourceType.Of<T>();
@@ -209,7 +214,7 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
         fields["kind"] = type.Kind;
         fields["metadata"] = new JsonObject { ["name"] = key.Name, ["namespace"] = key.Namespace };
         var path = PathOf(type, key) + (subresource is null ? "" : "/" + subresource)
-            + new Query().Add("fieldManager", FieldManager).Add("force", "true");
+            + new Query().Add("fieldManager", manager).Add("force", "true");
         return SendAsync<T>("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
     }
 

@@ -59,6 +59,9 @@ internal static partial class Log
     [LoggerMessage(16, LogLevel.Warning, "Snapshots of cluster {Cluster} are not as asked for yet: {Error} (times: {Times})")]
     public static partial void SnapshotsFailed(ILogger log, string cluster, string error, int times);
 
+    [LoggerMessage(25, LogLevel.Warning, "The test restore of cluster {Cluster} cannot go on: {Error} (times: {Times})")]
+    public static partial void VerifyFailed(ILogger log, string cluster, string error, int times);
+
     [LoggerMessage(20, LogLevel.Warning, "No configuration can be issued for cluster {Cluster}: {Error} (times: {Times})")]
     public static partial void MembershipFailed(ILogger log, string cluster, string error, int times);
 }

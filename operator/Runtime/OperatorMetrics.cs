@@ -18,6 +18,7 @@ public sealed class OperatorMetrics
         ClusterReady = factory.CreateGauge("redoubt_cluster_ready", "1 when the condition Ready is True.", "namespace", "name");
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process leads.");
+        Verify = new VerifyMetrics(factory);
     }
 
     public Counter ApiRequests { get; }
@@ -29,11 +30,12 @@ public sealed class OperatorMetrics
     public Gauge ClusterReady { get; }
     public Gauge ClusterSegments { get; }
     public Gauge Leader { get; }
+    public VerifyMetrics Verify { get; }
 
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments])
+        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, .. Verify.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

@@ -20,6 +20,8 @@ public sealed partial class AdmissionTests : IAsyncLifetime
 
     [Theory]
     [InlineData("{storage: {copies: 5}}", "write one of these")]
+    [InlineData("{objectStore: {url: 's3://backups', region: r, verify: nightly}}", "five fields of cron")]
+    [InlineData("{objectStore: {url: 's3://backups', region: r, verifyTimeout: 1h}}", "write verify")]
     [InlineData("{storage: {copies: 0}}", "must be 6")]
     [InlineData("{storage: {size: 1Ki}}", "write at least 64Mi")]
     [InlineData("{storage: {groups: 65}}", "64")]

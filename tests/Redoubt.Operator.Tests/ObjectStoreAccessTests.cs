@@ -11,7 +11,7 @@ public sealed class ObjectStoreAccessTests
     private readonly DatabaseCluster _cluster = new()
     {
         Metadata = new V1ObjectMeta { Name = "shop", NamespaceProperty = "default", Uid = Guid.Empty.ToString() },
-        Spec = { ObjectStore = new ObjectStoreSpec { Url = "s3://backups/shop", Region = "eu-central-1" } },
+        Spec = { ObjectStore = new ArchiveSpec { Url = "s3://backups/shop", Region = "eu-central-1" } },
     };
 
     [Fact]

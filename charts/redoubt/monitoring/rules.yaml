@@ -82,6 +82,13 @@ groups:
         annotations:
           summary: "A transaction in {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster }} has been open for {{ $value | humanizeDuration }}"
           runbook_url: RUNBOOKS/RedoubtLongTransaction.md
+      - alert: RedoubtArchiveVerifyFailed
+        expr: redoubt_cluster_verify_failed == 1 or redoubt_cluster_verify_deadline_timestamp_seconds < time()
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The test restore of the archive of {{ $labels.namespace }}/{{ $labels.name }} has failed or is overdue"
+          runbook_url: RUNBOOKS/RedoubtArchiveVerifyFailed.md
       - alert: RedoubtCertificateExpires
         expr: redoubt_tls_certificate_expires_timestamp_seconds - time() < 14 * 86400
         for: 1h

@@ -11,9 +11,10 @@ metadata:
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 rules:
+  # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters]
-    verbs: [get, list, watch, patch]
+    verbs: [get, list, watch, patch, create, delete]
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/status]
     verbs: [patch]

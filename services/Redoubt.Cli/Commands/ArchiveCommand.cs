@@ -78,25 +78,30 @@ internal static class ArchiveCommand
     private static Command Check()
     {
         var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
-        var command = new Command("check", "Reads all of an archive and proves that it can be restored, without restoring it.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, output };
+        var restore = new Option<bool>("--restore") { Description = "If nothing is wrong, also restore it into a scratch cluster, start PostgreSQL, copy all pages, and remove that cluster." };
+        var command = new Command("check", "Reads all of an archive and proves that it can be restored.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, restore, output };
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var archive = await OpenAsync(parsed, Paths(parsed, name, dir, to), to, key, problem: null, cancellation);
+            var paths = Paths(parsed, name, dir, to);
+            using var archive = await OpenAsync(parsed, paths, to, key, problem: null, cancellation);
             bool json = parsed.GetValue(output) == "json";
             var report = await archive.AskAsync(found => ShowAsync(json, progress => new ArchiveCheck(found, progress).RunAsync(cancellation)));
+            var restored = !parsed.GetValue(restore) || report.Problems.Count > 0 ? null
+                : await TestRestore.RunAsync(archive, parsed.GetValue(to) is null ? paths.TryLoad() : null, cancellation);
             if (json)
             {
                 Console.WriteLine(JsonSerializer.Serialize(
-                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems }, ClusterSpec.Json));
+                    new { archive.Url, report.Volume, report.Bases, From = report.From.ToString(), To = report.To.ToString(), report.Objects, report.Bytes, report.Problems, Restore = restored }, ClusterSpec.Json));
             }
             else
             {
                 report.Problems.ToList().ForEach(p => Console.Error.WriteLine(p));
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{report.Objects} objects read, {report.Bytes >> 20} MiB: ")
-                    + (report.Problems.Count == 0 ? $"any moment from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s)."));
+                    + (report.Problems.Count == 0 ? $"any moment from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s){(parsed.GetValue(restore) ? ", so no restore was tried" : "")}."));
+                restored?.Print();
             }
 
-            return report.Problems.Count == 0 ? 0 : CliException.Failed;
+            return report.Problems.Count == 0 && restored?.Problem is null ? 0 : CliException.Failed;
         });
         return command;
     }

@@ -21,13 +21,14 @@ internal static class ClusterStart
     public static async Task<int> StartAsync(ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation)
     {
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
-        await PrepareAsync(spec, paths, cancellation);
+        await PrepareAsync(spec, paths, Console.WriteLine, cancellation);
         StoredFormats.RemoveSharedSecret(paths);
         spec.Save(paths.Spec);
         return detach ? await DetachAsync(spec, paths, cancellation) : await FollowAsync(spec, paths, cancellation);
     }
 
-    private static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    /// <summary>Makes the folder, and fetches and checks the programs that a cluster needs.</summary>
+    public static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
     {
         _ = Tool.Require("setsid", "apt-get install util-linux");
         _ = Tool.Require("setpriv", "apt-get install util-linux");
@@ -42,7 +43,7 @@ internal static class ClusterStart
                 $"The folder {paths.Folder} cannot be made ({e.Message.TrimEnd('.')}); choose another one with --dir.");
         }
 
-        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, Console.WriteLine, cancellation);
+        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
         string shim = await PgShim.EnsureAsync(cancellation);
         if (OsAccount.ForPostgres() is { MustChange: true } account)
         {

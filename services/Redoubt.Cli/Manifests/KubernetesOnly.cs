@@ -5,7 +5,7 @@ namespace Redoubt.Cli.Manifests;
 /// </summary>
 internal static class KubernetesOnly
 {
-    /// <summary>Fields that <c>up -f</c> applies, with all below them.</summary>
+    /// <summary>Fields that <c>up -f</c> applies, with all below them but <see cref="Alternatives"/>.</summary>
     private static readonly string[] Applied =
     [
         "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
@@ -13,17 +13,30 @@ internal static class KubernetesOnly
         "spec.bootstrap", "spec.objectStore", "spec.retention",
     ];
 
+    /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>
+    private static readonly Dictionary<string, string> Alternatives = new()
+    {
+        ["spec.restoreTo"] = "./redoubt restore --in-place",
+        ["spec.promote"] = "./redoubt promote",
+        ["spec.objectStore.verify"] = "./redoubt archive check --restore",
+        ["spec.objectStore.verifyTimeout"] = "timeout(1)",
+        ["spec.objectStore.caSecretName"] = "AWS_CA_BUNDLE",
+        ["spec.bootstrap.restore.objectStore.caSecretName"] = "AWS_CA_BUNDLE",
+    };
+
     /// <summary>The line that names it; null when the manifest has nothing of the kind.</summary>
     public static string? In(Manifest manifest) => Below(manifest.Written["spec"], "spec").Concat(manifest.Others).ToList() is [_, ..] names
         ? $"Not applied, because only Kubernetes can: {string.Join(", ", names)}." : null;
 
     private static IEnumerable<string> Below(ManifestNode? node, string path) => path switch
     {
-        _ when node?.Value is null || Applied.Contains(path) => [],
-        _ when Applied.Any(applied => applied.StartsWith(path + ".", StringComparison.Ordinal)) =>
+        _ when node?.Value is null => [],
+        _ when Alternatives.TryGetValue(path, out string? alternative) => [$"{path} (here: {alternative})"],
+        _ when Applied.Concat(Alternatives.Keys).Any(known => IsBelow(known, path)) =>
             node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
-        "spec.restoreTo" => [path + " (here: ./redoubt restore --in-place)"],
-        "spec.promote" => [path + " (here: ./redoubt promote)"],
+        _ when Applied.Any(applied => path == applied || IsBelow(path, applied)) => [],
         _ => [path],
     };
+
+    private static bool IsBelow(string path, string parent) => path.StartsWith(parent + ".", StringComparison.Ordinal);
 }

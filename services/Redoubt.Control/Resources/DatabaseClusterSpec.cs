@@ -27,7 +27,7 @@ public sealed class DatabaseClusterSpec
     [JsonPropertyName("restoreTo")] public RestoreToSpec? RestoreTo { get; set; }
 
     /// <summary>Where the cluster is archived all the time; null: nowhere.</summary>
-    [JsonPropertyName("objectStore")] public ObjectStoreSpec? ObjectStore { get; set; }
+    [JsonPropertyName("objectStore")] public ArchiveSpec? ObjectStore { get; set; }
 
     /// <summary>So far back any moment can be restored, for example <c>35d</c>; null: since the archive began.</summary>
     [JsonPropertyName("retention")] public string? Retention { get; set; }

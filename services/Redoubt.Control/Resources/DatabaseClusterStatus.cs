@@ -51,6 +51,9 @@ public sealed class DatabaseClusterStatus
     /// <summary>How far the archive is; null when there is none.</summary>
     [JsonPropertyName("archive")] public ArchiveStatus? Archive { get; set; }
 
+    /// <summary>The test restores of the archive; null without <c>spec.objectStore.verify</c>.</summary>
+    [JsonPropertyName("verify")] public VerifyStatus? Verify { get; set; }
+
     /// <summary>What the cluster was made from; null: it began empty.</summary>
     [JsonPropertyName("restore")] public RestoreStatus? Restore { get; set; }
 

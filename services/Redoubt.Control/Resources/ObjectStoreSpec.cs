@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Redoubt.Control.Resources;
 
 /// <summary>A bucket of anything that speaks S3, or a part of one, and how it is reached.</summary>
-public sealed class ObjectStoreSpec
+public class ObjectStoreSpec
 {
     /// <summary><c>s3://bucket/prefix</c>.</summary>
     [JsonPropertyName("url")] public string Url { get; set; } = "";

@@ -38,6 +38,14 @@ public sealed class ManifestReaderTests : IDisposable
     }
 
     [Theory]
+    [InlineData("verify: '@daily'", "spec.objectStore.verify (here: ./redoubt archive check --restore)")]
+    [InlineData("caSecretName: ca", "spec.objectStore.caSecretName (here: AWS_CA_BUNDLE)")]
+    [InlineData("secretName: keys", null)]
+    public void What_only_Kubernetes_does_with_an_object_store_is_named(string field, string? named) => Assert.Equal(
+        named is null ? null : $"Not applied, because only Kubernetes can: {named}.",
+        KubernetesOnly.In(Read($"{{objectStore: {{url: 's3://backups/a', region: r, {field}}}}}")));
+
+    [Theory]
     [InlineData("{storage: {copies: many}}", 4, "spec.storage.copies must be of type integer, not many")]
     [InlineData("{storage: {copies: \"1\"}}", 4, "remove the quotes")]
     [InlineData("\n  storage: {copys: 3}", 5, "spec.storage.copys is no field; spec.storage takes copies, ")]

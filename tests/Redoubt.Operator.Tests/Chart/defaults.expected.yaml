@@ -26,9 +26,10 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: redoubt-0.1.0
 rules:
+  # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters]
-    verbs: [get, list, watch, patch]
+    verbs: [get, list, watch, patch, create, delete]
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/status]
     verbs: [patch]

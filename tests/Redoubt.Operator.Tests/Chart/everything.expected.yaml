@@ -296,9 +296,10 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: redoubt-0.1.0
 rules:
+  # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters]
-    verbs: [get, list, watch, patch]
+    verbs: [get, list, watch, patch, create, delete]
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/status]
     verbs: [patch]
@@ -693,6 +694,16 @@ spec:
           $labels.cluster }} has been open for {{ $value | humanizeDuration }}
       expr: max by (namespace, cluster, datname) (pg_stat_activity_max_tx_duration)
         > 3600
+      for: 5m
+      labels:
+        severity: warning
+    - alert: RedoubtArchiveVerifyFailed
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtArchiveVerifyFailed.md
+        summary: The test restore of the archive of {{ $labels.namespace }}/{{ $labels.name
+          }} has failed or is overdue
+      expr: redoubt_cluster_verify_failed == 1 or redoubt_cluster_verify_deadline_timestamp_seconds
+        < time()
       for: 5m
       labels:
         severity: warning

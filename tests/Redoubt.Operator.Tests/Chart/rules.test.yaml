@@ -27,6 +27,10 @@ tests:
       - {series: 'pg_database_xid_age{namespace="n", cluster="good", datname="d"}', values: '200000000x210'}
       - {series: 'pg_stat_activity_max_tx_duration{namespace="n", cluster="bad", datname="d", state="idle in transaction"}', values: '0x9 3601+60x200'}
       - {series: 'pg_stat_activity_max_tx_duration{namespace="n", cluster="good", datname="d", state="active"}', values: '0x210'}
+      - {series: 'redoubt_cluster_verify_failed{namespace="n", name="bad"}', values: '0x9 1x200'}
+      - {series: 'redoubt_cluster_verify_failed{namespace="n", name="good"}', values: '0x210'}
+      - {series: 'redoubt_cluster_verify_deadline_timestamp_seconds{namespace="n", name="late"}', values: '600x210'}
+      - {series: 'redoubt_cluster_verify_deadline_timestamp_seconds{namespace="n", name="good"}', values: '600+60x210'}
       - {series: 'redoubt_tls_certificate_expires_timestamp_seconds{namespace="n", cluster="bad"}', values: '2000000x9 600000x200'}
       - {series: 'redoubt_tls_certificate_expires_timestamp_seconds{namespace="n", cluster="good"}', values: '2500000x210'}
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="bad", group="0", pod="a"}', values: '0x9 60+60x200'}
@@ -60,6 +64,7 @@ tests:
           - {labels: '{alertname="RedoubtConnectionsRunOut"}', value: 1}
           - {labels: '{alertname="RedoubtTransactionIdsRunOut"}', value: 1}
           - {labels: '{alertname="RedoubtLongTransaction"}', value: 1}
+          - {labels: '{alertname="RedoubtArchiveVerifyFailed"}', value: 2}
           - {labels: '{alertname="RedoubtCertificateExpires"}', value: 1}
           - {labels: '{alertname="RedoubtArchiveBehind"}', value: 1}
           - {labels: '{alertname="RedoubtFollowBehind"}', value: 1}

@@ -11,6 +11,9 @@ internal sealed class CutAfter(int writes, bool answerLost) : DelegatingHandler
     /// <summary>Whether the cut has happened.</summary>
     public TaskCompletionSource Cut { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Which writes are counted.</summary>
+    public Func<HttpRequestMessage, bool> Counts { get; init; } = _ => true;
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         if (Cut.Task.IsCompleted)
@@ -18,7 +21,7 @@ internal sealed class CutAfter(int writes, bool answerLost) : DelegatingHandler
             throw new HttpRequestException("The operator is dead.");
         }
 
-        if (request.Method != HttpMethod.Get && Interlocked.Decrement(ref left) <= 0)
+        if (request.Method != HttpMethod.Get && Counts(request) && Interlocked.Decrement(ref left) <= 0)
         {
             if (answerLost)
             {

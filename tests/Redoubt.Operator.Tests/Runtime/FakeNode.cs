@@ -53,6 +53,9 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>More fields of the status of compute pods, by name of the pod; <c>*</c> is every one.</summary>
     public ConcurrentDictionary<string, JsonObject> More { get; } = new();
 
+    /// <summary>What every segment reports of its archive; null: nothing.</summary>
+    public JsonObject? Archive { get; set; }
+
     /// <summary>Whether volumes stay on the node on which they were first used.</summary>
     public bool LocalVolumes { get; set; }
 
@@ -225,6 +228,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                     ["appliedLsn"] = "0/2000000",
                     ["vdl"] = "0/2000000",
                     ["state"] = SegmentStates.GetValueOrDefault(pod, "complete"),
+                    ["archive"] = Archive?.DeepClone(),
                 })]),
             };
         }

@@ -1,0 +1,58 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Operator.Planning.Builders;
+
+/// <summary>The short-lived cluster into which a test restore goes.</summary>
+public static class ScratchClusterBuilder
+{
+    /// <summary>On a scratch cluster: the name of the cluster whose archive it restores.</summary>
+    public const string SourceLabel = "redoubt.dev/verifies";
+
+    private const string Suffix = "-verify";
+    private const int LongestName = 40;
+    private const int HashLength = 6;
+
+    /// <summary>The same for every run, because a cloud's trust policy names the ServiceAccount, which has this name too.</summary>
+    public static string NameFor(string source) => source.Length + Suffix.Length <= LongestName
+        ? source + Suffix
+        : $"{source[..(LongestName - Suffix.Length - HashLength - 1)]}-{PodParts.Hash(source)[..HashLength]}{Suffix}";
+
+    /// <summary>The cluster whose archive this one restores; null: it is no scratch cluster, even if it was copied from one.</summary>
+    public static string? SourceOf(DatabaseCluster cluster) =>
+        cluster.Metadata.Label(SourceLabel) is { } source && NameFor(source) == cluster.Metadata.Name ? source : null;
+
+    /// <summary>One copy of the end of the source's archive. It writes no archive, and its volume is deleted with it.</summary>
+    public static DatabaseCluster Build(DatabaseCluster source, OperatorOptions options, DateTime now)
+    {
+        // Images, parameters, resources, pod templates and scheduling stay: a real restore would have them too.
+        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
+        spec.Bootstrap = new BootstrapSpec
+        {
+            Restore = new RestoreSpec { ObjectStore = spec.ObjectStore!, VolumeId = source.Status!.VolumeId },
+        };
+        (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote) = (null, null, null, null);
+        (spec.Storage.Copies, spec.Replicas, spec.Paused, spec.DeletionPolicy) = (1, 0, false, "Delete");
+
+        // It has no clients, and its alerts would be noise.
+        (spec.Roles, spec.Databases, spec.Postgres.PgHba) = (null, null, null);
+        (spec.Tls, spec.Monitoring) = (new TlsSpec(), new MonitoringSpec());
+
+        var metadata = Owners.Owned(source, NameFor(source.Metadata.Name));
+        metadata.Labels = SelectedLabels(source.Metadata, options.ClusterSelector);
+        metadata.Labels[SourceLabel] = source.Metadata.Name;
+        metadata.Annotations = new Dictionary<string, string>
+        {
+            [Names.OperatorAnnotation] = new OperatorClaim(options.Name, now).ToString(),
+        };
+        return new DatabaseCluster { Metadata = metadata, Spec = spec };
+    }
+
+    /// <summary>The labels by which this operator selects the source, so that it selects the scratch cluster too.</summary>
+    private static Dictionary<string, string> SelectedLabels(V1ObjectMeta source, string? selector)
+    {
+        string[] words = selector?.Split([',', '=', '!', '(', ')', '<', '>', ' ']) ?? [];
+        return source.Labels?.Where(label => words.Contains(label.Key)).ToDictionary() ?? [];
+    }
+}
