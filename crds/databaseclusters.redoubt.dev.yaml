@@ -1457,11 +1457,17 @@ spec:
                         lsn: {description: The recovery target., type: string}
                         time: {description: Commit time of the newest transaction up to it., type: string}
                 archive:
-                  description: How far the archive is. A few seconds old at most while the cluster is written to.
+                  description: The window that can be restored from the archive. A few seconds old at most while the cluster is written to.
                   type: object
                   properties:
+                    fromLsn:
+                      description: Earliest LSN that can be restored.
+                      type: string
+                    fromTime:
+                      description: Earliest time that can be restored.
+                      type: string
                     lsn:
-                      description: Everything up to here can be restored.
+                      description: Everything from fromLsn up to here can be restored; absent when nothing can.
                       type: string
                     time:
                       description: When the newest transaction in it ended.

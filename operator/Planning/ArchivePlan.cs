@@ -11,6 +11,12 @@ internal static class ArchivePlan
     /// <summary>Reason when the archive does not get on.</summary>
     public const string Behind = "ArchiveBehind";
 
+    /// <summary>Reason when the archive is not the cluster's own: another key, database or log.</summary>
+    public const string Mismatch = "ArchiveMismatch";
+
+    /// <summary>Reason when the archive has lost objects or log, or base backups fail.</summary>
+    public const string NotRestorable = "ArchiveNotRestorable";
+
     /// <summary>A store that fails for a moment is worth no word.</summary>
     public const long ToleratedMs = 10_000;
 
@@ -18,7 +24,7 @@ internal static class ArchivePlan
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether a copy that writes the archive has not got on for a while.</summary>
-    public static bool IsBehind(ArchiveReport? archive) => archive is { Problem: not null, LagMs: > ToleratedMs };
+    public static bool IsBehind(ArchiveReport? archive) => archive is { Problem: not null, LagMs: > ToleratedMs } or { IsMismatch: true };
 
     /// <summary>Whether all is archived that was committed until a moment: something later is, or there is nothing else.</summary>
     public static bool Reaches(PlanDraft draft, DateTimeOffset moment)
@@ -38,25 +44,47 @@ internal static class ArchivePlan
         }
 
         var reports = Reports(draft);
-        var behind = reports.SelectMany(r => r).Where(IsBehind).MaxBy(a => a.LagMs);
+        var behind = reports.SelectMany(r => r).Where(IsBehind).MaxBy(a => (a.IsMismatch, a.LagMs));
         if (behind is not null && !reports.All(g => g.Any(a => a is { IsWriter: true, Problem: null })))
         {
-            draft.Problems.Add(new Problem(
+            draft.Problems.Add(behind.IsMismatch ? new Problem(Mismatch, $"Nothing is archived to {store.Url}: {behind.Problem}") : new Problem(
                 Behind, $"The archive in {store.Url} does not get on ({behind.Problem!.TrimEnd('.')}). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right"));
         }
 
-        // What a group's archive has is known to the copy that writes it; the volume's is as far as that of the last group.
-        var ends = Enumerable.Range(0, draft.Groups).Select(g => reports[g].Select(a => Lsn.TryParse(a.At, out var at) ? at.Value : 0).DefaultIfEmpty().Max()).ToList();
+        var groups = Enumerable.Range(0, draft.Groups).Select(g => reports[g].Select(WindowOf).ToList()).ToList();
+        if (groups.SelectMany(g => g).Select(w => w?.Problem).FirstOrDefault(p => p is not null) is { } problem && behind is null)
+        {
+            draft.Problems.Add(new Problem(NotRestorable, $"The archive in {store.Url} cannot be relied on: {problem.TrimEnd('.')}"));
+        }
+
         var old = draft.OldStatus.Archive;
-        bool hasBase = old?.Lsn is not null || Enumerable.Range(0, draft.Groups).All(g => reports[g].Any(a => Lsn.TryParse(a.Base, out var at) && at.Value > 0));
+        long? lag = reports.Count == 0 ? old?.LagSeconds : reports.Max(g => g.Min(a => a.LagMs)) / 1000;
+        long? estimate = reports.SelectMany(r => r).Max(a => a.EstimatedRestoreSeconds) ?? old?.EstimatedRestoreSeconds;
+        if (WindowReport.Common(groups) is not { } window)
+        {
+            // While a group has no writer, what was last seen stays.
+            return new ArchiveStatus { FromLsn = old?.FromLsn, FromTime = old?.FromTime, Lsn = old?.Lsn, Time = old?.Time, LagSeconds = lag, EstimatedRestoreSeconds = estimate };
+        }
+
+        // Times are cut to seconds, towards the inside of the window.
         return new ArchiveStatus
         {
-            Lsn = ends.Min() > 0 && hasBase ? new Lsn(ends.Min()).ToString() : old?.Lsn,
-            Time = reports[0].Select(a => a.LastCommit).Max()?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture) ?? old?.Time,
-            LagSeconds = reports.Count == 0 ? old?.LagSeconds : reports.Max(g => g.Min(a => a.LagMs)) / 1000,
-            EstimatedRestoreSeconds = reports.SelectMany(r => r).Max(a => a.EstimatedRestoreSeconds) ?? old?.EstimatedRestoreSeconds,
+            FromLsn = window.From,
+            FromTime = Seconds(window.FromTime?.AddTicks(TimeSpan.TicksPerSecond - 1)),
+            Lsn = window.To,
+            Time = Seconds(window.ToTime),
+            LagSeconds = lag,
+            EstimatedRestoreSeconds = window.To is null ? null : estimate,
         };
     }
+
+    /// <summary>Storage of release 33c64ee reports no window, only how far it has uploaded.</summary>
+    private static WindowReport? WindowOf(ArchiveReport report) =>
+        report.Window ?? (report.IsWriter && Lsn.TryParse(report.Base, out var at) && at.Value > 0
+            ? new WindowReport { To = report.At, ToTime = report.LastCommit, IsOpen = true }
+            : null);
+
+    private static string? Seconds(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 
     private static ILookup<int, ArchiveReport> Reports(PlanDraft draft) =>
         draft.Copies.SelectMany(c => Enumerable.Range(0, draft.Groups).Select(g => (Group: g, c.Segment(g)?.Archive)))

@@ -59,7 +59,7 @@ internal static class StatusPlan
 
         if (archive is not null)
         {
-            var behind = draft.Problems.FirstOrDefault(p => p.Reason == ArchivePlan.Behind);
+            var behind = draft.Problems.FirstOrDefault(p => p.Reason is ArchivePlan.Behind or ArchivePlan.Mismatch or ArchivePlan.NotRestorable);
             conditions.Set(
                 ConditionTypes.Archiving, behind is null && archive.Lsn is not null, behind?.Reason ?? (archive.Lsn is null ? "Beginning" : "UpToDate"),
                 behind?.Message ?? (archive.Lsn is null ? "The archive begins" : $"What is committed is in {draft.Spec.ObjectStore!.Url} within seconds"));

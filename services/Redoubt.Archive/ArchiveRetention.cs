@@ -1,45 +1,127 @@
+using Redoubt.Archive.Stores;
 using Redoubt.Wal;
 
 namespace Redoubt.Archive;
 
-/// <summary>Deletes what no moment within the retention needs.</summary>
+/// <summary>
+/// Deletes what no point within the retention needs, in two steps. Base backups are first retired (<see cref="Retirement"/>), so that no
+/// new restore begins with them. Their objects are deleted after <see cref="Grace"/>, unless an <see cref="ArchiveLease"/> holds them.
+/// </summary>
 /// <param name="archive">Of the volume.</param>
 public sealed class ArchiveRetention(VolumeArchive archive)
 {
-    /// <summary>Deletes, of one group, the bases before the newest one that all kept moments can begin with, the log before that one, and the objects of pages that no base has any
-    /// more.</summary>
+    /// <summary>For so long the objects of a retired base backup stay, for readers that cannot write a lease.</summary>
+    public TimeSpan Grace { get; init; }
+
+    /// <summary>The clock by which the grace period and leases end.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Retires the bases before the newest whole one that all kept moments can begin with. Deletes, of one group, the retired bases
+    /// that nobody needs, the log before the oldest one that stays, and the objects of pages that no base has any more.</summary>
     /// <param name="group">Protection group.</param>
     /// <param name="oldest">Any moment from here on stays.</param>
     /// <param name="unfinished">Objects written since then may belong to a base whose manifest is still to come.</param>
     /// <param name="cancellation">Ends it; what is deleted by then was needed by nothing.</param>
-    /// <returns>Objects deleted, and the first LSN that can be restored still.</returns>
+    /// <returns>Objects deleted, and the LSN below which bases are retired; 0: none is.</returns>
     public async Task<(long Objects, Lsn From)> TrimAsync(int group, DateTimeOffset oldest, DateTimeOffset unfinished, CancellationToken cancellation)
     {
-        var bases = await new RestorePlanner(archive).CompleteBasesAsync(cancellation).ConfigureAwait(false);
-        int first = bases.Count - 1;
-        while (first > 0 && !await IsBeforeAsync(bases[first], oldest, cancellation).ConfigureAwait(false))
+        var now = Time.GetUtcNow();
+        if (await FirstKeptAsync(oldest, cancellation).ConfigureAwait(false) is { } first)
         {
-            first--;
+            await archive.PutEmptyAsync(new Retirement(first, now).Name, cancellation).ConfigureAwait(false);
         }
 
-        if (first <= 0)
+        var retirements = new List<Retirement>();
+        var manifests = new List<(ulong At, StoredObject Object)>();
+        await foreach (var found in archive.ListAsync(BaseManifest.Folder, cancellation).ConfigureAwait(false))
         {
-            return (0, default);
+            if (Retirement.Parse(found.Name) is { } retirement)
+            {
+                retirements.Add(retirement);
+            }
+            else if (BaseManifest.TryParse(found.Name, out ulong at, out int of) && of == group)
+            {
+                manifests.Add((at, found));
+            }
         }
 
-        // A base without one of its manifests counts no more: then nobody begins with it, whatever else is deleted.
-        ulong from = bases[first];
+        var from = new Lsn(retirements.Select(r => r.Below).DefaultIfEmpty().Max());
+        ulong due = retirements.Where(r => r.When + Grace <= now).Select(r => r.Below).DefaultIfEmpty().Max();
+        foreach (var superseded in retirements.Where(r => r.Below < due))
+        {
+            await archive.DeleteAsync(superseded.Name, cancellation).ConfigureAwait(false);
+        }
+
+        // A lease below the oldest base holds nothing: what it needs is gone already.
+        var leases = await LeasesAsync(now, cancellation).ConfigureAwait(false);
+        ulong limit = leases.Where(lsn => manifests.Exists(m => m.At <= lsn)).Append(due).Min();
+        int kept = manifests.FindLastIndex(m => m.At <= limit && !m.Object.IsCold);
+        return (kept <= 0 ? 0 : await DeleteBeforeAsync(manifests, kept, group, unfinished, cancellation).ConfigureAwait(false), from);
+    }
+
+    /// <summary>The newest whole base that was complete at a time, and holds no later commit; null: there is none before it.</summary>
+    private async Task<ulong?> FirstKeptAsync(DateTimeOffset oldest, CancellationToken cancellation)
+    {
+        var audit = new ArchiveAudit(archive);
+        var (bases, groups) = await audit.CompleteBasesAsync(cancellation).ConfigureAwait(false);
+        foreach (ulong at in bases.Skip(1).Reverse())
+        {
+            if (await audit.ManifestAsync(at, 0, cancellation).ConfigureAwait(false) is { } manifest
+                && manifest.Made <= oldest && manifest.Time <= TransactionTime.Of(oldest)
+                && await audit.IsWholeAsync(at, groups, cancellation).ConfigureAwait(false))
+            {
+                return at;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>LSNs of the leases that are in force. Expired ones are deleted.</summary>
+    private async Task<List<ulong>> LeasesAsync(DateTimeOffset now, CancellationToken cancellation)
+    {
+        var held = new List<ulong>();
+        await foreach (var found in archive.ListAsync(ArchiveLease.Folder, cancellation).ConfigureAwait(false))
+        {
+            if (LsnAndTime.Parse(found.Name, ArchiveLease.Folder) is not var (lsn, expires))
+            {
+                continue;
+            }
+
+            if (expires > now)
+            {
+                held.Add(lsn);
+            }
+            else
+            {
+                await archive.DeleteAsync(found.Name, cancellation).ConfigureAwait(false);
+            }
+        }
+
+        return held;
+    }
+
+    private async Task<long> DeleteBeforeAsync(
+        List<(ulong At, StoredObject Object)> manifests, int kept, int group, DateTimeOffset unfinished, CancellationToken cancellation)
+    {
+        var start = await archive.ReadBaseAsync(manifests[kept].At, group, cancellation).ConfigureAwait(false);
+
+        // Manifests go first: a reader that knows no retirements begins with no base that lacks one.
         long count = 0;
-        foreach (var (at, _) in (await archive.BasesAsync(cancellation).ConfigureAwait(false)).Where(b => b.At < from && b.Groups.Contains(group)))
+        foreach (var (_, manifest) in manifests[..kept])
         {
-            await archive.DeleteAsync(BaseManifest.NameOf(at, group), cancellation).ConfigureAwait(false);
+            await archive.DeleteAsync(manifest.Name, cancellation).ConfigureAwait(false);
             count++;
         }
 
-        ulong groupEnd = (await archive.ReadBaseAsync(from, group, cancellation).ConfigureAwait(false)).GroupEnd;
-        await foreach (var piece in archive.LogAsync(group, 0, cancellation).ConfigureAwait(false))
+        await foreach (var found in archive.ListAsync(LogObject.Folder(group), cancellation).ConfigureAwait(false))
         {
-            if (piece.To > groupEnd || (piece.To == groupEnd && piece.At > from))
+            if (!LogObject.TryParse(found.Name, out var piece))
+            {
+                continue;
+            }
+
+            if (piece.To > start.GroupEnd || (piece.To == start.GroupEnd && piece.At > start.At))
             {
                 break;
             }
@@ -48,22 +130,36 @@ public sealed class ArchiveRetention(VolumeArchive archive)
             count++;
         }
 
-        return (count + await TrimPagesAsync(group, unfinished, cancellation).ConfigureAwait(false), new Lsn(from));
+        return count + await TrimPagesAsync(group, unfinished, cancellation).ConfigureAwait(false);
     }
 
     private async Task<long> TrimPagesAsync(int group, DateTimeOffset unfinished, CancellationToken cancellation)
     {
+        // A manifest in a cold tier cannot be read now, but may be brought back: it may name any object that is not younger.
         var needed = new HashSet<string>();
-        foreach (var (at, _) in (await archive.BasesAsync(cancellation).ConfigureAwait(false)).Where(b => b.Groups.Contains(group)))
+        var unknown = DateTimeOffset.MinValue;
+        await foreach (var found in archive.ListAsync(BaseManifest.Folder, cancellation).ConfigureAwait(false))
         {
-            needed.UnionWith((await archive.ReadBaseAsync(at, group, cancellation).ConfigureAwait(false)).Objects);
+            if (!BaseManifest.TryParse(found.Name, out ulong at, out int of) || of != group)
+            {
+                continue;
+            }
+
+            if (found.IsCold)
+            {
+                unknown = found.Written > unknown ? found.Written : unknown;
+            }
+            else
+            {
+                needed.UnionWith((await archive.ReadBaseAsync(at, group, cancellation).ConfigureAwait(false)).Objects);
+            }
         }
 
         long count = 0;
         string folder = VolumeArchive.PartFolder(group);
         await foreach (var found in archive.ListAsync(folder, cancellation).ConfigureAwait(false))
         {
-            if (found.Written < unfinished && !needed.Contains(found.Name[folder.Length..]))
+            if (found.Written < unfinished && found.Written > unknown && !needed.Contains(found.Name[folder.Length..]))
             {
                 await archive.DeleteAsync(found.Name, cancellation).ConfigureAwait(false);
                 count++;
@@ -71,12 +167,5 @@ public sealed class ArchiveRetention(VolumeArchive archive)
         }
 
         return count;
-    }
-
-    /// <summary>All that is kept can begin with this base: it was whole by then, and no transaction in it ended later.</summary>
-    private async Task<bool> IsBeforeAsync(ulong at, DateTimeOffset oldest, CancellationToken cancellation)
-    {
-        var manifest = await archive.ReadBaseAsync(at, 0, cancellation).ConfigureAwait(false);
-        return manifest.Made <= oldest && manifest.Time <= TransactionTime.Of(oldest);
     }
 }

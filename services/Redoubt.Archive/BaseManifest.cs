@@ -56,6 +56,10 @@ public sealed record BaseManifest
     [JsonIgnore]
     public IEnumerable<string> Objects => [.. Rows, .. Parts.Concat(Changes.SelectMany(c => c.Parts)).Select(p => p.Id)];
 
+    /// <summary>The place in the group's log from which a restore applies it, as a piece without log.</summary>
+    [JsonIgnore]
+    public LogObject LogStart => new(Group, GroupEnd, GroupEnd, At, Group == 0 ? Time : 0);
+
     /// <summary>It can be followed, whoever wrote it.</summary>
     [JsonIgnore]
     public bool IsSound => Group >= 0 && Group < Groups && Groups <= GroupRouter.MaxGroups && Rows?.Contains(null!) == false && AreSound(Parts) && Changes.All(c => c is not null && AreSound(c.Parts));

@@ -26,15 +26,17 @@ public sealed class ObjectSeal
 
     /// <summary>No zlib stream becomes longer than this many times itself.</summary>
     private const int MostDeflated = 1032;
-    private readonly Lazy<byte[]?> _secret;
+    private readonly Func<byte[]?> _readKey;
+    private volatile Lazy<byte[]?> _secret;
+    private volatile bool _isKeyInUse;
 
     /// <param name="key">32 bytes; null: nothing is encrypted.</param>
     public ObjectSeal(byte[]? key = null)
-        : this(new Lazy<byte[]?>(key is null or { Length: KeyLength } ? key : throw new ArgumentException($"a key has {KeyLength} bytes, not {key.Length}")))
+        : this(key is null or { Length: KeyLength } ? () => key : throw new ArgumentException($"a key has {KeyLength} bytes, not {key.Length}"))
     {
     }
 
-    private ObjectSeal(Lazy<byte[]?> secret) => _secret = secret;
+    private ObjectSeal(Func<byte[]?> readKey) => (_readKey, _secret) = (readKey, new Lazy<byte[]?>(readKey, LazyThreadSafetyMode.PublicationOnly));
 
     /// <exception cref="ArchiveException">The key file cannot be used yet.</exception>
     private byte[]? Key => _secret.Value;
@@ -44,8 +46,9 @@ public sealed class ObjectSeal
     /// <exception cref="IOException">It cannot be read.</exception>
     public static ObjectSeal FromFile(string? path) => new(path is null ? null : ReadKey(path));
 
-    /// <summary>The same, but the file is read when it is needed first: until it holds a key nothing is written or read, and nothing else fails.</summary>
-    public static ObjectSeal FromFileWhenThere(string? path) => path is null ? new ObjectSeal() : new ObjectSeal(new Lazy<byte[]?>(
+    /// <summary>The same, but the file is read when it is needed first: until it holds a key nothing is written or read, and nothing else fails.
+    /// It is read again when its key does not fit and has not opened anything, so that a corrected file needs no restart.</summary>
+    public static ObjectSeal FromFileWhenThere(string? path) => path is null ? new ObjectSeal() : new ObjectSeal(
         () =>
         {
             try
@@ -54,10 +57,9 @@ public sealed class ObjectSeal
             }
             catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
             {
-                throw new ArchiveException($"the key of the archive cannot be used: {e.Message}");
+                throw new ArchiveException($"the key of the archive cannot be used: {e.Message}") { IsMismatch = true };
             }
-        },
-        LazyThreadSafetyMode.PublicationOnly));
+        });
 
     private static byte[] ReadKey(string path)
     {
@@ -121,7 +123,7 @@ public sealed class ObjectSeal
 
         if (bytes[4] != Format)
         {
-            throw new ArchiveException($"{name} has format {bytes[4]}, and this program reads format {Format}: restore it with the version that wrote it, and archive to another URL from now on");
+            throw new ArchiveException($"{name} has format {bytes[4]}, and this program reads format {Format}: restore it with the version that wrote it, and archive to another URL from now on") { IsMismatch = true };
         }
 
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(12)) != Checksum(name, bytes))
@@ -132,7 +134,7 @@ public sealed class ObjectSeal
         bool isEncrypted = bytes[5] == 1;
         if (isEncrypted != Key is not null)
         {
-            throw new ArchiveException(isEncrypted ? $"{name} is encrypted: name the archive's key file" : $"{name} is not encrypted, but a key is given");
+            throw new ArchiveException(isEncrypted ? $"{name} is encrypted: name the archive's key file" : $"{name} is not encrypted, but a key is given") { IsMismatch = true };
         }
 
         try
@@ -143,6 +145,7 @@ public sealed class ObjectSeal
                 using var aes = new AesGcm(Key, TagLength);
                 aes.Decrypt(bytes.AsSpan(HeaderLength, NonceLength), bytes.AsSpan(EncryptedAt), bytes.AsSpan(TagAt, TagLength), bytes.AsSpan(EncryptedAt), Encoding.UTF8.GetBytes(name));
                 begin = EncryptedAt;
+                _isKeyInUse = true;
             }
 
             // The length is outside what is encrypted: it is believed only as far as the contents bear it out.
@@ -164,7 +167,8 @@ public sealed class ObjectSeal
         }
         catch (CryptographicException)
         {
-            throw new ArchiveException($"{name} is encrypted with another key");
+            _secret = _isKeyInUse ? _secret : new Lazy<byte[]?>(_readKey, LazyThreadSafetyMode.PublicationOnly);
+            throw new ArchiveException($"{name} is encrypted with another key") { IsMismatch = true };
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {

@@ -197,7 +197,7 @@ public sealed class RestorePlanner(VolumeArchive archive)
     {
         string folder = VolumeArchive.PartFolder(manifest.Group), last = "";
         var there = new HashSet<string>();
-        await foreach (var found in archive.ListAsync(folder, cancellation).ConfigureAwait(false))
+        await foreach (var found in archive.ListAsync(folder, cancellation).Where(listed => !listed.IsCold).ConfigureAwait(false))
         {
             there.Add(last = found.Name[folder.Length..]);
             if (there.Count == MostLooked)

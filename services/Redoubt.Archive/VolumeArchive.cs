@@ -10,11 +10,14 @@ namespace Redoubt.Archive;
 /// <param name="volume">Volume id.</param>
 public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string volume)
 {
+    /// <summary>Name of the object that <see cref="BeginAsync"/> stores.</summary>
+    public const string Marker = "volume";
+
     /// <summary>Volume id.</summary>
     public string Volume => volume;
 
     /// <summary>Stores an object directly in the volume's folder: by it listings find the folder, also those of servers that look no deeper.</summary>
-    public Task BeginAsync(CancellationToken cancellation) => PutAsync("volume", System.Text.Encoding.UTF8.GetBytes(volume), cancellation);
+    public Task BeginAsync(CancellationToken cancellation) => PutAsync(Marker, System.Text.Encoding.UTF8.GetBytes(volume), cancellation);
 
     /// <summary>Stores a piece of log.</summary>
     public Task<long> PutLogAsync(LogObject piece, ReadOnlyMemory<byte> frames, CancellationToken cancellation) => PutAsync(piece.Name, frames, cancellation);
@@ -111,20 +114,45 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
         }
     }
 
-    /// <summary>LSNs of the bases, ascending, with the groups whose manifests are there.</summary>
+    /// <summary>LSNs of the bases, ascending, with the groups whose manifests are there. Retired bases and manifests in a cold tier do not count.</summary>
     public async Task<List<(ulong At, List<int> Groups)>> BasesAsync(CancellationToken cancellation)
     {
         var bases = new SortedDictionary<ulong, List<int>>();
+        ulong retired = 0;
         await foreach (var found in store.ListAsync(Full(BaseManifest.Folder), "", cancellation).ConfigureAwait(false))
         {
-            if (BaseManifest.TryParse(Short(found.Name), out ulong at, out int group))
+            retired = Math.Max(retired, Retirement.Parse(Short(found.Name))?.Below ?? 0);
+            if (!found.IsCold && BaseManifest.TryParse(Short(found.Name), out ulong at, out int group))
             {
                 (bases.TryGetValue(at, out var groups) ? groups : bases[at] = []).Add(group);
             }
         }
 
-        return [.. bases.Select(b => (b.Key, b.Value))];
+        return [.. bases.Where(b => b.Key >= retired).Select(b => (b.Key, b.Value))];
     }
+
+    /// <summary>The bases below this LSN have left the retention; 0: none has.</summary>
+    public async Task<ulong> RetiredBelowAsync(CancellationToken cancellation) =>
+        await ListAsync(BaseManifest.Folder, cancellation)
+            .AggregateAsync(0UL, (below, found) => Math.Max(below, Retirement.Parse(found.Name)?.Below ?? 0), cancellation).ConfigureAwait(false);
+
+    /// <summary>The first object whose name begins with a prefix; null: there is none.</summary>
+    public async Task<StoredObject?> FindAsync(string prefix, CancellationToken cancellation)
+    {
+        await foreach (var found in ListAsync(prefix, cancellation).ConfigureAwait(false))
+        {
+            return found;
+        }
+
+        return null;
+    }
+
+    /// <summary>The contents of any object.</summary>
+    /// <exception cref="ArchiveException">It is missing or damaged, or the key does not fit.</exception>
+    public Task<ReadOnlyMemory<byte>> ReadObjectAsync(string name, CancellationToken cancellation) => ReadAsync(name, cancellation);
+
+    /// <summary>Stores an object whose name says everything.</summary>
+    internal Task PutEmptyAsync(string name, CancellationToken cancellation) => PutAsync(name, default, cancellation);
 
     /// <summary>All objects of a folder of the archive, with their names in it.</summary>
     public async IAsyncEnumerable<StoredObject> ListAsync(string folder, [EnumeratorCancellation] CancellationToken cancellation)

@@ -31,6 +31,12 @@ public sealed record ArchiveOptions(string Url, string? KeyFile = null)
     /// <summary>Objects of pages that no base has are deleted when they are older: younger ones may belong to one that another copy writes.</summary>
     public TimeSpan UnfinishedAge { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>What leaves the retention is deleted so much later, for restores and followers that cannot write a lease.</summary>
+    public TimeSpan RetirementGrace { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>From one audit of a small archive to the next.</summary>
+    public TimeSpan AuditEvery { get; init; } = TimeSpan.FromHours(1);
+
     /// <exception cref="ConfigurationException">The URL cannot be used.</exception>
     public ArchiveOptions Validate()
     {

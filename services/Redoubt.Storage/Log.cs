@@ -155,6 +155,9 @@ internal static partial class Log
     [LoggerMessage(66, LogLevel.Information, "group {Group}: {Objects} objects of the archive that no moment since {From} needs are deleted")]
     public static partial void ArchiveTrimmed(this ILogger log, int group, long objects, Lsn from);
 
+    [LoggerMessage(120, LogLevel.Warning, "group {Group}: the archive has lost objects: {What}")]
+    public static partial void ArchiveLoss(this ILogger log, int group, string what);
+
     [LoggerMessage(51, LogLevel.Information, "group {Group}: snapshot '{Name}' of {At} is deleted")]
     public static partial void Unpinned(this ILogger log, int group, string name, Lsn at);
 }

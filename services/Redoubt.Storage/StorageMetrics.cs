@@ -54,6 +54,10 @@ public sealed class StorageMetrics
     private readonly Gauge _archiveWriter;
     private readonly Counter _archivedBytes;
     private readonly Gauge _restoreEstimate;
+    private readonly Gauge _restorable;
+    private readonly Gauge _restorableLsn;
+    private readonly Gauge _restorableTime;
+    private readonly Counter _archiveLosses;
 
     public StorageMetrics()
     {
@@ -103,6 +107,10 @@ public sealed class StorageMetrics
         _archivedBytes = factory.CreateCounter("redoubt_storage_archived_bytes_total", "Bytes stored in the archive.", group);
         _restoreEstimate = factory.CreateGauge(
             "redoubt_storage_archive_restore_estimate_seconds", "Estimated time until a restore to the end of the archive answers queries; only from the copy that writes it.", group);
+        _restorable = factory.CreateGauge("redoubt_storage_archive_restorable", "1: this copy writes the group's archive, its newest base backup is whole, and the log after it has no gap.", group);
+        _restorableLsn = factory.CreateGauge("redoubt_storage_archive_window_lsn_bytes", "Bounds (from, to) of the window that can be restored, as the group's writer knows; 0: none.", "group", "bound");
+        _restorableTime = factory.CreateGauge("redoubt_storage_archive_window_timestamp_seconds", "The same bounds as Unix time; 0: not known.", "group", "bound");
+        _archiveLosses = factory.CreateCounter("redoubt_storage_archive_losses_total", "Times an audit found that the archive had lost objects.", group);
         _connections = factory.CreateGauge("redoubt_storage_connections", "Connections of peers that have said who they are.");
     }
 
@@ -245,6 +253,19 @@ public sealed class StorageMetrics
             m._archiveLag.WithLabels(group).Set(lagMs / 1000.0);
             m._archiveWriter.WithLabels(group).Set(isWriter ? 1 : 0);
         }
+
+        internal void Restorable(bool isRestorable, Redoubt.Archive.RestoreWindow? window)
+        {
+            static double Seconds(long? time) => time is null or 0 ? 0 : Wal.TransactionTime.ToMoment(time.Value).ToUnixTimeMilliseconds() / 1000.0;
+            m._restorable.WithLabels(group).Set(isRestorable ? 1 : 0);
+            m._restorableLsn.WithLabels(group, "from").Set(window?.From ?? 0);
+            m._restorableLsn.WithLabels(group, "to").Set(window?.To ?? 0);
+            m._restorableTime.WithLabels(group, "from").Set(Seconds(window?.FromTime));
+            m._restorableTime.WithLabels(group, "to").Set(Seconds(window?.ToTime));
+            m._archiveLosses.WithLabels(group).Publish();
+        }
+
+        internal void ArchiveLoss() => m._archiveLosses.WithLabels(group).Inc();
 
         public void Archived(long bytes) => m._archivedBytes.WithLabels(group).Inc(bytes);
 

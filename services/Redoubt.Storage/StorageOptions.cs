@@ -158,6 +158,7 @@ public sealed record StorageOptions
                 ? new ArchiveOptions(archive, s.Optional(Variables.ArchiveKeyFile))
                 {
                     BaseBytes = (long)s.Number("REDOUBT_ARCHIVE_BASE_MB", 1, 1 << 20, 256) << 20,
+                    AuditEvery = TimeSpan.FromSeconds(s.Number("REDOUBT_ARCHIVE_AUDIT_SECONDS", 1, 1 << 20, 3600)),
                     Retention = TimeSpan.FromHours(s.Number(Variables.ArchiveRetentionHours, 0, 1 << 20, 0)),
                 }.Validate()
                 : null,

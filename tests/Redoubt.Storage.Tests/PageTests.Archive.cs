@@ -107,7 +107,7 @@ public sealed partial class PageTests
             var problems = (await new ArchiveCheck(archive, (_, _) => { }).RunAsync(default)).Problems;
             Assert.Contains(problems, problem => problem.Contains($"lacks the log of group 0 from {new Lsn(newest.To)}", StringComparison.Ordinal));
 
-            async Task<int> CountAsync() => await archive.ListAsync("", default).CountAsync();
+            async Task<int> CountAsync() => await archive.ListAsync("", default).CountAsync((StoredObject found) => !found.Name.StartsWith("base/retired-", StringComparison.Ordinal));
         }
         finally
         {

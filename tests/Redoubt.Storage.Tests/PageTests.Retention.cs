@@ -41,7 +41,8 @@ public sealed partial class PageTests
         var dated = new HashSet<string>();
         try
         {
-            var options = new ArchiveOptions($"file://{folder}") { Every = TimeSpan.FromMilliseconds(10), Retention = retention };
+            // The grace period would add a day to the retention that is measured.
+            var options = new ArchiveOptions($"file://{folder}") { Every = TimeSpan.FromMilliseconds(10), Retention = retention, RetirementGrace = TimeSpan.Zero };
             await using var volume = await TestVolume.StartAsync(1, change: o => o with { Archive = options, Time = time });
             await using var writer = await OpenAsync(volume, [0]);
             using var store = ObjectStores.Open($"file://{folder}");

@@ -103,6 +103,19 @@ groups:
         annotations:
           summary: "What was committed in {{ $labels.namespace }}/{{ $labels.cluster }} in the last {{ $value | humanizeDuration }} is not in its archive"
           runbook_url: RUNBOOKS/RedoubtArchiveBehind.md
+      - alert: RedoubtArchiveNotRestorable
+        expr: max by (namespace, cluster, group) (redoubt_storage_archive_restorable) == 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} cannot be relied on to restore its newest commits"
+          runbook_url: RUNBOOKS/RedoubtArchiveNotRestorable.md
+      - alert: RedoubtArchiveLosesObjects
+        expr: sum by (namespace, cluster) (increase(redoubt_storage_archive_losses_total[6h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} has lost objects"
+          runbook_url: RUNBOOKS/RedoubtArchiveLosesObjects.md
       - alert: RedoubtFollowBehind
         expr: redoubt_follow_lag_seconds > 300
         for: 5m

@@ -24,6 +24,12 @@ internal static class ArchiveCommand
     {
         /// <summary>Until a restore to the end answers queries; null: there is no base.</summary>
         public long? EstimatedRestoreSeconds { get; init; }
+
+        /// <summary>Earliest time that can be restored.</summary>
+        public string? FromTime { get; init; }
+
+        /// <summary>What limits or endangers a restore; null: nothing.</summary>
+        public string? RestoreProblem { get; init; }
     }
 
     private static Command Status()
@@ -39,17 +45,17 @@ internal static class ArchiveCommand
             using var archive = await OpenAsync(parsed, paths, to, key, problem, cancellation);
             var shown = await archive.AskAsync(async found =>
             {
-                var planner = new RestorePlanner(found);
-                var bases = await planner.CompleteBasesAsync(cancellation);
-                var end = bases.Count == 0 ? null : await planner.EndAsync(cancellation);
+                var (audit, end) = await AuditAsync(found, problem, cancellation);
                 return new Shown(
-                    archive.Url, found.Volume, bases.Count, bases.Count == 0 ? null : new Lsn(bases[0]).ToString(), end is null ? null : new Lsn(end.At).ToString(),
+                    archive.Url, found.Volume, audit.Bases, audit.Window is null ? null : new Lsn(audit.Window.From).ToString(), end is null ? null : new Lsn(end.At).ToString(),
                     end is null or { Time: 0 } ? null : RestoreCommand.Show(end.Time),
                     live.Count == 0 ? null : live.Where(s => s.Archive!.IsWriter).Select(s => s.Archive!.LagMs).DefaultIfEmpty(0).Max(),
                     live.Count == 0 ? null : string.Join(", ", live.Where(s => s.Archive!.IsWriter).Select(s => s.Name).Distinct()),
                     problem)
                 {
-                    EstimatedRestoreSeconds = end is null ? null : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation)).WholeSeconds,
+                    EstimatedRestoreSeconds = end is null || audit.Window is { IsOpen: false } ? null : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation)).WholeSeconds,
+                    FromTime = audit.Window is null or { FromTime: 0 } ? null : RestoreCommand.Show(audit.Window.FromTime),
+                    RestoreProblem = audit.Problem ?? live.Select(s => s.Archive!.Window?.Problem).FirstOrDefault(p => p is not null),
                 };
             });
             if (parsed.GetValue(output) == "json")
@@ -59,7 +65,12 @@ internal static class ArchiveCommand
             }
 
             Console.WriteLine($"{shown.Url}, volume {shown.Volume}");
-            Console.WriteLine(shown.From is null ? "No whole base yet: nothing can be restored." : $"Any moment from {shown.From} to {shown.To} can be restored; newest transaction {shown.LastCommit ?? "before that"}; {shown.Bases} base(s).");
+            Console.WriteLine(shown.From is null ? "No whole base: nothing can be restored." : $"Any moment from {shown.From}{(shown.FromTime is null ? "" : $" ({shown.FromTime})")} to {shown.To} can be restored; newest transaction {shown.LastCommit ?? "before that"}; {shown.Bases} base(s).");
+            if (shown.RestoreProblem is { } flaw)
+            {
+                Console.WriteLine($"The archive cannot be relied on: {flaw}.");
+            }
+
             if (shown.EstimatedRestoreSeconds is { } seconds)
             {
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"A restore to the end would answer after about {seconds} s."));
@@ -67,12 +78,29 @@ internal static class ArchiveCommand
 
             if (shown.LagMs is { } lag)
             {
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Written by {shown.Writer}, {lag / 1000.0:0.0} s behind.{(shown.Problem is null ? "" : $" It does not get on: {shown.Problem}")}"));
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Written by {(shown.Writer is "" ? "no copy" : shown.Writer)}, {lag / 1000.0:0.0} s behind.{(shown.Problem is null ? "" : $" It does not get on: {shown.Problem}")}"));
             }
 
             return 0;
         });
         return command;
+    }
+
+    /// <summary>The window that can be restored, and its last point.</summary>
+    /// <param name="problem">Why the cluster does not get on with its archive; null: it does.</param>
+    private static async Task<(AuditResult Audit, RestorePoint? End)> AuditAsync(VolumeArchive archive, string? problem, CancellationToken cancellation)
+    {
+        try
+        {
+            var audit = await new ArchiveAudit(archive).RunAsync(null, 0, cancellation);
+            var planner = new RestorePlanner(archive);
+            return (audit, audit.Window is not { } window ? null
+                : window.IsOpen ? await planner.EndAsync(cancellation) : await planner.AtLsnAsync(new Lsn(window.To), cancellation));
+        }
+        catch (ArchiveException e) when (e.IsMismatch && problem is not null)
+        {
+            throw new CliException($"Nothing is archived: {problem.TrimEnd('.')}.");
+        }
     }
 
     private static Command Check()

@@ -62,8 +62,8 @@ public sealed record ClusterStatus
     /// <summary>One copy of one protection group.</summary>
     public sealed record Segment(uint Group, string Scl, string AppliedLsn, string State, string? Message, HydrationReport? Hydrating = null, ArchiveState? Archive = null);
 
-    /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, and why it does not get on.</summary>
-    public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem, long? EstimatedRestoreSeconds = null);
+    /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, why it does not get on, and what can be restored.</summary>
+    public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem, long? EstimatedRestoreSeconds = null, WindowReport? Window = null);
 
     /// <summary>One process.</summary>
     public sealed record Member

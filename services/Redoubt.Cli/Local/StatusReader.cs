@@ -218,7 +218,7 @@ internal sealed class StatusReader : IDisposable
         return new ClusterStatus.Segment(
             (uint)segment.Group, segment.Scl ?? "0/0", segment.AppliedLsn ?? "0/0", unheard ? SegmentStates.Behind : state, unheard ? Unreached : Text(segment.Message),
             segment.Hydrating,
-            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds) : null);
+            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds, archive.Window) : null);
     }
 
     /// <summary>The copies that a ready compute has no stream to.</summary>
@@ -276,9 +276,15 @@ internal sealed class StatusReader : IDisposable
             + (missing.Select(h => h.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"; it does not get on: {problem}" : "");
     }
 
-    /// <summary>Why the archive does not get on; null: it does, or there is none.</summary>
-    private static string? NotArchiving(List<ClusterStatus.Member> storage) =>
-        storage.SelectMany(m => m.Segments ?? []).Select(s => s.Archive?.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"nothing is archived: {problem}" : null;
+    /// <summary>Why the archive does not get on, or cannot be restored; null: all is well, or there is none.</summary>
+    private static string? NotArchiving(List<ClusterStatus.Member> storage)
+    {
+        var archives = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Archive).OfType<ClusterStatus.ArchiveState>().ToList();
+        return archives.Find(a => a.Problem is not null) is { } stalled ? $"nothing is archived: {stalled.Problem}"
+            : archives.Find(a => a.Window?.Problem is not null) is { } flawed ? $"the archive cannot be relied on: {flawed.Window!.Problem}"
+            : archives.Exists(a => a.Window is { To: null }) ? "nothing can be restored from the archive yet: it has no base backup"
+            : null;
+    }
 
     /// <summary>Processes with their messages; those with the same message are named together.</summary>
     private static string Reasons(IEnumerable<ClusterStatus.Member> members, string verb) =>

@@ -112,7 +112,7 @@ internal sealed class ArchiveFollower(
             logger.Following(followed.Place, new Lsn(volume.End.Vdl));
             try
             {
-                await CopyAsync(new ArchivedLog(archive, volume.End), writer, new Lsn(volume.End.Vdl), failed.Token).ConfigureAwait(false);
+                await CopyAsync(new ArchivedLog(archive, volume.End), new ArchiveLease(archive, TimeProvider.System), writer, new Lsn(volume.End.Vdl), failed.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (reason is not null)
             {
@@ -126,15 +126,17 @@ internal sealed class ArchiveFollower(
         }
     }
 
-    private async Task CopyAsync(ArchivedLog log, VolumeWriter writer, Lsn at, CancellationToken stop)
+    private async Task CopyAsync(ArchivedLog log, ArchiveLease lease, VolumeWriter writer, Lsn at, CancellationToken stop)
     {
         long active = Stopwatch.GetTimestamp();
+        var durable = at;
         while (true)
         {
             long looked = Environment.TickCount64;
             await foreach (var entries in log.ReadAsync(stop).ConfigureAwait(false))
             {
                 active = Stopwatch.GetTimestamp();
+                _ = lease.RenewAsync(durable.Value);
                 int bytes = 0;
                 foreach (var entry in entries)
                 {
@@ -154,6 +156,8 @@ internal sealed class ArchiveFollower(
             }
 
             await writer.WhenDurableAsync(at).WaitAsync(stop).ConfigureAwait(false);
+            durable = at;
+            _ = lease.RenewAsync(durable.Value);
             _progress.Complete(looked);
             await Task.Delay(ListingPace.After(Stopwatch.GetElapsedTime(active)), stop).ConfigureAwait(false);
         }

@@ -5,7 +5,13 @@ namespace Redoubt.Control.Resources;
 /// <summary>How far the archive is.</summary>
 public sealed class ArchiveStatus
 {
-    /// <summary>Everything up to here can be restored.</summary>
+    /// <summary>Earliest LSN that can be restored.</summary>
+    [JsonPropertyName("fromLsn")] public string? FromLsn { get; set; }
+
+    /// <summary>Earliest time that can be restored (RFC 3339).</summary>
+    [JsonPropertyName("fromTime")] public string? FromTime { get; set; }
+
+    /// <summary>Everything from <see cref="FromLsn"/> up to here can be restored.</summary>
     [JsonPropertyName("lsn")] public string? Lsn { get; set; }
 
     /// <summary>When the newest transaction in it ended (RFC 3339).</summary>

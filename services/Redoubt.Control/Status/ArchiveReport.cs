@@ -29,4 +29,10 @@ public sealed record ArchiveReport
 
     /// <summary>Why archiving is stalled; null when it is not.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>Whether the problem is that the archive is not this copy's own: another key, database or log.</summary>
+    public bool IsMismatch { get; init; }
+
+    /// <summary>What can be restored; null unless this copy is the writer and has audited the archive.</summary>
+    public WindowReport? Window { get; init; }
 }

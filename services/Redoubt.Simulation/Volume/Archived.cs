@@ -42,7 +42,7 @@ internal sealed class Archived
         _groups = new (ulong, ulong, TimeSpan)[shape.Groups];
         _seen = new VolumeArchive(_store.Open(), new ObjectSeal(), Volume);
         _store.Storing = Store;
-        Options = new ArchiveOptions("file:///archive") { BaseBytes = 2 << 10, MergeRunLength = 3, MergeGrace = TimeSpan.FromSeconds(2), Retention = random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(20) };
+        Options = new ArchiveOptions("file:///archive") { BaseBytes = 2 << 10, MergeRunLength = 3, MergeGrace = TimeSpan.FromSeconds(2), Retention = random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(20), RetirementGrace = TimeSpan.FromSeconds(2), AuditEvery = TimeSpan.FromSeconds(15) };
     }
 
     /// <summary>How it is written: bases soon, and in some schedules what is old goes.</summary>
@@ -245,13 +245,21 @@ internal sealed class Archived
     private string? WhatIsNotRestored()
     {
         var bases = new RestorePlanner(_seen).CompleteBasesAsync(default).Result;
+
+        // No gap excuses a point within the window that an audit finds.
+        var audit = new ArchiveAudit(_seen).RunAsync(null, 0, default).Result;
+        if (bases.Count > 0 && !audit.IsHealthy)
+        {
+            return $"the audit of the archive says: {audit.Problem}";
+        }
+
         foreach (ulong lsn in bases.Append(_truth.End).Concat(bases.Select(b => b + ((_truth.End - b) / 2))))
         {
             try
             {
                 RestoreAsync(_seen, lsn).GetAwaiter().GetResult();
             }
-            catch (ArchiveException e) when (lsn == _truth.End || Gaps == 0)
+            catch (ArchiveException e) when (lsn == _truth.End || Gaps == 0 || lsn >= audit.Window?.From)
             {
                 return $"the archive does not give back {lsn:X}: {e.Message}";
             }

@@ -18,8 +18,12 @@ internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages page
     /// <summary>Which of the model's pages it is, and its value.</summary>
     public static (int Page, long Value) Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> page) => ((int)PageKey.Read(key).Block, BinaryPrimitives.ReadInt64LittleEndian(page));
 
-    public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) => AsyncEnumerable.Repeat(
-        new BaseChunk { Rows = ByteString.CopyFrom(BitConverter.GetBytes(Look(request.Pin, pin => pin.At))), Last = true }, 1);
+    public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation)
+    {
+        var rows = new StoreRows();
+        rows.Add([0], BitConverter.GetBytes(Look(request.Pin, pin => pin.At)));
+        return AsyncEnumerable.Repeat(new BaseChunk { Rows = ByteString.CopyFrom(rows.Pieces(int.MaxValue).Single().Bytes.Span), Last = true }, 1);
+    }
 
     public IAsyncEnumerable<PinnedPagesChunk> AllAsync(FetchPinnedPagesRequest request, CancellationToken cancellation) => AsyncEnumerable.Repeat(Look(request.Pin, pin =>
     {

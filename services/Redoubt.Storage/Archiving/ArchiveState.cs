@@ -15,6 +15,12 @@ internal sealed record ArchiveState(ulong End, ulong At, long Time, bool IsWrite
 {
     public static readonly ArchiveState Unknown = new(0, 0, 0, false, 0, 0, 0, null);
 
+    /// <summary>What can be restored; null: this copy is not the writer, or has not audited the archive yet.</summary>
+    public ArchiveHealth? Health { get; init; }
+
+    /// <summary>The archive is not this copy's own: <see cref="Problem"/> says why.</summary>
+    public bool IsMismatch { get; init; }
+
     /// <summary>When the newest transaction in it ended; null: not known.</summary>
     public DateTimeOffset? LastCommit => Time == 0 ? null : TransactionTime.ToMoment(Time);
 }

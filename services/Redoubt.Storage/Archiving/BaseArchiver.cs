@@ -1,5 +1,6 @@
 using System.Numerics;
 using Redoubt.Archive;
+using Redoubt.Archive.Stores;
 using Redoubt.Processes;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
@@ -30,10 +31,20 @@ internal sealed class BaseArchiver(
 
     /// <summary>With a retention a base is made this often within it, also when there is little log: older log can go only behind one.</summary>
     private const int BasesInRetention = 4;
+
+    /// <summary>So many turns in a row must fail before the status says it.</summary>
+    private const int FailuresTolerated = 3;
+
+    /// <summary>Before the group in the name of a pin that a group has made to repair its part.</summary>
+    private const string RepairPin = "archive-repair-";
+    private readonly ArchiveAuditor _auditor = new(context, ledger, log, archive, options);
     private readonly HashSet<string> _stored = [];
     private readonly Repeated _repeated = new();
     private BaseManifest? _newest;
     private bool _isKnown;
+    private bool _isNewestDamaged;
+    private int _term;
+    private int _failures;
     private bool _hasMissed;
     private int _turnsWithoutCheckpoint;
     private (ulong End, int Turns) _rest;
@@ -72,6 +83,8 @@ internal sealed class BaseArchiver(
         try
         {
             Turn(cancellation);
+            _failures = 0;
+            log.Report(_term, _auditor.Health);
             return true;
         }
         catch (Exception e)
@@ -79,6 +92,17 @@ internal sealed class BaseArchiver(
             if (!cancellation.IsCancellationRequested && _repeated.IsDue(e.Message, out _))
             {
                 context.Logger.ArchiveFailing(context.Group, $"no base can be written: {e.Message}");
+            }
+
+            if (e is ArchiveException { IsMismatch: true })
+            {
+                log.Doubt();
+            }
+
+            if (++_failures >= FailuresTolerated)
+            {
+                bool isCurrent = _isKnown && _term == log.Term;
+                log.Report(log.Term, new ArchiveHealth(isCurrent ? _auditor.Health.Window : null, $"base backups fail: {e.Message}"));
             }
 
             return false;
@@ -93,10 +117,10 @@ internal sealed class BaseArchiver(
             return;
         }
 
-        if (!_isKnown)
+        bool isUnderWay = Pins().Length > 0, isAudited = !_isKnown || _term != log.Term || _auditor.IsDue(isUnderWay);
+        if (isAudited)
         {
-            Wait(LearnAsync(cancellation));
-            _isKnown = true;
+            Audit(cancellation);
         }
 
         if (context.Group == 0 && Newest > 0 && !log.HasCheckpoint && BitOperations.IsPow2(++_turnsWithoutCheckpoint))
@@ -105,16 +129,17 @@ internal sealed class BaseArchiver(
             ledger.AskForCheckpoint();
         }
 
-        var pins = ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At).ToArray();
+        var pins = Pins();
         if (pins.Length == 0 && Newest == 0 && context.Group != 0 && !_hasMissed)
         {
             // Another group has its part of the first base, and the pin went before this one wrote its own.
             _hasMissed = Wait(archive.BasesAsync(cancellation)).Count > 0;
         }
 
-        if (pins.Length == 0 && IsDue())
+        bool isRepair = isAudited && !isUnderWay && Newest > 0 && _auditor.NeedsBase && context.Space.Room.State < DiskState.Tight;
+        if (pins.Length == 0 && (isRepair || IsDue()))
         {
-            Wait(snapshots.CreateAsync($"archive-{Guid.NewGuid().ToString("N")[..12]}", "", NeededBy, cancellation));
+            Wait(snapshots.CreateAsync($"{(isRepair ? OwnRepairPin : "archive-")}{Guid.NewGuid().ToString("N")[..12]}", "", NeededBy, cancellation));
         }
 
         foreach (var pin in pins)
@@ -122,7 +147,7 @@ internal sealed class BaseArchiver(
             // Behind a base before the log that the archive has of a group there would be a hole.
             bool isEarly = pin.At > Newest && pin.GroupEnd < log.BrokenAt, isOfNoUse = isEarly || !pin.IsHeld || context.Space.Room.State >= DiskState.Tight;
             _hasMissed |= isEarly;
-            if (!isOfNoUse && pin.At > Newest)
+            if (!isOfNoUse && (pin.At > Newest || (pin.At == Newest && _isNewestDamaged)))
             {
                 if (ledger.Archived < pin.GroupEnd)
                 {
@@ -133,7 +158,9 @@ internal sealed class BaseArchiver(
             }
 
             // The last group to write its part lets go of it; so does who cannot write one, or needs the room on the disk that versions for it take.
-            if (isOfNoUse || Wait(IsWholeAsync(pin.At, cancellation)))
+            // A repair may have the LSN of a base that is complete already, so only its own group can tell when it is done.
+            bool isAnothers = pin.Name.StartsWith(RepairPin, StringComparison.Ordinal) && !pin.Name.StartsWith(OwnRepairPin, StringComparison.Ordinal);
+            if (isOfNoUse || (Wait(IsWholeAsync(pin.At, cancellation)) && !isAnothers))
             {
                 Delete(pin.Name, cancellation);
             }
@@ -141,15 +168,33 @@ internal sealed class BaseArchiver(
 
         if (options.Retention > TimeSpan.Zero && (_trimmed == 0 || context.Time.GetElapsedTime(_trimmed) > TrimEvery(options.Retention)))
         {
-            var now = context.Time.GetUtcNow();
-            var (count, from) = Wait(new ArchiveRetention(archive).TrimAsync(context.Group, now - options.Retention, now - options.UnfinishedAge, cancellation));
-            _trimmed = context.Time.GetTimestamp();
+            Trim(cancellation);
+        }
+    }
+
+    private string OwnRepairPin => FormattableString.Invariant($"{RepairPin}{context.Group}-");
+
+    private SnapshotPin[] Pins() => [.. ledger.Pins.Where(p => p.IsInForce() && p.NeededBy == NeededBy).OrderBy(p => p.At)];
+
+    /// <summary>A store that refuses deletes takes nothing from what can be restored: that is logged, and tried again at the next trim.</summary>
+    private void Trim(CancellationToken cancellation)
+    {
+        var now = context.Time.GetUtcNow();
+        _trimmed = context.Time.GetTimestamp();
+        try
+        {
+            var retention = new ArchiveRetention(archive) { Grace = options.RetirementGrace, Time = context.Time };
+            var (count, from) = Wait(retention.TrimAsync(context.Group, now - options.Retention, now - options.UnfinishedAge, cancellation));
+            _isKnown &= count == 0 && !(_auditor.Health.Window?.From < from.Value);
             if (count > 0)
             {
-                // Also what was stored for a base that never came to be.
-                Take(_newest!);
                 context.Logger.ArchiveTrimmed(context.Group, count, from);
             }
+        }
+        catch (Exception e) when (e is ObjectStoreException or ArchiveException { IsMismatch: false })
+        {
+            _isKnown = false;
+            context.Logger.ArchiveFailing(context.Group, $"retention cannot delete what is old: {e.Message}");
         }
     }
 
@@ -184,35 +229,32 @@ internal sealed class BaseArchiver(
     }
 
     /// <summary>What is in the archive already, and from where on the log has no gap.</summary>
-    private async Task LearnAsync(CancellationToken cancellation)
+    private void Audit(CancellationToken cancellation)
     {
-        _newest = null;
-        _stored.Clear();
-        foreach (var (at, groups) in (await archive.BasesAsync(cancellation).ConfigureAwait(false)).AsEnumerable().Reverse())
+        int term = log.Term;
+        var (newest, parts, gapEnd) = Wait(_auditor.RunAsync(cancellation));
+
+        // What was stored for a base that has not come to be yet stays known, as far as it is still there.
+        _stored.UnionWith(newest?.Objects ?? []);
+        _stored.IntersectWith(parts);
+        _isNewestDamaged = newest?.Objects.All(parts.Contains) == false;
+        Volatile.Write(ref _newest, newest);
+        if (newest is not null)
         {
-            if (groups.Contains(context.Group))
-            {
-                Take(await archive.ReadBaseAsync(at, context.Group, cancellation).ConfigureAwait(false));
-                break;
-            }
+            log.HasBase(newest.GroupEnd);
         }
 
         // Also while there is no base: a process before this one may have begun the archive behind a pin that is still there.
-        ulong end = _newest?.GroupEnd ?? 0, from = 0;
-        await foreach (var piece in archive.LogAsync(context.Group, end, cancellation).ConfigureAwait(false))
-        {
-            from = piece.From > end ? piece.From : from;
-            end = Math.Max(end, piece.To);
-        }
-
-        log.BeginsAt(from);
+        log.BeginsAt(gapEnd);
+        (_term, _isKnown) = (term, true);
+        log.Report(term, _auditor.Health);
     }
 
     private void Write(SnapshotPin pin, CancellationToken cancellation)
     {
         _written = 0;
         long rows = pages().RowsWritten;
-        var manifest = new BaseWriter(pinned, _newest, (contents, isPacked) => Store(contents, isPacked, cancellation), contents => archive.IdOf(contents)).Write(
+        var manifest = new BaseWriter(pinned, _newest, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), contents => archive.IdOf(contents)).Write(
             pin,
             new BaseManifest
             {
@@ -221,7 +263,7 @@ internal sealed class BaseArchiver(
                 At = pin.At,
                 GroupEnd = pin.GroupEnd,
                 RecordStart = pin.RecordStart,
-                Time = log.State.Time,
+                Time = pin.At == Newest ? _newest!.Time : log.State.Time,
                 Made = context.Time.GetUtcNow(),
                 PgVersion = (int)context.Options.PgVersion,
                 Copies = context.Options.Shape.Copies,
@@ -231,6 +273,15 @@ internal sealed class BaseArchiver(
                 Parts = [],
             },
             cancellation);
+
+        // A base names packs that were stored long ago. The next turn stores the pages of those that are gone.
+        var parts = Wait(new ArchiveAudit(archive).PartsAsync(context.Group, cancellation));
+        if (manifest.Objects.Distinct().Count(id => !parts.Contains(id)) is > 0 and int lost)
+        {
+            _isKnown = false;
+            throw new ArchiveException($"{lost} object(s) of the base backup at {new Lsn(pin.At)} are lost or in a cold tier, and are written again");
+        }
+
         Wait(archive.PutBaseAsync(manifest, cancellation));
         log.Stored(_written);
         Take(manifest);
@@ -256,11 +307,17 @@ internal sealed class BaseArchiver(
     {
         _stored.Clear();
         _stored.UnionWith(manifest.Objects);
+        _isNewestDamaged = false;
         Volatile.Write(ref _newest, manifest);
     }
 
-    private async Task<bool> IsWholeAsync(ulong at, CancellationToken cancellation) =>
-        (await archive.BasesAsync(cancellation).ConfigureAwait(false)).Exists(b => b.At == at && b.Groups.Count == context.Options.Shape.Groups);
+    /// <summary>Whether this base or a later one is complete.</summary>
+    private async Task<bool> IsWholeAsync(ulong at, CancellationToken cancellation)
+    {
+        var bases = await archive.BasesAsync(cancellation).ConfigureAwait(false);
+        _isKnown &= Newest == 0 || bases.Exists(b => b.At == Newest && b.Groups.Contains(context.Group));
+        return bases.Exists(b => b.At >= at && b.Groups.Count == context.Options.Shape.Groups);
+    }
 
     private void Delete(string name, CancellationToken cancellation)
     {

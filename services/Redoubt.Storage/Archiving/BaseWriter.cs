@@ -11,16 +11,17 @@ namespace Redoubt.Storage.Archiving;
 /// </summary>
 /// <param name="pinned">What is there.</param>
 /// <param name="before">The base before; null: none.</param>
+/// <param name="isStored">Whether an object of the base before is still there: the pages of one that is lost are stored again.</param>
 /// <param name="store">Stores an object, if it is not there yet, and says its id. True: it is packed already.</param>
 /// <param name="idOf">Makes an id.</param>
-internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func<ReadOnlyMemory<byte>, bool, string> store, Func<byte[], string> idOf)
+internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func<string, bool> isStored, Func<ReadOnlyMemory<byte>, bool, string> store, Func<byte[], string> idOf)
 {
     private const int RowsBytes = 4 << 20;
 
     /// <summary>Who reads a page looks into as many packs, and one more.</summary>
     private const int MostChanges = 4;
-    private readonly Dictionary<string, PagePart> _before = before?.Parts.ToDictionary(p => p.First) ?? [];
-    private readonly bool _isMerging = before?.Changes.Count >= MostChanges;
+    private readonly Dictionary<string, PagePart> _before = before?.Parts.Where(p => isStored(p.Id)).ToDictionary(p => p.First) ?? [];
+    private readonly bool _isMerging = before?.Changes.Count >= MostChanges || before?.Changes.SelectMany(c => c.Parts).All(p => isStored(p.Id)) == false;
     private readonly Pages _range = new();
     private readonly Pages _changed = new();
     private readonly List<ulong> _changedAt = [];

@@ -14,6 +14,7 @@ namespace Redoubt.Storage.Archiving;
 /// </summary>
 internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, ArchiveOptions options)
 {
+    private const int TurnsToWaitForLog = 10;
     private static readonly TimeSpan Trust = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OthersFirst = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MostPause = TimeSpan.FromSeconds(10);
@@ -29,12 +30,22 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     private bool _lacksLog;
     private long _lackedAt;
     private long _bytes;
+    private long _waitsSince;
+    private int _term;
+    private volatile bool _isInDoubt;
+    private volatile Audited? _audited;
+
+    /// <summary>Proves that the archive is this copy's own.</summary>
+    public ArchiveOwnership Ownership { get; } = new(context, ledger, archive);
+
+    /// <summary>Changes when this copy goes on somewhere else than after its own last piece: an earlier audit holds no longer.</summary>
+    public int Term => Volatile.Read(ref _term);
 
     /// <summary>How it is.</summary>
     public ArchiveState State { get; private set; } = ArchiveState.Unknown;
 
     /// <summary>True when the copies that come after this one can leave the archive to it.</summary>
-    public bool Works => context.Time.GetElapsedTime(Volatile.Read(ref _worked)) < Trust && !Volatile.Read(ref _lacksLog) && ledger.Counts;
+    public bool Works => context.Time.GetElapsedTime(Volatile.Read(ref _worked)) < Trust && !Volatile.Read(ref _lacksLog) && !_isInDoubt && ledger.Counts;
 
     /// <inheritdoc cref="LogCutter.HasCheckpoint"/>
     public bool HasCheckpoint => _cutter.HasCheckpoint;
@@ -48,6 +59,12 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <summary>There is a new base.</summary>
     /// <param name="groupEnd">Where the group's log goes on behind it.</param>
     public void HasBase(ulong groupEnd) => BrokenAt = groupEnd >= BrokenAt ? 0 : BrokenAt;
+
+    /// <summary>Takes the result of an audit that began in a <see cref="Term"/>.</summary>
+    public void Report(int term, ArchiveHealth health) => _audited = new Audited(term, health);
+
+    /// <summary>Nothing more is written until <see cref="Ownership"/> is proved again.</summary>
+    public void Doubt() => _isInDoubt = true;
 
     /// <summary>Counts what was stored beside the log.</summary>
     public void Stored(long bytes)
@@ -82,7 +99,9 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             {
                 // The store is away, or refuses: log stays on the copies meanwhile, as far as there is room for it.
                 pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, MostPause.Ticks));
-                Tell(e is ObjectStoreException or ArchiveException ? e.Message : e.ToString());
+                bool isMismatch = e is ArchiveException { IsMismatch: true };
+                _isInDoubt |= isMismatch;
+                Tell(e is ObjectStoreException or ArchiveException ? e.Message : e.ToString(), isMismatch);
             }
         }
 
@@ -95,7 +114,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         using var soon = new CancellationTokenSource(LastWords, context.Time);
         try
         {
-            while (State.IsWriter && await PutNextAsync(soon.Token).ConfigureAwait(false))
+            while (State.IsWriter && !_isInDoubt && await PutNextAsync(soon.Token).ConfigureAwait(false))
             {
                 // On to the next piece.
             }
@@ -134,6 +153,12 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             if (await FindLastAsync(durable, cancellation).ConfigureAwait(false) is not { } last)
             {
                 return;
+            }
+
+            _isInDoubt = false;
+            if (last.To != _last.To)
+            {
+                Interlocked.Increment(ref _term);
             }
 
             _last = last;
@@ -178,6 +203,13 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     {
         ulong begins = ledger.LogStart;
         var last = await EndAsync(begins, cancellation).ConfigureAwait(false) ?? await EndAsync(_last.To, cancellation).ConfigureAwait(false);
+        if (!await Ownership.ProveAsync(last?.To, cancellation).ConfigureAwait(false))
+        {
+            await WaitForLogAsync(last!.Value.To, cancellation).ConfigureAwait(false);
+            return null;
+        }
+
+        _waitsSince = 0;
         if (last is { } before && before.To < begins)
         {
             if (await MayAnotherHaveAsync(before.To, cancellation).ConfigureAwait(false))
@@ -200,9 +232,22 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         BrokenAt = durable.GroupEnd;
-        await archive.BeginAsync(cancellation).ConfigureAwait(false);
+        Interlocked.Increment(ref _term);
         context.Logger.ArchiveBegun(context.Group, new Lsn(durable.GroupEnd));
         return new LogObject(context.Group, durable.GroupEnd, durable.GroupEnd, 0, Now());
+    }
+
+    /// <summary>The archive has log that this copy lacks: the others go on. When none of them has it either, that is said.</summary>
+    private async Task WaitForLogAsync(ulong end, CancellationToken cancellation)
+    {
+        Volatile.Write(ref _lacksLog, true);
+        var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
+        _waitsSince = _waitsSince == 0 || others.Exists(o => o.State.Scl >= end) ? context.Time.GetTimestamp() : _waitsSince;
+        if (context.Time.GetElapsedTime(_waitsSince) > options.Every * TurnsToWaitForLog)
+        {
+            throw new ArchiveException(
+                $"the archive has log up to {new Lsn(end)}, which no copy that answers has; if the volume's disks were rolled back, archive to another URL");
+        }
     }
 
     /// <summary>The last piece, if it ends at or after a position.</summary>
@@ -274,11 +319,18 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         long lag = _durable.TryPeek(out var oldest) ? (long)context.Time.GetElapsedTime(oldest.Seen, now).TotalMilliseconds : 0;
-        State = State with { End = archived, At = _last.At, Time = _last.Time, LagMs = lag, Bytes = Volatile.Read(ref _bytes) };
+        var health = State.IsWriter && _audited is { } audited && audited.Term == Term ? audited.Health : null;
+        if (health is { Window: { IsOpen: true } window })
+        {
+            health = health with { Window = window with { To = Math.Max(window.To, _last.At), ToTime = Math.Max(window.ToTime, _last.Time) } };
+        }
+
+        State = State with { End = archived, At = _last.At, Time = _last.Time, LagMs = lag, Bytes = Volatile.Read(ref _bytes), Health = health };
+        context.Metrics.Restorable(health?.IsRestorable == true, health?.Window);
         context.Metrics.Archive(archived, State.Time, lag, State.IsWriter);
     }
 
-    private void Tell(string? problem)
+    private void Tell(string? problem, bool isMismatch = false)
     {
         if (problem is not null && problem != State.Problem)
         {
@@ -290,6 +342,8 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         Look();
-        State = State with { Problem = problem };
+        State = State with { Problem = problem, IsMismatch = isMismatch };
     }
+
+    private sealed record Audited(int Term, ArchiveHealth Health);
 }

@@ -18,6 +18,24 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
     /// <summary>A checkpoint has come by with which a standby can begin.</summary>
     public bool HasCheckpoint { get; private set; }
 
+    /// <summary>The frames between two positions; null: they do not read back now.</summary>
+    public byte[]? Between(ulong from, ulong to)
+    {
+        var frames = new MemoryStream();
+        foreach (var run in ledger.RunsBetween(from, to))
+        {
+            if (!ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
+            {
+                ledger.FoundBadFrame(run);
+                return null;
+            }
+
+            frames.Write(LogForPeers.Reframe(_writer, _buffer, run, from, to, positions: false).Span);
+        }
+
+        return frames.ToArray();
+    }
+
     /// <summary>The log that follows a piece.</summary>
     /// <param name="last">The piece before.</param>
     /// <param name="durable">How far the log may be archived.</param>
@@ -31,7 +49,14 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
         long time = last.Time;
         while (end < durable.GroupEnd && (frames.Length < UsualBytes || (whole < end && frames.Length < MostBytes)))
         {
-            foreach (var run in ledger.RunsBetween(end, durable.GroupEnd, 1))
+            // Log that is archived already may be removed meanwhile.
+            var runs = ledger.RunsBetween(end, durable.GroupEnd, 1);
+            if (runs.Count == 0 || runs[0].From > end)
+            {
+                return null;
+            }
+
+            foreach (var run in runs)
             {
                 if (!ledger.Log.TryRead(run.At, ref _buffer, fromMemory: true))
                 {
@@ -61,6 +86,6 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
             }
         }
 
-        return (new LogObject(context.Group, last.To, end, end == durable.GroupEnd ? durable.At : whole, time), frames.GetBuffer().AsMemory(0, (int)frames.Length));
+        return (new LogObject(context.Group, last.To, end, end == durable.GroupEnd ? Math.Max(durable.At, whole) : whole, time), frames.GetBuffer().AsMemory(0, (int)frames.Length));
     }
 }

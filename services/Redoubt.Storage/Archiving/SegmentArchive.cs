@@ -22,7 +22,7 @@ internal sealed class SegmentArchive
     }
 
     /// <summary>How it is.</summary>
-    public ArchiveState State => _log.State with { Base = _bases.Newest };
+    public ArchiveState State => _log.State is { Health: not null } state ? state with { Base = _bases.Newest } : _log.State;
 
     /// <inheritdoc cref="LogBacklog.Estimate"/>
     public RestoreEstimate? Estimate => _backlog.Estimate;
@@ -31,7 +31,11 @@ internal sealed class SegmentArchive
     public bool Works => _log.Works;
 
     /// <inheritdoc cref="LogArchiver.RunAsync"/>
-    public Task RunLogAsync(CancellationToken cancellation) => Task.WhenAll(_log.RunAsync(cancellation), _backlog.RunAsync(cancellation));
+    public Task RunLogAsync(Func<ulong> systemIdentifier, CancellationToken cancellation)
+    {
+        _log.Ownership.SystemIdentifier = systemIdentifier;
+        return Task.WhenAll(_log.RunAsync(cancellation), _backlog.RunAsync(cancellation));
+    }
 
     /// <inheritdoc cref="BaseArchiver.Run"/>
     public void RunBases(int nice, CancellationToken cancellation) => _bases.Run(nice, cancellation);

@@ -125,7 +125,7 @@ internal sealed class SegmentHost : IDisposable
             _tasks.Add(OnThread(() => segment.RunHydration(BackgroundNice, _stopping.Token)));
             if (segment.Archive is { } archive)
             {
-                _tasks.Add(Task.Run(() => archive.RunLogAsync(_stopping.Token)));
+                _tasks.Add(Task.Run(() => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, _stopping.Token)));
                 _tasks.Add(OnThread(() => archive.RunBases(BackgroundNice, _stopping.Token)));
             }
         }

@@ -144,6 +144,8 @@ internal static class StatusEndpoints
                 Base = new Lsn(a.Base).ToString(),
                 Problem = a.Problem,
                 EstimatedRestoreSeconds = segment.Archive.Estimate?.WholeSeconds,
+                IsMismatch = a.IsMismatch,
+                Window = a.Health?.ToReport(),
             },
             Disk = s.Disk,
             Generation = (long)s.Membership,

@@ -15,6 +15,7 @@ internal sealed class ArchiveSource : RestoreSource
     private readonly ArchivePoint _point;
     private readonly VolumeArchive _archive;
     private readonly IObjectStore _store;
+    private readonly ArchiveLease _lease;
     private readonly ConcurrentDictionary<int, ArchivedPages> _groups = [];
 
     /// <exception cref="ConfigurationException">The URL or the key file cannot be used.</exception>
@@ -22,6 +23,7 @@ internal sealed class ArchiveSource : RestoreSource
     {
         _point = point;
         (_archive, _store) = new ArchiveOptions(point.Url, point.KeyFile).Open(volume, drills);
+        _lease = new ArchiveLease(_archive, TimeProvider.System);
         Name = $"{new Lsn(point.At)} of volume {volume} in {point.Url}";
     }
 
@@ -34,6 +36,7 @@ internal sealed class ArchiveSource : RestoreSource
     /// <inheritdoc/>
     public override async Task<T> AskAsync<T>(int group, Func<IVolumePages, Task<T>> ask, CancellationToken cancellation)
     {
+        using var held = _lease.Hold(_point.Base);
         try
         {
             return await ask(_groups.GetOrAdd(group, g => new ArchivedPages(_archive, g, _point))).ConfigureAwait(false);

@@ -151,6 +151,13 @@ internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledge
         });
     }
 
+    /// <summary>The volume's <c>system_identifier</c>; 0: this group has none, or has not applied it yet.</summary>
+    public ulong SystemIdentifier()
+    {
+        using var lease = reads.Acquire(0);
+        return lease.Store.Newest(StoreKeys.Control, [], lease.Store.ReadApplied(), out _) is { } control ? ControlState.Decode(control).SystemIdentifier : 0;
+    }
+
     /// <summary>The counters at exactly an LSN up to which the log is here; null: this group has none.</summary>
     /// <param name="lsn">It.</param>
     /// <param name="groupEnd">End of the group's last entry there.</param>

@@ -34,6 +34,9 @@ internal sealed partial class Segment
     /// <inheritdoc cref="PinnedPages.AllAsync"/>
     public IAsyncEnumerable<PinnedPagesChunk> AllPinnedPagesAsync(FetchPinnedPagesRequest request, CancellationToken cancellation) => _pinned.AllAsync(request, cancellation);
 
+    /// <inheritdoc cref="BootstrapReads.SystemIdentifier"/>
+    public ulong ReadSystemIdentifier() => _bootstrap.SystemIdentifier();
+
     /// <summary>Where an LSN is in the group, and the counters there.</summary>
     public LocateLsnReply LocateLsn(LocateLsnRequest request) => PinMessages.Answer(_ledger, request, _bootstrap.ControlAt);
 }

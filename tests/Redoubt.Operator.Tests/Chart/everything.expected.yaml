@@ -726,6 +726,25 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: RedoubtArchiveNotRestorable
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtArchiveNotRestorable.md
+        summary: The archive of {{ $labels.namespace }}/{{ $labels.cluster }} cannot
+          be relied on to restore its newest commits
+      expr: max by (namespace, cluster, group) (redoubt_storage_archive_restorable)
+        == 0
+      for: 30m
+      labels:
+        severity: critical
+    - alert: RedoubtArchiveLosesObjects
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtArchiveLosesObjects.md
+        summary: The archive of {{ $labels.namespace }}/{{ $labels.cluster }} has lost
+          objects
+      expr: sum by (namespace, cluster) (increase(redoubt_storage_archive_losses_total[6h]))
+        > 0
+      labels:
+        severity: warning
     - alert: RedoubtFollowBehind
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtFollowBehind.md

@@ -36,6 +36,11 @@ tests:
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="bad", group="0", pod="a"}', values: '0x9 60+60x200'}
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="good", group="0", pod="a"}', values: '0x9 60+60x200'}
       - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="good", group="0", pod="b"}', values: '1x210'}
+      - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="bad", group="0", pod="a"}', values: '1x9 0x200'}
+      - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="good", group="0", pod="a"}', values: '0x210'}
+      - {series: 'redoubt_storage_archive_restorable{namespace="n", cluster="good", group="0", pod="b"}', values: '0x20 1x190'}
+      - {series: 'redoubt_storage_archive_losses_total{namespace="n", cluster="bad", group="0", pod="a"}', values: '0x10 1x199'}
+      - {series: 'redoubt_storage_archive_losses_total{namespace="n", cluster="good", group="0", pod="a"}', values: '0x210'}
       - {series: 'redoubt_follow_lag_seconds{namespace="n", cluster="bad", pod="p"}', values: '0x9 301+60x200'}
       - {series: 'redoubt_follow_lag_seconds{namespace="n", cluster="good", pod="q"}', values: '0x9 400 400 0x200'}
       - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", cluster="bad", pod="a"}', values: '0+1x210'}
@@ -67,5 +72,7 @@ tests:
           - {labels: '{alertname="RedoubtArchiveVerifyFailed"}', value: 2}
           - {labels: '{alertname="RedoubtCertificateExpires"}', value: 1}
           - {labels: '{alertname="RedoubtArchiveBehind"}', value: 1}
+          - {labels: '{alertname="RedoubtArchiveNotRestorable"}', value: 1}
+          - {labels: '{alertname="RedoubtArchiveLosesObjects"}', value: 1}
           - {labels: '{alertname="RedoubtFollowBehind"}', value: 1}
       - {expr: 'count_over_time(ALERTS{alertstate="firing", name="good"}[2h]) or count_over_time(ALERTS{alertstate="firing", cluster="good"}[2h])', eval_time: 2h, exp_samples: []}

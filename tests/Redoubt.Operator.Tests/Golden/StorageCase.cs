@@ -26,6 +26,9 @@ internal sealed class StorageCase : PodCase
     [JsonPropertyName("ackMs")] public double? AckMs { get; init; }
     [JsonPropertyName("shape")] public string? Shape { get; init; }
 
+    /// <summary>What this copy says of the archive, in full.</summary>
+    [JsonPropertyName("archive")] public ArchiveCase? Archive { get; init; }
+
     /// <summary>Why the archive that this copy writes does not get on.</summary>
     [JsonPropertyName("archiveProblem")] public string? ArchiveProblem { get; init; }
 

@@ -1,0 +1,205 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Archive;
+
+/// <summary>
+/// Finds what can be restored by comparing manifests with listings. It sees objects that are lost or in a cold tier, but not damaged
+/// contents (<see cref="ArchiveCheck"/>). An instance lists each folder once, so it is used for one audit.
+/// </summary>
+/// <remarks>All methods throw <see cref="Stores.ObjectStoreException"/> when the store is away, and <see cref="ArchiveException"/>
+/// when the key does not fit.</remarks>
+/// <param name="archive">Of the volume.</param>
+public sealed class ArchiveAudit(VolumeArchive archive)
+{
+    private const int NamesPerRequest = 1000;
+    private readonly Dictionary<int, HashSet<string>> _parts = [];
+    private readonly Dictionary<int, LogCoverage> _logs = [];
+    private List<(ulong At, List<int> Groups)>? _bases;
+    private (ulong At, int Group, BaseManifest? Manifest)? _read;
+
+    /// <summary>About how many requests the audit has made.</summary>
+    public long Requests { get; private set; }
+
+    /// <summary>Finds the window of the volume, or the window as far as one group's objects decide it.</summary>
+    /// <param name="only">The group; null: all.</param>
+    /// <param name="archived">That group's log is known to have been archived up to here; 0: not known.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task<AuditResult> RunAsync(int? only, ulong archived, CancellationToken cancellation)
+    {
+        var (bases, groupCount) = await CompleteBasesAsync(cancellation).ConfigureAwait(false);
+        int[] groups = only is { } group ? [group] : [.. Enumerable.Range(0, groupCount)];
+        string? problem = null;
+        for (int newest = bases.Count - 1; newest >= 0; newest--)
+        {
+            var (starts, lacks) = await InspectAsync(bases[newest], groups, cancellation).ConfigureAwait(false);
+            problem ??= lacks;
+            if (lacks is not null)
+            {
+                continue;
+            }
+
+            var spans = new List<LogObject>();
+            bool isOpen = true;
+            foreach (var start in starts)
+            {
+                var log = await LogAsync(start.Group, cancellation).ConfigureAwait(false);
+                spans.Add(log.Around(start));
+                foreach (var (before, to) in log.GapsAfter(start, archived).Take(1))
+                {
+                    isOpen = false;
+                    problem ??= $"the archive lacks the log of group {start.Group} from {new Lsn(before.To)} to {new Lsn(to)}";
+                }
+            }
+
+            ulong from = await OldestAsync(bases[..newest], spans, cancellation).ConfigureAwait(false) ?? bases[newest];
+            long fromTime = (await ManifestAsync(from, 0, cancellation).ConfigureAwait(false))?.Time ?? 0;
+            long toTime = spans.Find(span => span.Group == 0).Time;
+            return new AuditResult(bases.Count, new RestoreWindow(from, fromTime, spans.Min(span => span.At), toTime, isOpen), problem);
+        }
+
+        return new AuditResult(bases.Count, null, problem);
+    }
+
+    /// <summary>LSNs of the base backups of which every group's manifest is there, ascending, and the number of groups.</summary>
+    public async Task<(List<ulong> Bases, int Groups)> CompleteBasesAsync(CancellationToken cancellation)
+    {
+        var bases = await BasesAsync(cancellation).ConfigureAwait(false);
+        foreach (var (at, groups) in Enumerable.Reverse(bases))
+        {
+            if (await ManifestAsync(at, groups[0], cancellation).ConfigureAwait(false) is { } manifest)
+            {
+                return ([.. bases.Where(b => b.Groups.Count == manifest.Groups).Select(b => b.At)], manifest.Groups);
+            }
+        }
+
+        return ([], 0);
+    }
+
+    /// <summary>A group's newest manifest that can be read; null: there is none.</summary>
+    public async Task<BaseManifest?> NewestAsync(int group, CancellationToken cancellation)
+    {
+        foreach (var (at, groups) in Enumerable.Reverse(await BasesAsync(cancellation).ConfigureAwait(false)))
+        {
+            if (groups.Contains(group) && await ManifestAsync(at, group, cancellation).ConfigureAwait(false) is { } manifest)
+            {
+                return manifest;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A manifest; null: it is lost or damaged.</summary>
+    public async Task<BaseManifest?> ManifestAsync(ulong at, int group, CancellationToken cancellation)
+    {
+        if (_read is { } last && (last.At, last.Group) == (at, group))
+        {
+            return last.Manifest;
+        }
+
+        BaseManifest? manifest;
+        try
+        {
+            Requests++;
+            manifest = await archive.ReadBaseAsync(at, group, cancellation).ConfigureAwait(false);
+        }
+        catch (ArchiveException e) when (!e.IsMismatch)
+        {
+            manifest = null;
+        }
+
+        _read = (at, group, manifest);
+        return manifest;
+    }
+
+    /// <summary>Whether all objects of a base backup are there, in all of so many groups.</summary>
+    public async Task<bool> IsWholeAsync(ulong at, int groups, CancellationToken cancellation) =>
+        (await InspectAsync(at, Enumerable.Range(0, groups), cancellation).ConfigureAwait(false)).Lacks is null;
+
+    /// <summary>Ids of a group's objects of base backups that can be read at once.</summary>
+    public async Task<IReadOnlySet<string>> PartsAsync(int group, CancellationToken cancellation)
+    {
+        if (!_parts.TryGetValue(group, out var parts))
+        {
+            string folder = VolumeArchive.PartFolder(group);
+            parts = [];
+            await foreach (var found in archive.ListAsync(folder, cancellation).ConfigureAwait(false))
+            {
+                if (!found.IsCold)
+                {
+                    parts.Add(found.Name[folder.Length..]);
+                }
+            }
+
+            Requests += 1 + (parts.Count / NamesPerRequest);
+            _parts[group] = parts;
+        }
+
+        return parts;
+    }
+
+    /// <summary>What there is of a group's log.</summary>
+    public async Task<LogCoverage> LogAsync(int group, CancellationToken cancellation)
+    {
+        if (!_logs.TryGetValue(group, out var log))
+        {
+            long names = 0;
+            log = new LogCoverage();
+            await foreach (var found in archive.ListAsync(LogObject.Folder(group), cancellation).ConfigureAwait(false))
+            {
+                names++;
+                if (LogObject.TryParse(found.Name, out var piece))
+                {
+                    log.Add(piece, found.IsCold);
+                }
+            }
+
+            Requests += 1 + (names / NamesPerRequest);
+            _logs[group] = log;
+        }
+
+        return log;
+    }
+
+    private async Task<List<(ulong At, List<int> Groups)>> BasesAsync(CancellationToken cancellation) =>
+        _bases ??= await archive.BasesAsync(cancellation).ConfigureAwait(false);
+
+    /// <summary>The oldest whole base backup that lies within the given span of every group's log.</summary>
+    private async Task<ulong?> OldestAsync(List<ulong> bases, List<LogObject> spans, CancellationToken cancellation)
+    {
+        foreach (ulong at in bases.Where(at => spans.TrueForAll(span => at >= span.From)))
+        {
+            var (starts, lacks) = await InspectAsync(at, spans.Select(span => span.Group), cancellation).ConfigureAwait(false);
+            if (lacks is null && starts.Zip(spans).All(pair => pair.First.To >= pair.Second.From))
+            {
+                return at;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Where each group's log goes on after a base backup, or what the base backup lacks.</summary>
+    private async Task<(List<LogObject> Starts, string? Lacks)> InspectAsync(
+        ulong at, IEnumerable<int> groups, CancellationToken cancellation)
+    {
+        var starts = new List<LogObject>();
+        foreach (int group in groups)
+        {
+            if (await ManifestAsync(at, group, cancellation).ConfigureAwait(false) is not { } manifest)
+            {
+                return (starts, $"the manifest of group {group} of the base backup at {new Lsn(at)} is lost or damaged");
+            }
+
+            var parts = await PartsAsync(group, cancellation).ConfigureAwait(false);
+            if (manifest.Objects.Distinct().Count(id => !parts.Contains(id)) is > 0 and int lost)
+            {
+                return (starts, $"{lost} object(s) of group {group} of the base backup at {new Lsn(at)} are lost or in a cold tier");
+            }
+
+            starts.Add(manifest.LogStart);
+        }
+
+        return (starts, null);
+    }
+}

@@ -1,0 +1,59 @@
+namespace Redoubt.Archive;
+
+/// <summary>Which ranges of a group's log an archive holds, however they are cut into pieces. Pieces in a cold tier do not count.</summary>
+public sealed class LogCoverage
+{
+    private readonly List<LogObject> _spans = [];
+    private readonly List<LogObject> _cold = [];
+
+    /// <summary>Pieces that are listed, but cannot be read at once.</summary>
+    public IReadOnlyList<LogObject> Cold => _cold;
+
+    /// <summary>Adds a piece. Pieces come in the order of their names.</summary>
+    public void Add(LogObject piece, bool isCold)
+    {
+        if (isCold)
+        {
+            _cold.Add(piece);
+            return;
+        }
+
+        while (_spans.Count > 0 && _spans[^1] is var last && piece.From <= last.To)
+        {
+            piece = Join(last, piece);
+            _spans.RemoveAt(_spans.Count - 1);
+        }
+
+        _spans.Add(piece);
+    }
+
+    /// <summary>A position, extended in both directions as far as the log has no gap.</summary>
+    /// <param name="position">Its <see cref="LogObject.To"/> is the end of an entry.</param>
+    public LogObject Around(LogObject position) =>
+        _spans.Where(span => span.From <= position.To && position.To <= span.To).Aggregate(position, Join);
+
+    /// <summary>Whether readable pieces hold all that a piece does.</summary>
+    public bool Covers(LogObject piece) => _spans.Exists(span => span.From <= piece.From && span.To >= piece.To && span.At >= piece.At);
+
+    /// <summary>The gaps after a position, in order: the log before each, and where the gap ends.</summary>
+    /// <param name="position">Its <see cref="LogObject.To"/> is the end of an entry.</param>
+    /// <param name="end">The log is known to have been archived up to here; 0: not known.</param>
+    public IEnumerable<(LogObject Before, ulong To)> GapsAfter(LogObject position, ulong end)
+    {
+        var before = Around(position);
+        foreach (var span in _spans.Where(span => span.From > position.To))
+        {
+            yield return (before, span.From);
+            before = Join(before, span);
+        }
+
+        end = Math.Max(end, _cold.Count == 0 ? 0 : _cold[^1].To);
+        if (end > before.To)
+        {
+            yield return (before, end);
+        }
+    }
+
+    private static LogObject Join(LogObject a, LogObject b) =>
+        new(a.Group, Math.Min(a.From, b.From), Math.Max(a.To, b.To), Math.Max(a.At, b.At), Math.Max(a.Time, b.Time));
+}

@@ -1,0 +1,51 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Control.Status;
+
+/// <summary>The newest span of an archive in which every point can be restored, for one group or for the volume.</summary>
+public sealed record WindowReport
+{
+    /// <summary>Earliest LSN that can be restored; null when nothing can.</summary>
+    public string? From { get; init; }
+
+    /// <summary>Earliest time that can be restored.</summary>
+    public DateTimeOffset? FromTime { get; init; }
+
+    /// <summary>Latest LSN that can be restored; null when nothing can.</summary>
+    public string? To { get; init; }
+
+    /// <summary>Time of the newest commit that can be restored; null when it is not known.</summary>
+    public DateTimeOffset? ToTime { get; init; }
+
+    /// <summary>Whether the window grows with the WAL; false when a gap follows it.</summary>
+    public bool IsOpen { get; init; }
+
+    /// <summary>What limits or endangers a restore; null when nothing does, or the first base backup is being written.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The volume's window: what the windows of all groups have in common.</summary>
+    /// <param name="groups">What the copies report, for each group in order.</param>
+    /// <returns>Null while a group has no writer that has audited the archive.</returns>
+    public static WindowReport? Common(IEnumerable<IEnumerable<WindowReport?>> groups)
+    {
+        var windows = groups.Select(copies => copies.OfType<WindowReport>().MaxBy(w => Position(w.To))).ToList();
+        if (windows.Count == 0 || windows.Contains(null))
+        {
+            return null;
+        }
+
+        var known = windows.OfType<WindowReport>().ToList();
+        string? problem = known.Select(w => w.Problem).FirstOrDefault(p => p is not null);
+        var (first, last) = (known.MaxBy(w => Position(w.From))!, known.MinBy(w => Position(w.To))!);
+        if (last.To is null || Position(first.From) > Position(last.To))
+        {
+            return new WindowReport { Problem = problem };
+        }
+
+        // Only group 0 has commit times, and they say nothing about a gap in another group.
+        var toTime = known.Skip(1).All(w => w.IsOpen) ? known[0].ToTime : null;
+        return first with { To = last.To, ToTime = toTime, IsOpen = known.TrueForAll(w => w.IsOpen), Problem = problem };
+    }
+
+    private static ulong Position(string? lsn) => Lsn.TryParse(lsn, out var parsed) ? parsed.Value : 0;
+}

@@ -1,0 +1,141 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Protocol;
+using Redoubt.Storage.Segments;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>
+/// Audits a group's archive for its writer. Lost log is written again from this copy's log. For what cannot be written again, and for
+/// lost pages, it asks for a base backup (docs/decisions/0120).
+/// </summary>
+internal sealed class ArchiveAuditor(
+    SegmentContext context, SegmentLedger ledger, LogArchiver log, VolumeArchive archive, ArchiveOptions options)
+{
+    /// <summary>An audit that makes more requests comes that much less often.</summary>
+    private const double RequestsPerInterval = 100;
+
+    /// <summary>While something is wrong, audits are this many turns apart, and make about one request a turn.</summary>
+    private const int TurnsWhileUnhealthy = 10;
+    private readonly LogCutter _cutter = new(context, ledger);
+    private long _audited;
+    private long _requests;
+    private bool _isHealthy;
+    private bool _awaitsBase;
+    private bool _hadBase;
+    private bool _wasDamaged;
+    private ulong _from;
+
+    /// <summary>The result of the last audit.</summary>
+    public ArchiveHealth Health { get; private set; } = new(null, null);
+
+    /// <summary>Only a new base backup makes this group's newest log restorable from a whole one.</summary>
+    public bool NeedsBase { get; private set; }
+
+    /// <summary>Whether it is time for an audit.</summary>
+    /// <param name="isBaseUnderWay">A base backup is being written, whose end is awaited.</param>
+    public bool IsDue(bool isBaseUnderWay)
+    {
+        var elapsed = context.Time.GetElapsedTime(_audited);
+        _awaitsBase |= isBaseUnderWay && !_isHealthy;
+        return elapsed > options.AuditEvery * Math.Max(1, _requests / RequestsPerInterval)
+            || (!isBaseUnderWay && !_isHealthy && (_awaitsBase || elapsed > options.Every * Math.Max(TurnsWhileUnhealthy, _requests)));
+    }
+
+    /// <summary>Audits, and writes lost log again.</summary>
+    /// <returns>The group's newest manifest, its objects in the store, and the end of the last gap in the log after it.</returns>
+    public async Task<(BaseManifest? Newest, IReadOnlySet<string> Parts, ulong GapEnd)> RunAsync(CancellationToken cancellation)
+    {
+        bool isLoss = await log.Ownership.ProveKeyAsync(cancellation).ConfigureAwait(false);
+        var archived = log.State;
+        var audit = new ArchiveAudit(archive);
+        var (refilled, hadGaps) = await RefillAsync(audit, archived, cancellation).ConfigureAwait(false);
+        long requests = 0;
+        if (hadGaps)
+        {
+            // Also when nothing was written: a listing that meets a merge of pieces may show a gap where there is none.
+            (requests, audit) = (audit.Requests, new ArchiveAudit(archive));
+        }
+
+        var own = await audit.RunAsync(context.Group, archived.End, cancellation).ConfigureAwait(false);
+        var newest = await audit.NewestAsync(context.Group, cancellation).ConfigureAwait(false);
+        var parts = await audit.PartsAsync(context.Group, cancellation).ConfigureAwait(false);
+        var coverage = await audit.LogAsync(context.Group, cancellation).ConfigureAwait(false);
+        await DeleteReplacedAsync(coverage, cancellation).ConfigureAwait(false);
+
+        // A base backup is of use only if it is whole in every group: group 0 finds the oldest such one for the volume.
+        var volume = context.Group == 0 && context.Options.Shape.Groups > 1 && own.Window is not null
+            ? await audit.RunAsync(null, 0, cancellation).ConfigureAwait(false)
+            : own;
+        var window = volume.Window is { } all ? own.Window! with { From = all.From, FromTime = all.FromTime } : null;
+        string? problem = own.Problem ?? (window is null ? volume.Problem : null)
+            ?? (own.Bases == 0 && _hadBase ? "every base backup of the archive is lost or in a cold tier" : null);
+
+        bool isDamaged = newest?.Objects.All(parts.Contains) == false || (own.Bases == 0 && _hadBase);
+        bool hasShrunk = _from > 0 && window?.From > _from && _from >= await archive.RetiredBelowAsync(cancellation).ConfigureAwait(false);
+        if (isLoss || refilled > 0 || hasShrunk || (isDamaged && !_wasDamaged))
+        {
+            context.Metrics.ArchiveLoss();
+            context.Logger.ArchiveLoss(context.Group, problem ?? (hasShrunk
+                ? $"nothing before {new Lsn(window!.From)} is in the window that can be restored any more"
+                : $"{refilled + (isLoss ? 1 : 0)} object(s) were written again"));
+        }
+
+        (_audited, _requests, _awaitsBase) = (context.Time.GetTimestamp(), requests + audit.Requests, false);
+        (_isHealthy, _wasDamaged) = (own.IsHealthy && volume.IsHealthy, isDamaged);
+        (_hadBase, _from) = (_hadBase || own.Bases > 0, window?.From ?? _from);
+        (Health, NeedsBase) = (new ArchiveHealth(window, problem), !own.IsHealthy);
+        var start = newest?.LogStart ?? new LogObject(context.Group, 0, 0, 0, 0);
+        return (newest, parts, coverage.GapsAfter(start, archived.End).LastOrDefault().To);
+    }
+
+    /// <summary>Deletes cold pieces whose log was written again: a reader might choose them in place of the new ones.</summary>
+    private async Task DeleteReplacedAsync(LogCoverage coverage, CancellationToken cancellation)
+    {
+        try
+        {
+            foreach (var piece in coverage.Cold.Where(coverage.Covers))
+            {
+                await archive.DeleteAsync(piece.Name, cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (ObjectStoreException e)
+        {
+            context.Logger.ArchiveFailing(context.Group, $"a piece of log in a cold tier cannot be deleted: {e.Message}");
+        }
+    }
+
+    /// <summary>Fills the gaps after the oldest base backup, as far as this copy has their log.</summary>
+    private async Task<(int Pieces, bool HadGaps)> RefillAsync(ArchiveAudit audit, ArchiveState archived, CancellationToken cancellation)
+    {
+        var (bases, _) = await audit.CompleteBasesAsync(cancellation).ConfigureAwait(false);
+        if (bases.Count == 0 || await audit.ManifestAsync(bases[0], context.Group, cancellation).ConfigureAwait(false) is not { } oldest)
+        {
+            return (0, false);
+        }
+
+        var coverage = await audit.LogAsync(context.Group, cancellation).ConfigureAwait(false);
+        var (pieces, hadGaps) = (0, false);
+        foreach (var (before, to) in coverage.GapsAfter(oldest.LogStart, archived.End))
+        {
+            hadGaps = true;
+            var (last, end) = (before, new GroupPosition(0, to));
+            while (last.To < to && to <= ledger.Durable().GroupEnd && _cutter.Next(last, end) is var (piece, frames))
+            {
+                log.Stored(await archive.PutLogAsync(piece, frames, cancellation).ConfigureAwait(false));
+                (last, pieces) = (piece, pieces + 1);
+            }
+        }
+
+        // The last piece also says up to which volume LSN the group has no further log.
+        var position = new LogObject(context.Group, archived.End, archived.End, archived.At, archived.Time);
+        if (archived.At > archived.End && archived.At > bases[^1] && !coverage.Covers(position))
+        {
+            log.Stored(await archive.PutLogAsync(position, default, cancellation).ConfigureAwait(false));
+            return (pieces + 1, true);
+        }
+
+        return (pieces, hadGaps);
+    }
+}

@@ -1,0 +1,25 @@
+using Redoubt.Archive;
+using Redoubt.Control.Status;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>What can be restored of a group, as its writer knows.</summary>
+/// <param name="Window">Null: nothing can.</param>
+/// <param name="Problem">What endangers or limits a restore; null: nothing, or the first base backup is being written.</param>
+internal sealed record ArchiveHealth(RestoreWindow? Window, string? Problem)
+{
+    /// <summary>True when the newest archived commit can be restored, and nothing is wrong.</summary>
+    public bool IsRestorable => this is { Window.IsOpen: true, Problem: null };
+
+    /// <summary>As the status says it.</summary>
+    public WindowReport ToReport() => Window is not { } window ? new WindowReport { Problem = Problem } : new WindowReport
+    {
+        From = new Lsn(window.From).ToString(),
+        FromTime = window.FromTime == 0 ? null : TransactionTime.ToMoment(window.FromTime),
+        To = new Lsn(window.To).ToString(),
+        ToTime = window.ToTime == 0 ? null : TransactionTime.ToMoment(window.ToTime),
+        IsOpen = window.IsOpen,
+        Problem = Problem,
+    };
+}
