@@ -74,7 +74,7 @@ public sealed class PagePack
     public static ReadOnlyMemory<byte> Encode(ReadOnlySpan<byte> keys, ReadOnlySpan<byte> pages)
     {
         int count = keys.Length / PageKey.EncodedLength, lengths = CountLength + keys.Length, end = CountLength + (count * PrefixLength);
-        var bytes = new byte[end + (count * PackedPage.MostBytes)];
+        var bytes = GC.AllocateUninitializedArray<byte>(end + (count * PackedPage.MostBytes));
         BinaryPrimitives.WriteInt32LittleEndian(bytes, count);
         keys.CopyTo(bytes.AsSpan(CountLength));
         for (int i = 0; i < count; i++)

@@ -49,6 +49,7 @@ internal sealed class BaseArchiver(
     private int _turnsWithoutCheckpoint;
     private (ulong End, int Turns) _rest;
     private long? _rowsBefore;
+    private PartUploads? _uploads;
     private long _written;
     private long _trimmed;
 
@@ -253,6 +254,11 @@ internal sealed class BaseArchiver(
     private void Write(SnapshotPin pin, CancellationToken cancellation)
     {
         _written = 0;
+        _uploads = new PartUploads(Wait, (id, bytes) =>
+        {
+            _written += bytes;
+            _stored.Add(id);
+        });
         long rows = pages().RowsWritten;
         var manifest = new BaseWriter(pinned, _newest, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), contents => archive.IdOf(contents)).Write(
             pin,
@@ -273,6 +279,7 @@ internal sealed class BaseArchiver(
                 Parts = [],
             },
             cancellation);
+        _uploads.Finish();
 
         // A base names packs that were stored long ago. The next turn stores the pages of those that are gone.
         var parts = Wait(new ArchiveAudit(archive).PartsAsync(context.Group, cancellation));
@@ -296,8 +303,7 @@ internal sealed class BaseArchiver(
         string id = archive.IdOf(contents.Span);
         if (!_stored.Contains(id))
         {
-            _written += Wait(archive.PutPartAsync(context.Group, id, contents, isPacked, cancellation));
-            _stored.Add(id);
+            _uploads!.Add(id, contents.Length, archive.PutPartAsync(context.Group, id, contents, isPacked, cancellation));
         }
 
         return id;

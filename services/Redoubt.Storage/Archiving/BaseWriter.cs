@@ -24,7 +24,6 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
     private readonly bool _isMerging = before?.Changes.Count >= MostChanges || before?.Changes.SelectMany(c => c.Parts).All(p => isStored(p.Id)) == false;
     private readonly Pages _range = new();
     private readonly Pages _changed = new();
-    private readonly List<ulong> _changedAt = [];
     private readonly List<PagePart> _parts = [];
     private readonly List<PagePart> _changes = [];
 
@@ -38,20 +37,18 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
         long count = 0;
         foreach (var chunk in pinned.AllAsync(new FetchPinnedPagesRequest { Pin = pin.Id }, cancellation).ToBlockingEnumerable(cancellation))
         {
-            ulong[] changedAt = pinned.ChangedAt(pin, chunk.Keys.Span);
-            for (int i = 0; i < changedAt.Length; i++, count++)
+            for (int i = 0; i < chunk.Keys.Length / PageKey.EncodedLength; i++, count++)
             {
                 var key = chunk.Keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
                 _range.Add(key, chunk.Pages.Span.Slice(i * PageRedo.PageSize, PageRedo.PageSize));
-                _changedAt.Add(changedAt[i]);
                 if (PagePack.EndsAfter(_range.Count, key))
                 {
-                    EndRange(pin.At);
+                    EndRange(pin);
                 }
             }
         }
 
-        EndRange(pin.At);
+        EndRange(pin);
         EndChanges(pin.At);
         ulong oldest = _parts.Select(p => p.At).DefaultIfEmpty().Min();
         var earlier = _isMerging || before is null ? [] : before.Changes.Where(c => c.At > oldest);
@@ -76,21 +73,23 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
     }
 
     /// <summary>Pages that follow each other are there: the same ones as in the base before, or others.</summary>
-    private void EndRange(ulong at)
+    private void EndRange(SnapshotPin pin)
     {
         if (_range.Count == 0)
         {
             return;
         }
 
+        ulong at = pin.At;
         string keys = idOf(_range.Keys.ToArray());
-        if (_before.GetValueOrDefault(_range.First) is { } old && old.Keys == keys && _changedAt.Count(lsn => lsn > old.At) <= _range.Count / 2)
+        if (_before.GetValueOrDefault(_range.First) is { } old && old.Keys == keys
+            && pinned.ChangedAt(pin, _range.Keys) is var changedAt && changedAt.Count(lsn => lsn > old.At) <= _range.Count / 2)
         {
             // What changed before the last base is in its changes.
             ulong since = _isMerging ? old.At : Math.Max(old.At, before!.At);
             for (int i = 0; i < _range.Count; i++)
             {
-                if (_changedAt[i] > since)
+                if (changedAt[i] > since)
                 {
                     _changed.Add(_range.Key(i), _range.Page(i));
                     if (PagePack.EndsAfter(_changed.Count, _range.Key(i)))
@@ -108,7 +107,6 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
         }
 
         _range.Clear();
-        _changedAt.Clear();
     }
 
     private void EndChanges(ulong at)
