@@ -79,7 +79,8 @@ public sealed class LogReadingTests : IDisposable
         // Another process takes over. At no time would a reader of release 33c64ee see a gap.
         merger = await MergeAsync();
         _time.Skip(merger.Grace);
-        _store.Deleted = () => _ = Stored().Aggregate(First, (end, p) => p.From <= end ? p.To : throw new ArchiveException($"gap at {p.Name}"));
+        _store.Deleted = () =>
+            _ = Stored().Aggregate(First, (end, p) => p.From <= end ? p.To : throw new ArchiveException($"gap at {p.Name}"));
         while (merger.IsDeletionDue)
         {
             await merger.DeleteReplacedAsync(default);
@@ -122,7 +123,8 @@ public sealed class LogReadingTests : IDisposable
         await _archive.PutLogAsync(_pieces[50], late, default);
 
         var lacks = await Assert.ThrowsAsync<ArchiveException>(() => EndsAsync());
-        Assert.Contains($"from {new Lsn(_pieces[Run + 100].From)} to {new Lsn(_pieces[Run + 100].To)}", lacks.Message, StringComparison.Ordinal);
+        var lost = _pieces[Run + 100];
+        Assert.Contains($"from {new Lsn(lost.From)} to {new Lsn(lost.To)}", lacks.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -168,7 +170,7 @@ public sealed class LogReadingTests : IDisposable
     };
 
     private List<LogObject> Stored() =>
-        [.. _store.Names.Select(name => LogObject.TryParse(name["volume/".Length..], out var piece) ? piece : default).Where(p => p.To > 0)];
+        [.. _store.Names.Select(name => LogObject.TryParse(name["volume/".Length..], out var p) ? p : default).Where(p => p.To > 0)];
 
     private async Task<LogMerger> MergeAsync()
     {

@@ -42,7 +42,8 @@ internal sealed class PagedStore : IObjectStore
         return _objects.TryGetValue(name, out byte[]? found) ? new ArraySegment<byte>([.. found]) : default(ArraySegment<byte>?);
     }
 
-    public async IAsyncEnumerable<StoredObject> ListAsync(string prefix, string after, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<StoredObject> ListAsync(
+        string prefix, string after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         while (true)
         {

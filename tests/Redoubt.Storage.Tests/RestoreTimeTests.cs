@@ -81,7 +81,8 @@ public sealed class RestoreTimeTests : IDisposable
         using (File.Open($"{_folder}/archive/{archive.Volume}/{pieces[Stalled].Name}", FileMode.Open, FileAccess.ReadWrite, FileShare.None))
         {
             using var stop = new CancellationTokenSource();
-            var starting = StorageServer.StartAsync(TestOptions.Of($"{_folder}/data") with { RestoreFile = file, HttpListen = listen }, stop.Token);
+            var options = TestOptions.Of($"{_folder}/data") with { RestoreFile = file, HttpListen = listen };
+            var starting = StorageServer.StartAsync(options, stop.Token);
             StorageReport? report = null;
             await TestVolume.Until(async () => (report = await StatusAsync(listen))?.Seeding?.Problem is not null, "the restore stalls");
             Assert.Equal((ProcessStates.Restoring, 100 * Stalled / Commits), (report!.State, report.Seeding!.Percent));

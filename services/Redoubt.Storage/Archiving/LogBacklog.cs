@@ -82,7 +82,8 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
         }
 
         if ((_isOutdated || _measured?.Base != now.Base) && _turn >= _measureAtTurn
-            && !await TryAsync("estimating the restore time", () => MeasureAsync(now.Base, cancellation), cancellation).ConfigureAwait(false))
+            && !await TryAsync("estimating the restore time", () => MeasureAsync(now.Base, cancellation), cancellation)
+                .ConfigureAwait(false))
         {
             _measureAtTurn = _turn + TurnsAfterFailure;
         }

@@ -4,7 +4,7 @@ using Redoubt.Archive.Stores;
 
 namespace Redoubt.Cli.Bench.Archiving;
 
-/// <summary>A restore of what an archive in a folder holds a fixed time after a bulk load, whether a base backup has followed or not.</summary>
+/// <summary>A restore of what an archive holds a fixed time after a bulk load, whether a base backup has followed or not.</summary>
 internal static class BulkLoadBench
 {
     public static async Task RunAsync(BenchOptions options, ArchiveBenchOptions own, BenchReport report, CancellationToken cancellation)

@@ -117,7 +117,8 @@ internal sealed class DelayedS3 : IAsyncDisposable
                 Objects.Folders(prefix).Select(folder => Element("CommonPrefixes", Element("Prefix", $"{prefix}{folder}/"))));
         }
 
-        var found = Objects.List(prefix, request.QueryString["continuation-token"] ?? request.QueryString["start-after"] ?? "", PageLength + 1);
+        string after = request.QueryString["continuation-token"] ?? request.QueryString["start-after"] ?? "";
+        var found = Objects.List(prefix, after, PageLength + 1);
         return Element(
             "ListBucketResult",
             Element("IsTruncated", found.Count > PageLength),

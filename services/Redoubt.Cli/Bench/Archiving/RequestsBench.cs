@@ -24,7 +24,8 @@ internal static class RequestsBench
         await BenchSql.ExecuteAsync(source.ConnectionString, "CHECKPOINT", cancellation);
         await ArchiveBench.CaughtUpAsync(archive, source, cancellation);
         var checkpoint = await new RestorePlanner(archive).AtCheckpointAsync(cancellation);
-        await using var follower = await BenchCluster.RestoreAsync(options, store.UrlFor(Follower), cancellation, checkpoint, follows: true);
+        await using var follower =
+            await BenchCluster.RestoreAsync(options, store.UrlFor(Follower), cancellation, checkpoint, follows: true);
         await follower.WholeAsync(cancellation);
 
         await CountAsync("busy", () => BenchSql.ExecuteAsync(source.ConnectionString, "INSERT INTO commits VALUES (now())", cancellation));
@@ -45,7 +46,8 @@ internal static class RequestsBench
 
             double scale = Month / clock.Elapsed;
             report.Add($"requests a month, {state} cluster", "requests", Math.Round((store.RequestsOf(Source) - bySource) * scale));
-            report.Add($"requests a month, its follower ({state})", "requests", Math.Round((store.RequestsOf(Follower) - byFollower) * scale));
+            report.Add(
+                $"requests a month, its follower ({state})", "requests", Math.Round((store.RequestsOf(Follower) - byFollower) * scale));
         }
     }
 }

@@ -32,7 +32,8 @@ internal static class SmallCommitsBench
 
         async Task RestoreAsync(string how)
         {
-            var estimate = await RestoreEstimate.MeasureAsync(archive, start, TimeProvider.System, cancellation) with { Latency = own.Latency };
+            var estimate = await RestoreEstimate.MeasureAsync(archive, start, TimeProvider.System, cancellation);
+            estimate = estimate with { Latency = own.Latency };
             options.Say($"restoring from {estimate.Objects} log objects, {how}");
             var clock = Stopwatch.StartNew();
             await using var restored = await BenchCluster.RestoreAsync(options, store.UrlFor(how), cancellation);
