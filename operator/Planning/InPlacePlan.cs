@@ -314,7 +314,8 @@ internal static class InPlacePlan
         (status.Epoch, status.Vdl, status.Archive, status.Segments, status.SegmentsReady, status.StorageSize) = (null, null, null, null, null, null);
 
         // With its own past it stays the cluster that it is; with the archive of a volume that it does not hold it is a copy of that one.
-        if (decided.ObjectStore is not null && draft.Snapshot.Claims.All(c => c.Metadata.Label(Names.VolumeLabel) != decided.VolumeId))
+        if (decided.ObjectStore is not null && draft.Spec.RestoreTo?.VolumeId is { } named
+            && draft.Snapshot.Claims.All(c => c.Metadata.Label(Names.VolumeLabel) != named))
         {
             status.CopyId = status.VolumeId;
         }
