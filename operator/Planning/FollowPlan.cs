@@ -13,6 +13,9 @@ internal static class FollowPlan
     /// <summary>Reason when the archive that is followed cannot be read.</summary>
     public const string Behind = "FollowBehind";
 
+    /// <summary>Reason when an in-place restore has replaced the volume that is followed.</summary>
+    public const string Superseded = "FollowSuperseded";
+
     public static void Plan(PlanDraft draft)
     {
         if (!draft.IsFollowing)
@@ -22,7 +25,11 @@ internal static class FollowPlan
 
         var report = Report(draft);
         string place = RestorePlan.SourceOf(draft)!;
-        if (report?.Follow is { Problem: { } problem, LagMs: > ArchivePlan.ToleratedMs })
+        if (report?.Follow?.Superseded is { } warning)
+        {
+            TellSuperseded(draft, warning);
+        }
+        else if (report?.Follow is { Problem: { } problem, LagMs: > ArchivePlan.ToleratedMs })
         {
             draft.Problems.Add(new Problem(Behind, $"The archive in {place} cannot be followed ({problem.TrimEnd('.')}). What is here stays readable: put the store or spec.bootstrap.restore right"));
         }
@@ -37,7 +44,7 @@ internal static class FollowPlan
             }
         }
 
-        if (draft.Spec.Promote == "Now" || (draft.Spec.Promote is not null && IsComplete(draft, report)))
+        if (draft.Spec.Promote == "Now" || (draft.Spec.Promote is not null && report?.Follow?.Superseded is null && IsComplete(draft, report)))
         {
             draft.Restore = draft.Restore!.With(r => r.Follows = false);
             draft.Event("Promoted", $"The cluster follows {place} no more and becomes one of its own, with all up to {report?.Vdl ?? draft.OldStatus.Vdl}");
@@ -47,7 +54,10 @@ internal static class FollowPlan
 
     /// <summary>How far it is; null when it does not follow.</summary>
     public static FollowStatus? Status(PlanDraft draft) => !draft.IsFollowing ? null
-        : Report(draft)?.Follow is { } follow ? new FollowStatus { LagSeconds = follow.LagMs / 1000, Message = follow.LagMs > ArchivePlan.ToleratedMs ? follow.Problem : null } : draft.OldStatus.Follow;
+        : Report(draft)?.Follow is { } follow ? new FollowStatus { LagSeconds = follow.LagMs / 1000, Message = follow.LagMs > ArchivePlan.ToleratedMs ? follow.Problem : follow.Superseded } : draft.OldStatus.Follow;
+
+    private static void TellSuperseded(PlanDraft draft, string warning) => draft.Problems.Add(new Problem(
+        Superseded, $"The archive that is followed has ended: {warning}. Make the cluster anew to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is"));
 
     private static ComputeReport? Report(PlanDraft draft) => draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
 
@@ -57,7 +67,12 @@ internal static class FollowPlan
         if (draft.Restore!.Until is not { } until)
         {
             var archive = new RestoreSpec { ObjectStore = draft.Origin.Store!, VolumeId = draft.Restore.VolumeId };
-            if (FinderPlan.Find(draft, archive, blocks: false) is { } end)
+            var end = FinderPlan.Find(draft, archive, blocks: false);
+            if (end?.Superseded is { } warning)
+            {
+                TellSuperseded(draft, warning);
+            }
+            else if (end is not null)
             {
                 draft.Restore = draft.Restore.With(r => r.Until = end.Lsn);
                 draft.CheckAgain(TimeSpan.Zero);

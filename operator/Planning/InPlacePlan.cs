@@ -249,6 +249,13 @@ internal static class InPlacePlan
             return null;
         }
 
+        if (found.PgVersion != draft.Spec.Postgres.Version)
+        {
+            draft.Problems.Add(new Problem(
+                RestorePlan.Failed, $"The cluster is not put back, and goes on: volume {found.Volume} is of PostgreSQL {found.PgVersion}; restore it as a new cluster, with spec.bootstrap.restore"));
+            return null;
+        }
+
         if (found.Groups != draft.Groups)
         {
             draft.Problems.Add(new Problem(

@@ -16,6 +16,7 @@ public static class Phases
         ["CrashLoop"] = "crash loop",
         ["DeclarationFailed"] = "databases",
         ["FollowBehind"] = "archive",
+        ["FollowSuperseded"] = "archive",
         ["ImagePullFailed"] = "image",
         ["LimitRange"] = "limits",
         ["NameTaken"] = "name taken",

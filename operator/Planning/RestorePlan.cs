@@ -1,3 +1,4 @@
+using System.Globalization;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
@@ -57,7 +58,7 @@ internal static class RestorePlan
 
         if (FileOf(draft) is { } file)
         {
-            draft.Apply(ObjectStoreParts.RestoreMap(draft.Cluster, file));
+            draft.Apply(ObjectStoreParts.RestoreMap(draft.Cluster, file with { Fork = ForkOf(draft) }));
         }
         else
         {
@@ -159,6 +160,13 @@ internal static class RestorePlan
             Blocks: true));
         return true;
     }
+
+    /// <summary>The ancestry of a volume that has taken another one's place; null: it is the cluster's first, or there is no archive to record it in.</summary>
+    private static VolumeFork? ForkOf(PlanDraft draft) => draft is not { StorageGeneration: > 1, Spec.ObjectStore: not null, Restore: { Id: not null } restore } ? null : new VolumeFork(
+        draft.Snapshot.Claims.FirstOrDefault(c => Names.StorageGeneration(draft.Name, c.Metadata.Name) == draft.StorageGeneration - 1)?.Metadata.Label(Names.VolumeLabel),
+        restore.VolumeId,
+        restore.Lsn,
+        DateTimeOffset.TryParse(restore.Time, CultureInfo.InvariantCulture, out var time) ? time : null);
 
     /// <summary>What storage reads (docs/processes.md); null: the source is gone.</summary>
     private static RestoreDocument? FileOf(PlanDraft draft)

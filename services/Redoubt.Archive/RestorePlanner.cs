@@ -1,3 +1,4 @@
+using Redoubt.Archive.Targets;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -67,7 +68,8 @@ public sealed class RestorePlanner(VolumeArchive archive)
         return new RestorePoint(at, start, time, at == end);
     }
 
-    /// <summary>All that was committed until a moment, by the time in the records of commits; nothing later.</summary>
+    /// <summary>The point that <see cref="TimeSearch"/> finds for a time.</summary>
+    /// <returns>The archive's end, with <see cref="RestorePoint.IsEnd"/>, when the archive is not known to reach the time.</returns>
     /// <exception cref="ArchiveException">The archive begins later, or log is missing.</exception>
     public async Task<RestorePoint> AtTimeAsync(DateTimeOffset moment, CancellationToken cancellation)
     {
@@ -87,30 +89,43 @@ public sealed class RestorePlanner(VolumeArchive archive)
         }
 
         start = await WholeBaseAsync(bases, index, cancellation).ConfigureAwait(false);
-        var (last, time) = (start.GroupEnd, 0L);
-        await foreach (var piece in LogChain.FollowAsync(archive, 0, start.GroupEnd, cancellation).ConfigureAwait(false))
+        ulong? completeAt = await Heartbeat.ReadAsync(archive, cancellation).ConfigureAwait(false) is { } heartbeat && heartbeat.Time >= moment ? heartbeat.LogEnd : null;
+        if (await AtTimeAsync(start, moment, completeAt, cancellation).ConfigureAwait(false) is not { } point)
         {
-            if (piece.Time > wanted)
-            {
-                var frames = await archive.ReadLogAsync(piece, cancellation).ConfigureAwait(false);
-                var found = Scan(frames, last, ulong.MaxValue, wanted);
-                (last, time) = (found.End, Math.Max(time, found.Time));
-                if (found.IsStopped)
-                {
-                    ulong at = Math.Max(last, start.At);
-                    if ((await ReachedAsync(start, at, cancellation).ConfigureAwait(false)).At > at)
-                    {
-                        return new RestorePoint(at, start, Math.Max(time, start.Time), false);
-                    }
-
-                    break;
-                }
-            }
-
-            (last, time) = (piece.RecordEnd, Math.Max(time, Math.Min(piece.Time, wanted)));
+            var end = await EndAfterAsync(start, cancellation).ConfigureAwait(false);
+            ulong later = (await archive.ReadBaseAsync(bases[^1], 0, cancellation).ConfigureAwait(false)).GroupEnd;
+            return end.At >= bases[^1] || later == start.GroupEnd || await archive.LogAsync(0, later, cancellation).AnyAsync(cancellation).ConfigureAwait(false) ? end : throw new ArchiveException(
+                $"the archive lacks the log from {new Lsn(end.At)} to {new Lsn(bases.Find(b => b > end.At))}; moments up to {new Lsn(end.At)} can be restored");
         }
 
-        return await EndAfterAsync(start, cancellation).ConfigureAwait(false);
+        // A base that was made after the time may hold the beginning of a later transaction.
+        try
+        {
+            while (point.At == point.Base.At && point.Base.Made > moment && bases.IndexOf(point.Base.At) is > 0 and int position
+                && await AtTimeAsync(await WholeBaseAsync(bases, position - 1, cancellation).ConfigureAwait(false), moment, completeAt, cancellation).ConfigureAwait(false) is { } earlier)
+            {
+                point = earlier;
+            }
+        }
+        catch (ArchiveException)
+        {
+            // Nothing whole is before that base, and it has just the transactions that were asked for.
+        }
+
+        return point;
+    }
+
+    /// <returns>Null: the log behind the base is not known to reach the time.</returns>
+    private async Task<RestorePoint?> AtTimeAsync(BaseManifest start, DateTimeOffset moment, ulong? completeAt, CancellationToken cancellation)
+    {
+        if (await ArchivedTime.FindAsync(archive, start, moment, completeAt, cancellation).ConfigureAwait(false) is not { } found)
+        {
+            return null;
+        }
+
+        ulong at = Math.Max(found.Point.Value, start.At);
+        return (await ReachedAsync(start, at, cancellation).ConfigureAwait(false)).At < at ? null
+            : new RestorePoint(at, start, found.Point.IsValid ? found.Time : start.Time, false);
     }
 
     /// <summary>Where the newest checkpoint begins that a standby can begin with; the end of the archive when there is none in it.</summary>
@@ -279,7 +294,7 @@ public sealed class RestorePlanner(VolumeArchive archive)
             if (piece.RecordEnd > lsn)
             {
                 var frames = await archive.ReadLogAsync(piece, cancellation).ConfigureAwait(false);
-                var found = Scan(frames, last, lsn, long.MaxValue);
+                var found = Scan(frames, last, lsn);
                 return (found.End, Math.Max(time, found.Time));
             }
 
@@ -293,9 +308,9 @@ public sealed class RestorePlanner(VolumeArchive archive)
         return (last, time);
     }
 
-    /// <summary>Goes through log until a record ends above an LSN, or a transaction ended after a time.</summary>
-    /// <returns>End of the last whole record before, the newest end of a transaction up to there, and whether it was stopped.</returns>
-    private static (ulong End, long Time, bool IsStopped) Scan(ReadOnlyMemory<byte> frames, ulong from, ulong lsn, long time)
+    /// <summary>Goes through log until a record ends above an LSN.</summary>
+    /// <returns>End of the last whole record before, and the newest end of a transaction up to there.</returns>
+    private static (ulong End, long Time) Scan(ReadOnlyMemory<byte> frames, ulong from, ulong lsn)
     {
         var records = new RecordAssembler();
         var (last, newest) = (from, 0L);
@@ -311,7 +326,7 @@ public sealed class RestorePlanner(VolumeArchive archive)
 
                 if (entry.End.Value > lsn)
                 {
-                    return (last, newest, true);
+                    return (last, newest);
                 }
 
                 if (!begun && entry.Kind.IsPart() && entry.Start < entry.PrevEnd)
@@ -326,11 +341,6 @@ public sealed class RestorePlanner(VolumeArchive archive)
                 {
                     if (TransactionTime.TryRead(record, out long ended))
                     {
-                        if (ended > time)
-                        {
-                            return (last, newest, true);
-                        }
-
                         newest = Math.Max(newest, ended);
                     }
 
@@ -339,6 +349,6 @@ public sealed class RestorePlanner(VolumeArchive archive)
             }
         }
 
-        return (last, newest, false);
+        return (last, newest);
     }
 }

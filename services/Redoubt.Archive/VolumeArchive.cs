@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Redoubt.Archive.Stores;
 
 namespace Redoubt.Archive;
@@ -168,6 +169,24 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
 
     /// <summary>Folder of a group's objects of bases.</summary>
     public static string PartFolder(int group) => FormattableString.Invariant($"pages/{group}/");
+
+    /// <summary>Stores a small JSON object that describes the archive.</summary>
+    internal Task PutNoteAsync<T>(string name, T note, JsonTypeInfo<T> type, CancellationToken cancellation) =>
+        PutAsync(name, JsonSerializer.SerializeToUtf8Bytes(note, type), cancellation);
+
+    /// <summary>Reads one; null: it is missing or cannot be opened. A wrong key shows with every other object too.</summary>
+    internal async Task<T?> ReadNoteAsync<T>(string name, JsonTypeInfo<T> type, CancellationToken cancellation)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize((await ReadAsync(name, cancellation).ConfigureAwait(false)).Span, type);
+        }
+        catch (Exception e) when (e is ArchiveException or JsonException)
+        {
+            return null;
+        }
+    }
 
     private static string PartName(int group, string id) => PartFolder(group) + id;
 

@@ -37,6 +37,9 @@ public sealed record ArchiveOptions(string Url, string? KeyFile = null)
     /// <summary>From one audit of a small archive to the next.</summary>
     public TimeSpan AuditEvery { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>Whose archive it is; null: it gets no lineage and no heartbeat.</summary>
+    public ArchiveIdentity? Identity { get; init; }
+
     /// <exception cref="ConfigurationException">The URL cannot be used.</exception>
     public ArchiveOptions Validate()
     {

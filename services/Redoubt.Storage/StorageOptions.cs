@@ -160,6 +160,7 @@ public sealed record StorageOptions
                     BaseBytes = (long)s.Number("REDOUBT_ARCHIVE_BASE_MB", 1, 1 << 20, 256) << 20,
                     AuditEvery = TimeSpan.FromSeconds(s.Number("REDOUBT_ARCHIVE_AUDIT_SECONDS", 1, 1 << 20, 3600)),
                     Retention = TimeSpan.FromHours(s.Number(Variables.ArchiveRetentionHours, 0, 1 << 20, 0)),
+                    Identity = Archiving.ArchiveIdentity.Read(s, volume.Segments.Select(segment => segment.Address)),
                 }.Validate()
                 : null,
             Drills = s.Optional(Variables.Drills) == "1",

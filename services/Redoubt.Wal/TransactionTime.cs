@@ -7,6 +7,7 @@ namespace Redoubt.Wal;
 public static class TransactionTime
 {
     private const long MicrosecondTicks = 10;
+    private const int PreparedAtOffset = 16;
     private static readonly DateTimeOffset Epoch = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>The time of a record that ends a transaction.</summary>
@@ -30,6 +31,21 @@ public static class TransactionTime
 
         time = BinaryPrimitives.ReadInt64LittleEndian(parts.MainData);
         return true;
+    }
+
+    /// <summary>The time of a record that prepares a transaction (<c>xl_xact_prepare.prepared_at</c>).</summary>
+    /// <returns>False: it prepares none.</returns>
+    /// <exception cref="WalFormatException">The record's inside contradicts itself.</exception>
+    public static bool TryReadPrepared(in WalRecord record, out long time)
+    {
+        time = 0;
+        if (record.Rmgr != RmgrId.Transaction || XactRecord.Op(record.Info) != XactRecord.Prepare)
+        {
+            return false;
+        }
+
+        RecordParts.Parse(record, out var parts);
+        return parts.MainData.Length >= PreparedAtOffset && BinaryPrimitives.TryReadInt64LittleEndian(parts.MainData[PreparedAtOffset..], out time);
     }
 
     /// <summary><c>TimestampTz</c> of a moment.</summary>

@@ -1,8 +1,7 @@
 using Redoubt.Archive;
+using Redoubt.Archive.Lineage;
 using Redoubt.Archive.Stores;
 using Redoubt.Cli.Local;
-using Redoubt.Control.Values;
-using Redoubt.Wal;
 
 namespace Redoubt.Cli.Archives;
 
@@ -11,7 +10,8 @@ internal sealed class ArchiveLocator : IDisposable
 {
     private readonly IObjectStore _store;
 
-    private ArchiveLocator(string url, string? keyFile, IObjectStore store, VolumeArchive archive) => (Url, KeyFile, _store, Archive) = (url, keyFile, store, archive);
+    private ArchiveLocator(string url, string? keyFile, IObjectStore store, ArchiveCatalog catalog, string volume) =>
+        (Url, KeyFile, _store, Catalog, Archive) = (url, keyFile, store, catalog, catalog.Open(volume));
 
     /// <summary>Of the store, without the volume.</summary>
     public string Url { get; }
@@ -22,14 +22,18 @@ internal sealed class ArchiveLocator : IDisposable
     /// <summary>The volume's archive.</summary>
     public VolumeArchive Archive { get; }
 
+    /// <summary>All volumes of the store.</summary>
+    public ArchiveCatalog Catalog { get; }
+
     /// <summary>Finds a volume's archive.</summary>
     /// <param name="url">Of the store, or of the volume's folder in it.</param>
     /// <param name="keyFile">File with the key; null: none.</param>
-    /// <param name="volume">Which one; null: the one that is there.</param>
+    /// <param name="volume">Which one; null: the current one of the cluster that archives there.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <param name="problem">Why there may be none yet; null: nothing is known.</param>
+    /// <param name="asksWhich">Of several volumes none is chosen, also when they are all of one cluster.</param>
     /// <exception cref="CliException">There is none, or there are several.</exception>
-    public static async Task<ArchiveLocator> OpenAsync(string url, string? keyFile, Guid? volume, CancellationToken cancellation, string? problem = null)
+    public static async Task<ArchiveLocator> OpenAsync(string url, string? keyFile, Guid? volume, CancellationToken cancellation, string? problem = null, bool asksWhich = false)
     {
         int access = url.IndexOf('?', StringComparison.Ordinal);
         string how = access < 0 ? "" : url[access..];
@@ -46,20 +50,29 @@ internal sealed class ArchiveLocator : IDisposable
             keyFile = keyFile is null ? null : Path.GetFullPath(keyFile);
             var seal = SealOf(keyFile);
             var store = ObjectStores.Open(url + how);
-            var there = (await store.FoldersAsync(cancellation)).Where(f => Guid.TryParseExact(f, "D", out _)).ToList();
+            var catalog = new ArchiveCatalog(store, seal);
+            await catalog.ListAsync(cancellation);
+            var there = catalog.Volumes;
             if (volume is { } id ? !there.Contains(id.ToString("D")) : there.Count == 0)
             {
                 string which = volume is null ? "" : $" of volume {volume}", why = problem is null ? "" : $": {problem.TrimEnd('.')}";
                 throw new CliException($"{url} holds no archive{which}{why}.");
             }
 
-            if (volume is null && there.Count > 1)
+            if ((volume?.ToString("D") ?? (there.Count == 1 ? there[0] : asksWhich ? null : await catalog.CurrentAsync(cancellation))) is { } chosen)
             {
-                string[] choices = await Task.WhenAll(there.Select(async v => $"{url}/{v}{how}{await DescribeAsync(new VolumeArchive(store, seal, v), cancellation)}"));
-                throw new CliException($"{url} holds the archives of {there.Count} volumes; name one: {string.Join(", ", choices)}", CliException.WrongUsage);
+                return new ArchiveLocator(url + how, keyFile, store, catalog, chosen);
             }
 
-            return new ArchiveLocator(url + how, keyFile, store, new VolumeArchive(store, seal, volume?.ToString("D") ?? there[0]));
+            var choices = new List<string>();
+            foreach (string other in there)
+            {
+                var local = ClusterPaths.InHome().Where(paths => paths.TryLoad()?.Volume == Guid.Parse(other)).Select(paths => $"cluster {Path.GetFileName(paths.Folder)}").ToList();
+                var facts = await catalog.DescribeAsync(other, cancellation);
+                choices.Add($"{url}/{other}{how} ({string.Join("; ", local.Union(facts))})");
+            }
+
+            throw new CliException($"{url} holds the archives of {there.Count} volumes; name one: {string.Join(", ", choices)}", CliException.WrongUsage);
         }
         catch (FormatException e)
         {
@@ -88,24 +101,6 @@ internal sealed class ArchiveLocator : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _store.Dispose();
-
-    /// <summary>What helps to choose among volumes: the local cluster that has this one, and its newest transaction.</summary>
-    private static async Task<string> DescribeAsync(VolumeArchive archive, CancellationToken cancellation)
-    {
-        var facts = ClusterPaths.InHome().Where(paths => paths.TryLoad()?.Volume == Guid.Parse(archive.Volume))
-            .Select(paths => $"cluster {Path.GetFileName(paths.Folder)}").ToList();
-        try
-        {
-            var end = await new RestorePlanner(archive).EndAsync(cancellation);
-            facts.Add(end.Time == 0 ? $"made {PointInTime.Format(end.Base.Made)}" : $"newest transaction {PointInTime.Format(TransactionTime.ToMoment(end.Time))}");
-        }
-        catch (ArchiveException)
-        {
-            // Another key, or no base yet: the user hears which when he names this volume.
-        }
-
-        return facts.Count == 0 ? "" : $" ({string.Join("; ", facts)})";
-    }
 
     private static ObjectSeal SealOf(string? keyFile)
     {

@@ -1,7 +1,10 @@
 using System.Globalization;
+using Redoubt.Archive;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Control.Restores;
+using Redoubt.Wal;
 
 namespace Redoubt.Cli.Archives;
 
@@ -26,6 +29,12 @@ internal static class InPlaceRestore
         return RestoreFiles.Needing(paths, spec) is not { Count: > 0 } needing ? spec with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
             : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
     }
+
+    /// <summary>The ancestry of the volume that takes the place of a cluster's.</summary>
+    /// <exception cref="CliException">The point is of another major version.</exception>
+    public static VolumeFork ForkOf(ClusterSpec before, RestorePoint point) => point.Base.PgVersion == before.Postgres
+        ? new VolumeFork(before.Volume.ToString("D"), point.Base.Volume, new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time))
+        : throw new CliException($"The archive is of PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
 
     /// <summary>Stops a cluster, puts it aside, and puts another one in its place.</summary>
     /// <param name="before">The cluster.</param>

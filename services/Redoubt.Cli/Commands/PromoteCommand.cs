@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Archive;
+using Redoubt.Archive.Lineage;
 using Redoubt.Cli.Archives;
 using Redoubt.Cli.Local;
 using Redoubt.Wal;
@@ -17,7 +18,7 @@ internal static class PromoteCommand
     public static Command Create()
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
-        var force = new Option<bool>("--force") { Description = "With what is here, though the archive cannot be read." };
+        var force = new Option<bool>("--force") { Description = "With what is here, though the archive cannot be read, or its cluster was restored in place." };
         var command = new Command("promote", "Makes a cluster that follows an archive (restore --follow) one of its own, with all that is archived.\n\nExample: ./redoubt promote --name elsewhere") { name, dir, force };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -39,14 +40,22 @@ internal static class PromoteCommand
     private static async Task CompleteAsync(FollowedArchive followed, ClusterPaths paths, string name, CancellationToken cancellation)
     {
         RestorePoint end;
+        Successor? successor;
         try
         {
             using var archive = await ArchiveLocator.OpenAsync(followed.Url, followed.KeyFile, followed.Volume, cancellation);
             end = await archive.AskAsync(a => new RestorePlanner(a).EndAsync(cancellation));
+            successor = await archive.AskAsync(a => archive.Catalog.SuccessorAsync(a.Volume, cancellation));
         }
         catch (CliException e)
         {
             throw new CliException($"{e.Message.TrimEnd('.')}; so nobody knows whether all that is archived is here: ./redoubt promote {paths.Options(name)} --force goes on with what is.");
+        }
+
+        if (successor is not null)
+        {
+            throw new CliException(
+                $"{name} is not promoted: {successor.Warning}; restore {followed.Place.TrimEnd('/')}/{successor.Volume} as a new cluster, or promote this one as it is with ./redoubt promote {paths.Options(name)} --force");
         }
 
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(LookEvery, cancellation))

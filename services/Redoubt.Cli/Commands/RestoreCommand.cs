@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
-using Redoubt.Archive;
+using Redoubt.Archive.Targets;
 using Redoubt.Cli.Archives;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Manifests;
+using Redoubt.Cli.Up;
 using Redoubt.Control.Values;
 using Redoubt.Wal;
 
@@ -11,11 +13,9 @@ namespace Redoubt.Cli.Commands;
 /// <summary><c>./redoubt restore</c>.</summary>
 internal static class RestoreCommand
 {
-    private delegate Task<RestorePoint> Finder(RestorePlanner planner, CancellationToken cancellation);
-
     public static Command Create()
     {
-        var from = new Option<string?>("--from", "--archive") { Description = "The archive: s3://bucket/prefix or file:///folder; with the volume's id behind it when there are several (with --in-place: the cluster's own)." };
+        var from = new Option<string?>("--from", "--archive") { Description = "The archive: s3://bucket/prefix or file:///folder; with a volume's id behind it to choose one (with --in-place: the cluster's own)." };
         var key = ArchiveOptions.Key();
         var lsn = new Option<string?>("--to-lsn") { Description = "All up to this LSN, such as 0/1A2B3C4." };
         var time = new Option<string?>("--to-time") { Description = "All that was committed until then, such as '2026-03-01 12:30:00+01', '2026-03-01 12:30 Europe/Berlin' or '10 minutes ago' (without a zone: UTC). Without either: all that is archived." };
@@ -23,18 +23,32 @@ internal static class RestoreCommand
         var restoredDir = new Option<string?>("--as-dir") { Description = "Its folder (default: .redoubt/NEW)." };
         var inPlace = new Option<bool>("--in-place") { Description = "Put the cluster --name back instead; what it is now is kept beside it." };
         var follow = new Option<bool>("--follow") { Description = "Go on applying what is archived, read-only, until ./redoubt promote: a copy elsewhere, with nothing but the archive between." };
+        var file = new Option<string?>("--file", "-f") { Description = "A DatabaseCluster manifest for the new cluster; without --from, its spec.bootstrap.restore names the archive. - reads standard input." };
+        var restoreKey = new Option<string?>("--restore-key") { Description = "With --file: the key of the archive that is restored, or none, where --archive-key is the new cluster's own (default: --archive-key)." };
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var port = new Option<int?>("--port") { Description = "Where its PostgreSQL listens; the next free port when it is in use (default: 5432, or as before)." };
         var detach = new Option<bool>("--detach") { Description = "Leave it running in the background." };
         var command = new Command(
             "restore", "Makes a cluster as it was at any moment, from its archive alone.\n\nExample: ./redoubt restore --from s3://backups/demo --to-time '2026-03-01 12:30:00' --as rescued --detach")
         {
-            from, key, lsn, time, restored, restoredDir, inPlace, follow, name, dir, port, detach,
+            from, key, lsn, time, restored, restoredDir, inPlace, follow, file, restoreKey, name, dir, port, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             bool puts = parsed.GetValue(inPlace), follows = parsed.GetValue(follow);
-            if (puts == parsed.GetValue(restored) is not null)
+            if (puts && parsed.IsGiven(file))
+            {
+                throw new CliException("--in-place keeps the cluster's settings and takes no --file; apply the manifest afterwards, with ./redoubt up -f.", CliException.WrongUsage);
+            }
+
+            if (!parsed.IsGiven(file) && parsed.IsGiven(restoreKey))
+            {
+                throw new CliException("--restore-key goes with --file; name the archive's key with --archive-key.", CliException.WrongUsage);
+            }
+
+            var manifest = parsed.GetValue(file) is { } path ? await ManifestReader.ReadAsync(path, parsed.GetValue(restored), cancellation) : null;
+            string? made = parsed.GetValue(restored) ?? manifest?.Cluster.Metadata.Name;
+            if (puts == made is not null)
             {
                 throw new CliException("Name the new cluster with --as, or put one back with --in-place; not both.", CliException.WrongUsage);
             }
@@ -44,28 +58,41 @@ internal static class RestoreCommand
                 throw new CliException("--follow applies all that is archived, in a new cluster: it goes with --from and --as, not with --to-lsn, --to-time or --in-place.", CliException.WrongUsage);
             }
 
-            var (finder, understood) = Find(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
-            finder = follows ? (planner, stop) => planner.AtCheckpointAsync(stop) : finder;
-            var paths = puts ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : ClusterPaths.Of(parsed.GetValue(restored)!, parsed.GetValue(restoredDir));
+            var (target, understood) = follows ? (new RecoveryTarget.Standby(), null) : TargetOf(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
+            var paths = puts ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : ClusterPaths.Of(made!, parsed.GetValue(restoredDir));
             var before = puts ? InPlaceRestore.Require(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths) : null;
             if (!puts)
             {
-                SnapshotRestoreCommand.RequireNew(parsed.GetValue(restored)!, paths);
+                SnapshotRestoreCommand.RequireNew(made!, paths);
             }
 
-            var spec = (before ?? new ClusterSpec { Name = parsed.GetValue(restored)!, Volume = default }) with { Volume = Guid.NewGuid() };
-            spec = spec with { Port = parsed.GetValue(port) ?? spec.Port };
-            spec.Validate();
-            string url = parsed.GetValue(from) ?? before?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
-            using var archive = await ArchiveLocator.OpenAsync(
-                url, parsed.GetValue(key) ?? before?.ArchiveKey, url.TrimEnd('/') == before?.Archive?.TrimEnd('/') ? before.Volume : null, cancellation);
-            var point = await archive.AskAsync(a => finder(new RestorePlanner(a), cancellation), understood);
-            Console.WriteLine($"{(follows ? "Following from" : point.IsEnd ? "The archive ends at" : "Restoring to")} {new Lsn(point.At)}{(point.Time == 0 ? "" : $", newest transaction {Show(point.Time)}")}");
-            if (understood is not null)
+            ClusterSpec spec;
+            RestoreRequest request;
+            if (manifest is null)
             {
-                Console.WriteLine(understood);
+                spec = (before ?? new ClusterSpec { Name = made!, Volume = default }) with { Volume = Guid.NewGuid() };
+                spec = spec with { Port = parsed.GetValue(port) ?? spec.Port };
+                spec.Validate();
+                string url = parsed.GetValue(from) ?? before?.Archive ?? throw new CliException("Name the archive with --from.", CliException.WrongUsage);
+                request = new RestoreRequest(url, parsed.GetValue(key) ?? before?.ArchiveKey, target ?? new RecoveryTarget.Latest())
+                {
+                    Volume = url.TrimEnd('/') == before?.Archive?.TrimEnd('/') ? before.Volume : null,
+
+                    // Without a target, the end of a volume that an in-place restore has replaced may be meant as well.
+                    AsksWhichVolume = target is null,
+                };
+            }
+            else
+            {
+                var asked = RestoreWithManifest.AssignKeys(
+                    new UpRequest(made!) { Port = parsed.GetValue(port), ArchiveKey = parsed.GetValue(key), RestoreKey = parsed.GetValue(restoreKey), Manifest = manifest }, parsed.IsGiven(from));
+                request = RestoreWithManifest.SourceOf(asked, parsed.GetValue(from), target);
+                spec = RestoreWithManifest.Describe(asked, parsed.IsGiven(from) ? "--from" : null);
             }
 
+            var found = await ArchiveRestore.FindAsync(request with { Understood = understood }, cancellation);
+            using var archive = found.Archive;
+            var point = found.Point;
             if (puts)
             {
                 parsed.WarnNoEffect("with --in-place: the cluster keeps its folder", restoredDir);
@@ -75,12 +102,14 @@ internal static class RestoreCommand
                 parsed.WarnNoEffect("without --in-place: --from names the archive, --as and --as-dir the new cluster", name, dir);
             }
 
-            spec = ArchiveRestore.Of(spec, archive, point, follows);
+            spec = ArchiveRestore.Of(spec, archive, point, request.Follows);
+            spec = spec with { Copies = manifest?.Number("spec.storage.copies") ?? spec.Copies, Fork = puts ? InPlaceRestore.ForkOf(before!, point) : null };
+            spec.Validate();
             if (puts)
             {
                 // With its own past it stays the cluster that it is; with another volume's it is a copy of that one.
-                spec = spec.RestoredFrom!.Volume == before!.Volume ? spec with { CopyId = before.CopyId } : spec;
-                await InPlaceRestore.RunAsync(before!, paths, made => ArchiveRestore.Write(made, spec, archive, point), cancellation);
+                spec = Guid.Parse(archive.Archive.Volume) == before!.Volume ? spec with { CopyId = before.CopyId } : spec;
+                await InPlaceRestore.RunAsync(before!, paths, folder => ArchiveRestore.Write(folder, spec, archive, point), cancellation);
             }
             else
             {
@@ -95,8 +124,8 @@ internal static class RestoreCommand
     /// <summary>A <c>TimestampTz</c> for people.</summary>
     public static string Show(long time) => TransactionTime.ToMoment(time).ToString("yyyy-MM-dd HH:mm:ss.ffffff'+00'", CultureInfo.InvariantCulture);
 
-    /// <returns>Also the time as it was understood, for people; null when none is given.</returns>
-    private static (Finder Finder, string? Understood) Find(string? lsn, string? time, DateTimeOffset now)
+    /// <returns>The target, and the time as it was understood, for people; null what is not given.</returns>
+    private static (RecoveryTarget? Target, string? Understood) TargetOf(string? lsn, string? time, DateTimeOffset now)
     {
         if (lsn is not null && time is not null)
         {
@@ -105,16 +134,16 @@ internal static class RestoreCommand
 
         if (lsn is not null)
         {
-            return Lsn.TryParse(lsn, out var at) ? ((planner, cancellation) => planner.AtLsnAsync(at, cancellation), null)
+            return Lsn.TryParse(lsn, out var at) ? (new RecoveryTarget.AtLsn(at), null)
                 : throw new CliException($"--to-lsn {lsn} is no LSN; write one such as 0/1A2B3C4.", CliException.WrongUsage);
         }
 
         if (time is null)
         {
-            return ((planner, cancellation) => planner.EndAsync(cancellation), null);
+            return (null, null);
         }
 
         var moment = PastTime.Parse("--to-time", time, now);
-        return ((planner, cancellation) => planner.AtTimeAsync(moment, cancellation), $"--to-time {UserText.Quote(time)} is {PointInTime.Format(moment)}");
+        return (new RecoveryTarget.AtTime(moment), $"--to-time {UserText.Quote(time)} is {PointInTime.Format(moment)}");
     }
 }

@@ -1,6 +1,9 @@
 using System.CommandLine;
+using Redoubt.Cli.Archives;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Manifests;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Cli.Up;
 
 namespace Redoubt.Cli.Commands;
 
@@ -16,16 +19,35 @@ internal static class SnapshotRestoreCommand
         var port = new Option<int?>("--port") { Description = "Where its PostgreSQL listens; the next free port when it is in use (default: the source's)." };
         var groups = new Option<int?>("--groups") { Description = "Its protection groups (default: the source's)." };
         var detach = new Option<bool>("--detach") { Description = "Leave it running in the background." };
+        var file = new Option<string?>("--file", "-f") { Description = "A DatabaseCluster manifest for the new cluster (default: it is like the source); - reads standard input." };
+        var key = new Option<string?>("--archive-key") { Description = "File with the key for the archive in that manifest's spec.objectStore." };
         var command = new Command(
             "restore", "Makes a cluster of its own from a snapshot: usable at once, pages are copied behind.\n\nExample: ./redoubt snapshot restore before-upgrade --as trial --detach")
         {
-            snapshot, restored, restoredDir, port, groups, detach, name, dir,
+            snapshot, restored, restoredDir, port, groups, file, key, detach, name, dir,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
             var source = ClusterOptions.Paths(parsed, name, dir);
             string wanted = parsed.GetValue(restored)!;
             var paths = ClusterPaths.Of(wanted, parsed.GetValue(restoredDir));
+            if (parsed.GetValue(file) is { } manifest)
+            {
+                var request = new UpRequest(wanted)
+                {
+                    Port = parsed.GetValue(port), Groups = parsed.GetValue(groups), ArchiveKey = parsed.GetValue(key), Manifest = await ManifestReader.ReadAsync(manifest, wanted, cancellation),
+                };
+                RequireNew(wanted, paths);
+                _ = await ControlClient.StatusAsync(source, cancellation);
+                var of = ClusterSpec.Load(source.Spec)!;
+                var described = ManifestBootstrap.Inheriting(RestoreWithManifest.Describe(request, "the snapshot that is named"), of, request) with
+                {
+                    Copies = request.Manifest.Number("spec.storage.copies") ?? of.Copies, Port = request.Port ?? of.Port,
+                };
+                return await ClusterStart.StartAsync(await PrepareAsync(source, parsed.GetValue(snapshot)!, described, paths, cancellation), paths, parsed.GetValue(detach), cancellation);
+            }
+
+            parsed.WarnNoEffect("without --file: the new cluster has no archive", key);
             var spec = await PrepareAsync(source, parsed.GetValue(snapshot)!, wanted, paths, parsed.GetValue(port), parsed.GetValue(groups), cancellation);
             return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
         });
@@ -65,6 +87,7 @@ internal static class SnapshotRestoreCommand
             Groups = groups ?? of.Groups,
             Archive = null,
             Follows = null,
+            Fork = null,
             Folders = null,
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
         };

@@ -63,6 +63,8 @@ internal static class ClusterDefinition
                 Archive = spec.Archive ?? "",
                 ArchiveKeyFile = spec.ArchiveKey ?? "",
                 ArchiveRetentionHours = spec.ArchiveHours,
+                Cluster = spec.Name,
+                Fork = spec.Fork?.ToJson() ?? "",
                 RestoreFile = spec.RestoredFrom is null ? "" : paths.Restore,
             };
             all.Add(new ManagedProcess.Definition(

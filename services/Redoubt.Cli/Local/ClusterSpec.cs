@@ -98,6 +98,9 @@ public sealed record ClusterSpec
     /// <summary>What it is being made from; null: nothing, or all of it is copied.</summary>
     public RestoredFrom? RestoredFrom { get; init; }
 
+    /// <summary>The ancestry of its volume, for the archive; null: no in-place restore has made the volume.</summary>
+    public Control.Restores.VolumeFork? Fork { get; init; }
+
     /// <summary>The archive that it follows, read-only; null: it has a primary.</summary>
     public FollowedArchive? Follows { get; init; }
 

@@ -251,6 +251,7 @@ internal sealed class StatusReader : IDisposable
         if (compute.State == ProcessStates.Ready)
         {
             return !quorum ? (ClusterPhases.Unavailable, $"{compute.Message ?? $"commits wait for {Plural.Of(spec.WriteQuorum, "copy", "copies")}"}; down: {string.Join(", ", down)}")
+                : compute.Follows?.Superseded is { } warning ? (ClusterPhases.Degraded, $"{warning}; follow that volume with a new cluster (./redoubt restore --follow)")
                 : down.Count > 0 ? (ClusterPhases.Degraded, $"down: {string.Join(", ", down)}")
                 : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != SegmentStates.Complete) is { Name: { } name } found
                     ? (ClusterPhases.Degraded, $"{name} is {found.Segment.State} in group {found.Segment.Group}{(found.Segment.Message is { } why ? $": {why}" : "")}")

@@ -14,6 +14,9 @@ internal static class DesiredSpec
     private const int MostReplicas = 15;
     private const int LeastCacheMb = 256;
 
+    /// <summary>The <see cref="ClusterSpec.Bootstrap"/> of a cluster whose source options have named.</summary>
+    private const string UndeclaredSource = "{}";
+
     /// <param name="existing">What is on disk; null: the cluster is new.</param>
     /// <param name="request">What is asked.</param>
     /// <exception cref="CliException">It cannot be, or cannot change so.</exception>
@@ -49,13 +52,15 @@ internal static class DesiredSpec
                     throw new CliException($"--replicas {count} is not possible; use 0 to {MostReplicas}.", CliException.WrongUsage),
             },
         };
-        spec = DesiredArchive.In(manifest is null ? spec : With(existing is null ? Created(spec, manifest) : spec, manifest), request);
+        spec = existing is null && manifest is not null ? Created(spec, manifest, request.IsRestored) : spec;
+        spec = DesiredArchive.In(manifest is null ? spec : With(spec, manifest), request);
         spec.Validate();
         return spec;
     }
 
     /// <summary>What counts only when the database is made.</summary>
-    private static ClusterSpec Created(ClusterSpec spec, Manifest manifest) => SourceOf(manifest.Spec.Bootstrap) is { } source
+    private static ClusterSpec Created(ClusterSpec spec, Manifest manifest, bool isRestored) =>
+        (SourceOf(manifest.Spec.Bootstrap) ?? (isRestored ? UndeclaredSource : null)) is { } source
         ? spec with
         {
             Bootstrap = source,

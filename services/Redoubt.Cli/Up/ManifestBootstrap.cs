@@ -1,5 +1,5 @@
 using System.Globalization;
-using Redoubt.Archive;
+using Redoubt.Archive.Targets;
 using Redoubt.Cli.Archives;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
@@ -47,8 +47,9 @@ internal static class ManifestBootstrap
         };
     }
 
-    private static async Task<ClusterSpec> RestoreAsync(
-        ClusterSpec spec, RestoreSpec source, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    /// <summary>What <c>spec.bootstrap.restore</c> asks for.</summary>
+    /// <exception cref="CliException">Its key is not given, or its time does not exist.</exception>
+    public static RestoreRequest RequestOf(RestoreSpec source, UpRequest request)
     {
         const string Path = "spec.bootstrap.restore";
         var manifest = request.Manifest!;
@@ -65,24 +66,54 @@ internal static class ManifestBootstrap
             throw manifest.Refusal(Path + ".time", $"{Path}.time is {source.Time}, which does not exist; correct it");
         }
 
+        RecoveryTarget target = source switch
+        {
+            { Follow: true } => new RecoveryTarget.Standby(),
+            { Lsn: { } lsn } => new RecoveryTarget.AtLsn(Lsn.Parse(lsn)),
+            { Time: not null } => new RecoveryTarget.AtTime(time),
+            _ => new RecoveryTarget.Latest(),
+        };
+        var asked = new RestoreRequest(source.ObjectStore.Locator(credentials: null), request.RestoreKey, target);
+        return Fitted(asked with { Volume = source.VolumeId is { } id ? Guid.Parse(id) : null }, request);
+    }
+
+    /// <summary>A restore whose archive must have the version and the groups that the options or the manifest name.</summary>
+    public static RestoreRequest Fitted(RestoreRequest restore, UpRequest request) => restore with
+    {
+        Postgres = request.Postgres ?? request.Manifest!.Number("spec.postgres.version"),
+        Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups"),
+    };
+
+    /// <summary>A cluster that a manifest describes, with what it takes over from the cluster whose snapshot it begins with.</summary>
+    /// <exception cref="CliException">The manifest names another major version.</exception>
+    public static ClusterSpec Inheriting(ClusterSpec spec, ClusterSpec of, UpRequest request)
+    {
+        ArchiveRestore.RequireSame("PostgreSQL", request.Postgres ?? request.Manifest!.Number("spec.postgres.version"), of.Postgres);
+        return spec with
+        {
+            Postgres = of.Postgres,
+            Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups") ?? of.Groups,
+            WithoutTls = request.Tls is null ? of.WithoutTls : spec.WithoutTls,
+            AppDatabase = spec.AppDatabase ?? of.AppDatabase,
+            AppUser = spec.AppUser ?? of.AppUser,
+        };
+    }
+
+    private static async Task<ClusterSpec> RestoreAsync(
+        ClusterSpec spec, RestoreSpec source, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        const string Path = "spec.bootstrap.restore";
+        var (manifest, asked) = (request.Manifest!, RequestOf(source, request));
         try
         {
-            using var archive = await ArchiveLocator.OpenAsync(
-                source.ObjectStore.Locator(credentials: null), request.RestoreKey, source.VolumeId is { } id ? Guid.Parse(id) : null,
-                cancellation);
-            var point = await archive.AskAsync(volume => source switch
+            var (archive, point) = await ArchiveRestore.FindAsync(asked, cancellation);
+            using (archive)
             {
-                { Follow: true } => new RestorePlanner(volume).AtCheckpointAsync(cancellation),
-                { Lsn: { } lsn } => new RestorePlanner(volume).AtLsnAsync(Lsn.Parse(lsn), cancellation),
-                { Time: not null } => new RestorePlanner(volume).AtTimeAsync(time, cancellation),
-                _ => new RestorePlanner(volume).EndAsync(cancellation),
-            });
-            RequireSame("PostgreSQL", request.Postgres ?? manifest.Number("spec.postgres.version"), point.Base.PgVersion);
-            RequireSame("groups:", request.Groups ?? manifest.Number("spec.storage.groups"), point.Base.Groups);
-            Console.WriteLine(ArchiveRestore.Describe(point, source.Follow == true));
-            spec = ArchiveRestore.Of(spec, archive, point, source.Follow == true) with { Copies = spec.Copies };
-            ArchiveRestore.Write(paths, spec, archive, point);
-            return spec;
+                spec = ArchiveRestore.Of(spec, archive, point, asked.Follows) with { Copies = spec.Copies };
+                spec.Validate();
+                ArchiveRestore.Write(paths, spec, archive, point);
+                return spec;
+            }
         }
         catch (CliException e)
         {
@@ -125,29 +156,13 @@ internal static class ManifestBootstrap
 
         try
         {
-            RequireSame("PostgreSQL", request.Postgres ?? manifest.Number("spec.postgres.version"), of.Postgres);
+            spec = Inheriting(spec, of, request);
             Console.WriteLine($"Restoring the snapshot {snapshot} of {of.Name}");
-            spec = spec with
-            {
-                Postgres = of.Postgres,
-                Groups = request.Groups ?? manifest.Number("spec.storage.groups") ?? of.Groups,
-                WithoutTls = request.Tls is null ? of.WithoutTls : spec.WithoutTls,
-                AppDatabase = spec.AppDatabase ?? of.AppDatabase,
-                AppUser = spec.AppUser ?? of.AppUser,
-            };
             return await SnapshotRestoreCommand.PrepareAsync(source, snapshot, spec, paths, cancellation);
         }
         catch (CliException e)
         {
             throw Within(manifest, Path, e);
-        }
-    }
-
-    private static void RequireSame(string what, int? asked, int has)
-    {
-        if (asked is not null && asked != has)
-        {
-            throw new CliException($"The source has {what} {has}, not {asked}; write {has}.", CliException.WrongUsage);
         }
     }
 

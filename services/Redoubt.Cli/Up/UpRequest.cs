@@ -29,5 +29,8 @@ internal sealed record UpRequest(string Name)
     /// <summary>File with the key of the archive in <c>spec.bootstrap.restore</c>.</summary>
     public string? RestoreKey { get; init; }
 
+    /// <summary>A new cluster begins with an archive or a snapshot, whatever the manifest's <c>spec.bootstrap</c> says.</summary>
+    public bool IsRestored { get; init; }
+
     public Manifest? Manifest { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Archive;
+using Redoubt.Archive.Lineage;
 using Redoubt.Archive.Stores;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Life;
@@ -20,6 +21,7 @@ internal sealed class ArchiveFollower(
     private const int ShipBytes = 256 << 10;
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LineageEvery = TimeSpan.FromSeconds(10);
     private readonly FollowProgress _progress = new(followed.Place);
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
@@ -29,7 +31,7 @@ internal sealed class ArchiveFollower(
     public void Start()
     {
         status.Follow = _progress;
-        _running = Task.Run(RunAsync, CancellationToken.None);
+        _running = Task.WhenAll(Task.Run(RunAsync, CancellationToken.None), Task.Run(WatchLineageAsync, CancellationToken.None));
     }
 
     /// <summary>Ends it: what it has not sent yet is in the archive still.</summary>
@@ -75,6 +77,33 @@ internal sealed class ArchiveFollower(
         }
     }
 
+    /// <summary>An archive that gets nothing new may be of a quiet cluster, or of a volume that an in-place restore has replaced.</summary>
+    private async Task WatchLineageAsync()
+    {
+        using var store = followed.Open().Store;
+        var catalog = new ArchiveCatalog(store, ObjectSeal.FromFileWhenThere(followed.KeyFile));
+        while (!_stop.IsCancellationRequested)
+        {
+            try
+            {
+                await catalog.ListAsync(_stop.Token).ConfigureAwait(false);
+                string? warning = (await catalog.SuccessorAsync(followed.Volume, _stop.Token).ConfigureAwait(false))?.Warning;
+                if (warning is not null && _progress.Superseded is null)
+                {
+                    logger.FollowFailing(followed.Place, warning);
+                }
+
+                _progress.Superseded = warning;
+            }
+            catch (Exception e) when (e is ObjectStoreException or LogFrameException or OperationCanceledException)
+            {
+                // What is known stays so. Who reads the log says what is wrong with the store.
+            }
+
+            await Task.Delay(LineageEvery * (_progress.Superseded is null ? 1 : 6), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <summary>Opens the volume and writes until something fails.</summary>
     private async Task FollowAsync(CancellationToken stop)
     {
@@ -109,6 +138,7 @@ internal sealed class ArchiveFollower(
             writer.Start();
             status.Writer = writer;
             _progress.Begin();
+            _progress.LastCommit = new Lsn(volume.End.Vdl);
             logger.Following(followed.Place, new Lsn(volume.End.Vdl));
             try
             {
@@ -142,6 +172,11 @@ internal sealed class ArchiveFollower(
                 {
                     writer.Add(entry, Stopwatch.GetTimestamp());
                     at = entry.Kind.EndsRecord() ? entry.End : at;
+                    if (entry.Kind == LogEntryKind.RecordEnd || entry.CommittedAt is not null)
+                    {
+                        _progress.LastCommit = entry.End;
+                    }
+
                     bytes += entry.Body.Length;
                     if (bytes > ShipBytes)
                     {

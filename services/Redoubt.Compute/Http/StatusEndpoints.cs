@@ -56,7 +56,7 @@ public static class StatusEndpoints
             ReplayLsn = status.Replica?.ReplayLsn.ToString(),
             LagBytes = (long?)status.Replica?.LagBytes,
             LagMs = status.Replica?.LagMs,
-            Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) : null,
+            Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) { Superseded = follow.Superseded } : null,
             PostgresPid = status.PostgresPid,
             StartedMs = status.StartedMs,
             PendingRestart = status.PendingRestart,

@@ -1,6 +1,8 @@
+using Redoubt.Archive.Targets;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Wal;
 
@@ -69,15 +71,15 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             _ when last > horizon => last,
             null when last.IsValid || logStart.Value < VdlRecovery.FirstRecord => end,
             { } commit when last.IsValid && commit.End > horizon => horizon,
-            { } commit => throw new NoSuchMomentException($"storage keeps nothing from before the commit of {commit.CommittedAt:u}, so it does not reach back to {time:u}"),
+            { } commit => throw new NoSuchMomentException($"storage keeps nothing from before the commit of {commit.Time:u}, so it does not reach back to {time:u}"),
             null => throw new NoSuchMomentException($"the log that storage keeps has no commit by which to find {time:u}; name an LSN"),
         };
     }
 
-    /// <summary>In the log between two positions: the end of the last commit up to a time, and the first commit after it.</summary>
-    private async Task<(Lsn Last, TailEntry? Next)> CommitsAroundAsync(DateTimeOffset time, Lsn from, Lsn to, CancellationToken cancellationToken)
+    /// <summary>In the log between two positions: the point for a time, and the first transaction that ended after it.</summary>
+    private async Task<(Lsn Last, (Lsn End, DateTimeOffset Time)? Next)> CommitsAroundAsync(DateTimeOffset time, Lsn from, Lsn to, CancellationToken cancellationToken)
     {
-        Lsn last = default;
+        var search = new TimeSearch(time);
         using var tail = new LogTail(volume, from, logger);
         for (long lookedAt = Environment.TickCount64; tail.Position < to;)
         {
@@ -91,15 +93,13 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             tail.Receive(timeoutMs: 100);
             while (tail.TryTake(out var entry) && entry.End <= to)
             {
-                if (entry.CommittedAt > time)
+                if (!search.Take(new LogEntry { Kind = entry.Kind, Epoch = 0, PrevEnd = entry.PrevEnd, Start = entry.Start, End = entry.End, GroupMask = entry.GroupMask, Body = entry.Body }))
                 {
-                    return (last, entry);
+                    return (search.Point, search.Next);
                 }
-
-                last = entry.CommittedAt is null ? last : entry.End;
             }
         }
 
-        return (last, null);
+        return (search.Point, null);
     }
 }

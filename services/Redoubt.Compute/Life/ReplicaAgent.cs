@@ -80,7 +80,7 @@ public sealed class ReplicaAgent(
 
                     readyAt = life.ReadyAt;
                     _life = null;
-                    status.Set(ProcessStates.Failed, $"{reason}; starting anew from storage");
+                    status.Set(life.IsInterim && readyAt != 0 ? ProcessStates.Recovering : ProcessStates.Failed, $"{reason}; starting anew from storage");
                     logger.ReplicaStartsAnew(reason);
                 }
 

@@ -1,5 +1,6 @@
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
@@ -56,6 +57,9 @@ internal sealed class ReplicaLife(
     /// <summary>When PostgreSQL answered; 0 before.</summary>
     public long ReadyAt { get; private set; }
 
+    /// <inheritdoc cref="ReplicaStart.IsInterim"/>
+    public bool IsInterim { get; private set; }
+
     /// <summary>Runs until it has to start anew; the result says why.</summary>
     public async Task<string> RunAsync(CancellationToken stop)
     {
@@ -72,7 +76,7 @@ internal sealed class ReplicaLife(
             return e.Message;
         }
 
-        (_control, _logBegins) = (start.Control, start.TrueLog);
+        (_control, _logBegins, IsInterim) = (start.Control, start.TrueLog, start.IsInterim);
         _clock.End("open");
         status.Epoch = _volume.Epoch;
         if (await _volume.LocateAsync(_control.Lsn.Value, stop).ConfigureAwait(false) is not { } points)
@@ -81,7 +85,7 @@ internal sealed class ReplicaLife(
         }
 
         _volume.Begin(points);
-        var progress = _progress = new ReplicaProgress(_volume, _control.Lsn, staysThere: options.AsOf is not null);
+        var progress = _progress = new ReplicaProgress(_volume, _control.Lsn, staysThere: options.AsOf is not null || IsInterim);
         status.Replica = progress;
         await MakeDirectoryAsync(stop).ConfigureAwait(false);
         _sender = new WalSender(
@@ -210,6 +214,12 @@ internal sealed class ReplicaLife(
         }
 
         status.Set(ProcessStates.Recovering, "taking the volume from its primary");
+        if (IsInterim)
+        {
+            logger.PromotedCold("it has no checkpoint to replay from");
+            return;
+        }
+
         var promotion = new Promotion(options, processes, _volume, metrics, status, logger);
         if (await promotion.RunAsync(_progress!, PromotionPatience, stop).ConfigureAwait(false) is not var (control, checkpoint))
         {
@@ -307,8 +317,16 @@ internal sealed class ReplicaLife(
     {
         var stopping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Register(() => stopping.TrySetResult());
-        await Task.WhenAny(_server!.Exited, _sender!.Outdated, _volume.TooLate, stopping.Task).ConfigureAwait(false);
+        using var watching = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var interim = IsInterim && status.Follow is { } follow ? InterimStandby.WaitUntilOutdatedAsync(_volume, follow, _control!.Lsn, watching.Token) : null;
+        await Task.WhenAny(_server!.Exited, _sender!.Outdated, _volume.TooLate, interim ?? stopping.Task).ConfigureAwait(false);
+        await watching.CancelAsync().ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
+
+        if (interim is { IsCompleted: true, IsCanceled: false })
+        {
+            return await interim.ConfigureAwait(false);
+        }
 
         if (_sender.Outdated.IsCompleted)
         {

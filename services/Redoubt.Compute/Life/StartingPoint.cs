@@ -23,6 +23,9 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
     private const int AskAgainMs = 250;
     private const int PauseMs = 10;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>So long it takes until the checkpoint that a new archive's writer asks for has come by way of the archive.</summary>
+    private static readonly TimeSpan FollowerPatience = TimeSpan.FromSeconds(4);
     private readonly StandbySnapshot _snapshot = new();
 
     /// <summary>Waits until there is one.</summary>
@@ -38,6 +41,12 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
             if (hasCheckpoint && control.LastOnlineCheckpointRedo.Value >= volume.LogStart && (isLate || (!isAgain && control.Lsn - control.LastOnlineCheckpointRedo < Near)))
             {
                 return new ReplicaStart(control, []);
+            }
+
+            if (Stopwatch.GetElapsedTime(began) > FollowerPatience && status.Follow is { HasLooked: true })
+            {
+                control = await ControlAsync(cancellationToken).ConfigureAwait(false);
+                return new ReplicaStart(control, [control.BeginStandbyThatStays(DateTimeOffset.UtcNow)]) { IsInterim = true };
             }
 
             if (isLate)

@@ -27,6 +27,12 @@ public sealed record StorageEnvironment
     /// <summary>Length of the PITR window; 0 keeps everything.</summary>
     public int? ArchiveRetentionHours { get; init; }
 
+    /// <summary>Name of the cluster, for its archive.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>A <see cref="Restores.VolumeFork"/> as JSON, for its archive.</summary>
+    public string? Fork { get; init; }
+
     /// <summary>File with a <see cref="Restores.RestoreDocument"/>.</summary>
     public string? RestoreFile { get; init; }
 
@@ -46,5 +52,7 @@ public sealed record StorageEnvironment
         { Variables.ArchiveKeyFile, ArchiveKeyFile },
         { Variables.ArchiveRetentionHours, ArchiveRetentionHours },
         { Variables.RestoreFile, RestoreFile },
+        { Variables.Cluster, Cluster },
+        { Variables.Fork, Fork },
     };
 }

@@ -18,6 +18,9 @@ public sealed record LocatedTarget(
     int PgVersion,
     int Groups)
 {
+    /// <summary>For the archive's end: says that an in-place restore has replaced the volume; null when none has.</summary>
+    public string? Superseded { get; init; }
+
     /// <summary>Reads a termination message; null when it is something else.</summary>
     public static LocatedTarget? TryParse(string? message)
     {

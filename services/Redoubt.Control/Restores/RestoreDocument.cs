@@ -35,6 +35,9 @@ public sealed record RestoreDocument
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Groups { get; init; }
 
+    /// <summary>The new volume's ancestry; null unless it takes the place of another volume of the same cluster.</summary>
+    public VolumeFork? Fork { get; init; }
+
     /// <summary>Whether it names a source or says that none is needed.</summary>
     [JsonIgnore]
     public bool IsUsable => this is { Done: true } or { Archive: not null } or { Pin: not null, Segments.Count: > 0 };

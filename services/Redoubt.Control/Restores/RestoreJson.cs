@@ -6,4 +6,5 @@ namespace Redoubt.Control.Restores;
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(RestoreDocument))]
 [JsonSerializable(typeof(LocatedTarget))]
+[JsonSerializable(typeof(VolumeFork))]
 internal sealed partial class RestoreJson : JsonSerializerContext;

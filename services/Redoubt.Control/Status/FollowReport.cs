@@ -4,4 +4,8 @@ namespace Redoubt.Control.Status;
 /// <param name="Place">URL of the archive, without its query.</param>
 /// <param name="LagMs">All that the archive held so many milliseconds ago has arrived.</param>
 /// <param name="Problem">Why following is stalled; null when it is not.</param>
-public sealed record FollowReport(string? Place, long LagMs, string? Problem);
+public sealed record FollowReport(string? Place, long LagMs, string? Problem)
+{
+    /// <summary>Says that an in-place restore has replaced the volume that is followed; null when none has.</summary>
+    public string? Superseded { get; init; }
+}

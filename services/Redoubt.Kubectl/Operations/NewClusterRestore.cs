@@ -88,7 +88,7 @@ internal static class NewClusterRestore
         }
     }
 
-    /// <summary>A restore to a time beyond the archive's end stops at that end, and would silently lack the commits in between.</summary>
+    /// <summary>A restore to a time beyond the archive's end is refused, and would leave a cluster that never starts.</summary>
     private static async Task AwaitArchiveAsync(ClusterApi api, string source, DateTimeOffset time, Deadline deadline)
     {
         var wait = new Wait(

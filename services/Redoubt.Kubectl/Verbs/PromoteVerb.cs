@@ -50,6 +50,11 @@ internal sealed class PromoteVerb : Verb
             throw new PluginException($"{name} has not begun to follow its archive: {cluster.Progress().TrimEnd('.')}.");
         }
 
+        if (!force && cluster.Condition(ConditionTypes.Degraded) is { Status: "True", Reason: "FollowSuperseded" } superseded)
+        {
+            throw new PluginException($"{name} is not promoted. {superseded.Message.TrimEnd('.')}.");
+        }
+
         Console.WriteLine($"Promoting the standby cluster {name} with {(force ? "what it has replayed" : "all that is archived")}");
         await api.PatchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["promote"] = force ? "Now" : "Complete" } });
         string aftermath = force

@@ -47,6 +47,7 @@ internal sealed class BaseArchiver(
     private int _failures;
     private bool _hasMissed;
     private int _turnsWithoutCheckpoint;
+    private ulong _firstBase;
     private (ulong End, int Turns) _rest;
     private long? _rowsBefore;
     private PartUploads? _uploads;
@@ -124,9 +125,10 @@ internal sealed class BaseArchiver(
             Audit(cancellation);
         }
 
-        if (context.Group == 0 && Newest > 0 && !log.HasCheckpoint && BitOperations.IsPow2(++_turnsWithoutCheckpoint))
+        _firstBase = _firstBase == 0 ? Newest : _firstBase;
+        if (context.Group == 0 && log.LastRedo < _firstBase && BitOperations.IsPow2(++_turnsWithoutCheckpoint))
         {
-            // Who follows the archive begins at one, and PostgreSQL's next may be minutes away. In vain it is asked for less and less often.
+            // Who follows the archive begins at one behind a base, and PostgreSQL's next may be minutes away. In vain it is asked for less and less often.
             ledger.AskForCheckpoint();
         }
 

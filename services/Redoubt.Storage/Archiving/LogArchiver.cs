@@ -47,8 +47,8 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <summary>True when the copies that come after this one can leave the archive to it.</summary>
     public bool Works => context.Time.GetElapsedTime(Volatile.Read(ref _worked)) < Trust && !Volatile.Read(ref _lacksLog) && !_isInDoubt && ledger.Counts;
 
-    /// <inheritdoc cref="LogCutter.HasCheckpoint"/>
-    public bool HasCheckpoint => _cutter.HasCheckpoint;
+    /// <inheritdoc cref="LogCutter.LastRedo"/>
+    public ulong LastRedo => _cutter.LastRedo;
 
     /// <summary>Log before here was lost, or never archived: of a base below nothing later can be made. 0: the log goes on behind the newest base.</summary>
     public ulong BrokenAt { get; private set; }

@@ -15,8 +15,8 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
     private readonly LogFrameWriter _writer = new();
     private byte[] _buffer = new byte[256 << 10];
 
-    /// <summary>A checkpoint has come by with which a standby can begin.</summary>
-    public bool HasCheckpoint { get; private set; }
+    /// <summary>Where the last checkpoint begins that has come by and with which a standby can begin; 0: none has.</summary>
+    public ulong LastRedo { get; private set; }
 
     /// <summary>The frames between two positions; null: they do not read back now.</summary>
     public byte[]? Between(ulong from, ulong to)
@@ -78,7 +78,7 @@ internal sealed class LogCutter(SegmentContext context, SegmentLedger ledger)
                     if (context.Group == 0 && !isInside && records.TryTake(entry, out var record))
                     {
                         time = TransactionTime.TryRead(record, out long ended) ? Math.Max(time, ended) : time;
-                        HasCheckpoint |= ControlState.RedoOf(record) is not null;
+                        LastRedo = ControlState.RedoOf(record)?.Value ?? LastRedo;
                     }
 
                     isInside &= !entry.Kind.EndsRecord();

@@ -12,6 +12,7 @@ internal sealed class SegmentArchive
     private readonly LogArchiver _log;
     private readonly BaseArchiver _bases;
     private readonly LogBacklog _backlog;
+    private readonly ArchiveNotes? _notes;
 
     public SegmentArchive(
         SegmentContext context, SegmentLedger ledger, Func<(long Bytes, long RowsWritten)> pages, PeerSet peers, IPinnedPages pinned, SnapshotMaker snapshots, VolumeArchive archive, ArchiveOptions options)
@@ -19,6 +20,7 @@ internal sealed class SegmentArchive
         _log = new LogArchiver(context, ledger, peers, archive, options);
         _bases = new BaseArchiver(context, ledger, pages, pinned, snapshots, _log, archive, options) { LogObjects = () => Estimate?.Objects ?? 0 };
         _backlog = new LogBacklog(context, () => State, archive, options);
+        _notes = context.Group == 0 && options.Identity is { } identity ? new ArchiveNotes(context, ledger, peers, archive, identity, _log) : null;
     }
 
     /// <summary>How it is.</summary>
@@ -34,7 +36,8 @@ internal sealed class SegmentArchive
     public Task RunLogAsync(Func<ulong> systemIdentifier, CancellationToken cancellation)
     {
         _log.Ownership.SystemIdentifier = systemIdentifier;
-        return Task.WhenAll(_log.RunAsync(cancellation), _backlog.RunAsync(cancellation));
+        var archiving = _log.RunAsync(cancellation);
+        return Task.WhenAll(_notes?.RunAsync(archiving, cancellation) ?? archiving, _backlog.RunAsync(cancellation));
     }
 
     /// <inheritdoc cref="BaseArchiver.Run"/>

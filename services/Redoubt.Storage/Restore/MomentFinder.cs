@@ -1,6 +1,8 @@
 using System.Globalization;
 using Redoubt.Archive;
+using Redoubt.Archive.Lineage;
 using Redoubt.Archive.Stores;
+using Redoubt.Archive.Targets;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Values;
@@ -23,14 +25,18 @@ internal static class MomentFinder
         string? keyFile = settings.Optional(Variables.ArchiveKeyFile);
         try
         {
+            var target = TargetOf(settings);
             using var store = ObjectStores.Open(url);
-            string volume = await VolumeAsync(store, url, settings.Optional(Variables.RestoreVolume), cancellation).ConfigureAwait(false);
-            var planner = new RestorePlanner(new VolumeArchive(store, ObjectSeal.FromFile(keyFile), volume));
-            var point = settings.Optional(Variables.RestoreFollow) == "on" ? await planner.AtCheckpointAsync(cancellation).ConfigureAwait(false) : await FindAsync(planner, settings.Optional(Variables.RestoreLsn), settings.Optional(Variables.RestoreTime), cancellation).ConfigureAwait(false);
+            var catalog = new ArchiveCatalog(store, ObjectSeal.FromFile(keyFile));
+            string volume = await VolumeAsync(catalog, url, settings.Optional(Variables.RestoreVolume), cancellation).ConfigureAwait(false);
+            var point = await new TargetFinder(catalog, Console.WriteLine).FindAsync(volume, target, cancellation).ConfigureAwait(false);
             var found = new LocatedTarget(
-                volume, new ArchivePoint(url, keyFile, point.Base.At, point.At), new Lsn(point.At).ToString(),
+                point.Base.Volume, new ArchivePoint(url, keyFile, point.Base.At, point.At), new Lsn(point.At).ToString(),
                 point.Time == 0 ? null : TransactionTime.ToMoment(point.Time).ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
-                point.Base.PgVersion, point.Base.Groups);
+                point.Base.PgVersion, point.Base.Groups)
+            {
+                Superseded = target is RecoveryTarget.Latest ? (await catalog.SuccessorAsync(volume, cancellation).ConfigureAwait(false))?.Warning : null,
+            };
             await File.WriteAllTextAsync(answer, found.ToJson(), cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ArchiveException or ObjectStoreException or FormatException or IOException or UnauthorizedAccessException)
@@ -39,20 +45,33 @@ internal static class MomentFinder
         }
     }
 
-    private static async Task<string> VolumeAsync(IObjectStore store, string url, string? wanted, CancellationToken cancellation)
+    private static async Task<string> VolumeAsync(ArchiveCatalog catalog, string url, string? wanted, CancellationToken cancellation)
     {
-        var there = (await store.FoldersAsync(cancellation).ConfigureAwait(false)).Where(f => Guid.TryParseExact(f, "D", out _)).ToList();
+        await catalog.ListAsync(cancellation).ConfigureAwait(false);
         string place = url.Split('?')[0];
-        return wanted is not null && there.Contains(wanted) ? wanted
-            : wanted is not null ? throw new ArchiveException($"{place} holds no archive of volume {wanted}")
-            : there.Count == 1 ? there[0]
-            : there.Count == 0 ? throw new ArchiveException($"{place} holds no archive")
-            : throw new ArchiveException($"{place} holds the archives of {there.Count} volumes; name one: {string.Join(", ", there)}");
+        if (wanted is not null)
+        {
+            return catalog.Volumes.Contains(wanted) ? wanted : throw new ArchiveException($"{place} holds no archive of volume {wanted}");
+        }
+
+        if (await catalog.CurrentAsync(cancellation).ConfigureAwait(false) is { } current)
+        {
+            return current;
+        }
+
+        var choices = new List<string>();
+        foreach (string volume in catalog.Volumes)
+        {
+            choices.Add($"{volume} ({string.Join("; ", await catalog.DescribeAsync(volume, cancellation).ConfigureAwait(false))})");
+        }
+
+        throw new ArchiveException(choices.Count == 0 ? $"{place} holds no archive" : $"{place} holds the archives of {choices.Count} volumes; name one: {string.Join(", ", choices)}");
     }
 
-    private static Task<RestorePoint> FindAsync(RestorePlanner planner, string? lsn, string? time, CancellationToken cancellation) =>
-        lsn is not null
-            ? Lsn.TryParse(lsn, out var at) ? planner.AtLsnAsync(at, cancellation) : throw new FormatException($"{lsn} is no LSN; write one such as 0/1A2B3C4")
-        : time is null ? planner.EndAsync(cancellation)
-        : planner.AtTimeAsync(PointInTime.Parse(time, DateTimeOffset.UtcNow), cancellation);
+    private static RecoveryTarget TargetOf(Settings settings) =>
+        settings.Optional(Variables.RestoreFollow) == "on" ? new RecoveryTarget.Standby()
+        : settings.Optional(Variables.RestoreLsn) is { } lsn
+            ? Lsn.TryParse(lsn, out var at) ? new RecoveryTarget.AtLsn(at) : throw new FormatException($"{lsn} is no LSN; write one such as 0/1A2B3C4")
+        : settings.Optional(Variables.RestoreTime) is { } time ? new RecoveryTarget.AtTime(PointInTime.Parse(time, DateTimeOffset.UtcNow))
+        : new RecoveryTarget.Latest();
 }

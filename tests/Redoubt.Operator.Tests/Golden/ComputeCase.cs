@@ -18,6 +18,7 @@ internal sealed class ComputeCase : PodCase
     /// <summary>Of a replica that became the primary: whether its process has heard of it.</summary>
     [JsonPropertyName("turn")] public long? Turn { get; init; }
     [JsonPropertyName("promoted")] public bool Promoted { get; init; } = true;
+    [JsonPropertyName("superseded")] public string? Superseded { get; init; }
     [JsonPropertyName("attempt")] public int Attempt { get; init; }
     [JsonPropertyName("epoch")] public long Epoch { get; init; } = 1;
     [JsonPropertyName("message")] public string? Message { get; init; }

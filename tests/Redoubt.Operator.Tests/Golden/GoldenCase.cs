@@ -157,6 +157,7 @@ internal sealed class GoldenCase
                         Role = description.Replica || !description.Promoted ? "replica" : "primary",
                         ReplayLsn = description.ReplayLsn,
                         LagMs = description.LagMs,
+                        Follow = description.Superseded is { } warning ? new FollowReport(null, 0, warning) { Superseded = warning } : null,
                         LagBytes = description.ReplayLsn is null ? null : 0x2000000 - (long)Redoubt.Wal.Lsn.Parse(description.ReplayLsn).Value,
                         State = description.State,
                         Epoch = description.Epoch,

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Restores;
 using Redoubt.Operator.Planning;
 using Redoubt.TestCluster;
 using Redoubt.TestCluster.Api;
@@ -42,6 +43,30 @@ public sealed class InPlaceTests
             Assert.Equal(n, Snapshots(harness).Count(s => s.Name().StartsWith("demo-until-", StringComparison.Ordinal)));
             await harness.UntilAsync(() => harness.Pods(Names.Storage).Select(p => p.Name()).SequenceEqual([$"demo-storage-v{n + 1}-0"]), () => "the copies of before end, as nobody needs their pages any more");
             Assert.True(n < 60, "a restore takes fewer writes");
+        }
+
+        await stop.CancelAsync();
+        await storage;
+    }
+
+    [Fact]
+    public async Task Storage_is_told_which_volume_it_replaces_and_which_it_is_forked_from()
+    {
+        const string Archived = "storage: {copies: 1}, objectStore: {url: 's3://backups/demo', region: here}";
+        await using var harness = await OperatorHarness.StartAsync();
+        using var stop = new CancellationTokenSource();
+        var storage = KeepSnapshotsAsync(harness, stop.Token);
+        harness.Apply($"{{{Archived}}}");
+        await harness.ReadyAsync();
+        harness.Create("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseSnapshot, metadata: {name: good, namespace: default}, spec: {cluster: demo}}");
+        string first = harness.Cluster()!.Status!.VolumeId!;
+        for (int n = 1; n <= 2; n++)
+        {
+            string replaced = harness.Cluster()!.Status!.VolumeId!;
+            harness.Apply($"{{{Archived}, restoreTo: {{id: request-{n}, snapshot: good}}}}");
+            await harness.UntilAsync(() => IsDone(harness, n), () => $"request {n} is met");
+            string document = harness.Registry.Get(BuiltInTypes.ConfigMaps, "default", Names.RestoreObject("demo", n + 1)).Text("data", "restore.json")!;
+            Assert.Equal(new VolumeFork(replaced, first, "0/2000000", null), RestoreDocument.Parse(System.Text.Encoding.UTF8.GetBytes(document)).Fork);
         }
 
         await stop.CancelAsync();

@@ -146,6 +146,20 @@ public sealed class PluginVerbTests
         Assert.Null(harness.Cluster()!.GetAnnotation(Names.PrimaryAnnotation));
     }
 
+    [Fact]
+    public async Task A_standby_whose_source_was_restored_in_place_is_not_promoted()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        using var plugin = await PluginRunner.OfAsync(harness);
+        harness.Apply("{bootstrap: {restore: {objectStore: {url: 's3://backups/demo', region: here}, follow: true}}}");
+        SetStatus(harness, "demo", $$"""
+            {restore: {volumeId: {{Volume}}, lsn: 0/1, follows: true}, conditions: [
+              {type: Degraded, status: 'True', reason: FollowSuperseded, message: Why, lastTransitionTime: '2020-03-01T13:00:00Z'}]}
+            """);
+        Assert.StartsWith("demo is not promoted. Why.", await plugin.ErrorAsync(1, "promote", "demo"));
+        Assert.Null(harness.Cluster()!.Spec.Promote);
+    }
+
     private static string Ready => "{type: Ready, status: 'True', reason: Test, message: '', lastTransitionTime: '2020-03-01T13:00:00Z'}";
 
     private static void SetStatus(OperatorHarness harness, string name, string yaml) => harness.Registry.SetStatusForTest(

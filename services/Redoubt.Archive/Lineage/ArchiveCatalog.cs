@@ -1,0 +1,100 @@
+using Redoubt.Archive.Stores;
+using Redoubt.Wal;
+
+namespace Redoubt.Archive.Lineage;
+
+/// <summary>The volumes that archive under one URL, and how they descend from each other. Not thread-safe.</summary>
+/// <remarks>All methods throw <see cref="ObjectStoreException"/> when the store is away.</remarks>
+/// <param name="store">Stays the caller's.</param>
+/// <param name="seal">Volumes with another key count as unrelated.</param>
+public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
+{
+    private readonly Dictionary<string, VolumeRecord> _records = [];
+
+    /// <summary>Ids of the volumes, as of the last <see cref="ListAsync"/>.</summary>
+    public IReadOnlyList<string> Volumes { get; private set; } = [];
+
+    /// <summary>Looks which volumes there are.</summary>
+    public async Task ListAsync(CancellationToken cancellation) =>
+        Volumes = [.. (await store.FoldersAsync(cancellation).ConfigureAwait(false)).Where(name => Guid.TryParseExact(name, "D", out _))];
+
+    /// <summary>A volume's archive.</summary>
+    public VolumeArchive Open(string volume) => new(store, seal, volume);
+
+    /// <summary>What a volume's archive says of it; null: nothing.</summary>
+    public async Task<VolumeRecord?> RecordAsync(string volume, CancellationToken cancellation)
+    {
+        if (!_records.TryGetValue(volume, out var record)
+            && (record = await VolumeRecord.ReadAsync(Open(volume), cancellation).ConfigureAwait(false)) is not null)
+        {
+            _records[volume] = record;
+        }
+
+        return record;
+    }
+
+    /// <summary>The volume that has taken a volume's place; null: none has, or that volume is in use again.</summary>
+    public async Task<Successor?> SuccessorAsync(string volume, CancellationToken cancellation)
+    {
+        Successor? newest = null;
+        foreach (string other in Volumes.Where(other => other != volume))
+        {
+            if (await RecordAsync(other, cancellation).ConfigureAwait(false) is { } record && record.Replaces == volume
+                && !(newest?.Record.Began > record.Began))
+            {
+                newest = new Successor(other, record);
+            }
+        }
+
+        return newest is null || await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false) > newest.Record.Began
+            ? null
+            : newest;
+    }
+
+    /// <summary>The one volume that no other has replaced; null: there are several clusters here, or none.</summary>
+    public async Task<string?> CurrentAsync(CancellationToken cancellation)
+    {
+        var current = new List<string>();
+        foreach (string volume in Volumes)
+        {
+            if (await SuccessorAsync(volume, cancellation).ConfigureAwait(false) is null)
+            {
+                current.Add(volume);
+            }
+        }
+
+        return current is [var only] ? only : null;
+    }
+
+    /// <summary>What helps to choose among volumes, as phrases.</summary>
+    public async Task<List<string>> DescribeAsync(string volume, CancellationToken cancellation)
+    {
+        var record = await RecordAsync(volume, cancellation).ConfigureAwait(false);
+        var newest = await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false);
+        var successor = await SuccessorAsync(volume, cancellation).ConfigureAwait(false);
+        string?[] facts =
+        [
+            record?.Cluster is { } cluster ? $"cluster {cluster}" : null,
+            newest is { } time ? $"newest transaction {VolumeRecord.Show(time)}" : null,
+            record is null ? null : $"began {VolumeRecord.Show(record.Began)}",
+            record?.Parent is { } parent ? $"restored in place from {record.ForkLsn} of {parent}" : null,
+            successor is null ? null : $"replaced by {successor.Volume}",
+            record is null && newest is null ? "another encryption key, or nothing to restore" : null,
+        ];
+        return [.. facts.OfType<string>()];
+    }
+
+    private async Task<DateTimeOffset?> NewestTransactionAsync(string volume, CancellationToken cancellation)
+    {
+        try
+        {
+            var end = await new RestorePlanner(Open(volume)).EndAsync(cancellation).ConfigureAwait(false);
+            return end.Time == 0 ? null : TransactionTime.ToMoment(end.Time);
+        }
+        catch (ArchiveException)
+        {
+            // Who names this volume hears what is wrong with it.
+            return null;
+        }
+    }
+}

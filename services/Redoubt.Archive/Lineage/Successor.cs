@@ -1,0 +1,12 @@
+namespace Redoubt.Archive.Lineage;
+
+/// <summary>The volume with which a cluster has gone on after an in-place restore.</summary>
+/// <param name="Volume">Its id.</param>
+/// <param name="Record">What its archive says of it.</param>
+public sealed record Successor(string Volume, VolumeRecord Record)
+{
+    /// <summary>What that means to a follower of the volume before, without a full stop.</summary>
+    public string Warning =>
+        $"{Record.Cluster ?? "the source cluster"} was restored in place at {VolumeRecord.Show(Record.Began)} "
+        + $"and goes on as volume {Volume}, so this cluster gets nothing new and may hold what that restore has undone";
+}

@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace Redoubt.Archive.Lineage;
+
+/// <summary>The object <c>lineage</c> of a volume's archive: whose volume it is and, after an in-place restore, its ancestry.</summary>
+/// <param name="Began">When the volume began to archive.</param>
+/// <param name="Format">Of the object. One with another number is ignored.</param>
+public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
+{
+    private const string Name = "lineage";
+
+    /// <summary>Name of the cluster; null: it is not known.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>The volume that the cluster had until this one began.</summary>
+    public string? Replaces { get; init; }
+
+    /// <summary>The volume that this one was restored from. It may be older than <see cref="Replaces"/>.</summary>
+    public string? Parent { get; init; }
+
+    /// <summary>Up to this LSN the volume is its parent, in PostgreSQL's notation.</summary>
+    public string? ForkLsn { get; init; }
+
+    /// <summary>When the newest transaction up to there ended.</summary>
+    public DateTimeOffset? ForkTime { get; init; }
+
+    /// <summary>Reads it; null: there is none that can be read.</summary>
+    /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
+    public static async Task<VolumeRecord?> ReadAsync(VolumeArchive archive, CancellationToken cancellation) =>
+        await archive.ReadNoteAsync(Name, NoteJson.Default.VolumeRecord, cancellation).ConfigureAwait(false) is { Format: 1 } found
+            ? found
+            : null;
+
+    /// <summary>Stores it.</summary>
+    public Task WriteAsync(VolumeArchive archive, CancellationToken cancellation) =>
+        archive.PutNoteAsync(Name, this, NoteJson.Default.VolumeRecord, cancellation);
+
+    /// <summary>A time as PostgreSQL prints it in UTC.</summary>
+    internal static string Show(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.FFFFFF'+00'", CultureInfo.InvariantCulture);
+}

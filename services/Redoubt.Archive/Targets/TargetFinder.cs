@@ -1,0 +1,149 @@
+using Redoubt.Archive.Lineage;
+using Redoubt.Wal;
+
+namespace Redoubt.Archive.Targets;
+
+/// <summary>
+/// Finds a recovery target for the command line and for the operator: under the volume that is named, or under an earlier volume of the
+/// same cluster. It returns what was asked for or refuses.
+/// </summary>
+/// <param name="catalog">The store.</param>
+/// <param name="notice">Takes sentences for the user.</param>
+public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
+{
+    /// <summary>How long after a transaction or a heartbeat is due a working archive has it, in all groups.</summary>
+    private static readonly TimeSpan ArchiveDelay = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Finds the point. Its base names the volume that has it.</summary>
+    /// <exception cref="ArchiveException">The archive does not hold the target.</exception>
+    /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
+    public async Task<RestorePoint> FindAsync(string volume, RecoveryTarget target, CancellationToken cancellation)
+    {
+        if (target is RecoveryTarget.AtTime future && future.Time > DateTimeOffset.UtcNow)
+        {
+            throw new ArchiveException($"{Show(future.Time)} has not come yet");
+        }
+
+        string holder = volume;
+        for (HashSet<string> seen = [volume];
+            await EarlierAsync(holder, target, cancellation).ConfigureAwait(false) is { } earlier && seen.Add(earlier);)
+        {
+            holder = earlier;
+        }
+
+        var archive = catalog.Open(holder);
+        var planner = new RestorePlanner(archive);
+        try
+        {
+            var point = await (target switch
+            {
+                RecoveryTarget.AtTime at => AtTimeAsync(archive, at.Time, isAncestor: holder != volume, cancellation),
+                RecoveryTarget.AtLsn at => planner.AtLsnAsync(at.Lsn, cancellation),
+                RecoveryTarget.Standby => planner.AtCheckpointAsync(cancellation),
+                _ => planner.EndAsync(cancellation),
+            }).ConfigureAwait(false);
+            await RequireLastPieceAsync(archive, point, cancellation).ConfigureAwait(false);
+            if (holder != volume)
+            {
+                notice($"That is before an in-place restore; it is found under the cluster's earlier volume {holder}.");
+            }
+
+            return point;
+        }
+        catch (ArchiveException e) when (holder != volume)
+        {
+            throw new ArchiveException($"that is before an in-place restore, and under the cluster's earlier volume {holder} {e.Message}");
+        }
+    }
+
+    /// <summary>A release may have gone on with another key behind the base: the newest log that is needed shows it.</summary>
+    private static async Task RequireLastPieceAsync(VolumeArchive archive, RestorePoint point, CancellationToken cancellation)
+    {
+        if (point.At > point.Base.At)
+        {
+            await foreach (var piece in archive.LogAsync(0, point.At, cancellation).ConfigureAwait(false))
+            {
+                _ = await archive.ReadLogAsync(piece, cancellation).ConfigureAwait(false);
+                return;
+            }
+        }
+    }
+
+    private static string Show(DateTimeOffset time) => VolumeRecord.Show(time);
+
+    /// <summary>A time belongs to the volume that the cluster had then; an LSN to the volume that this one was forked from.</summary>
+    /// <returns>Null: the target is this volume's, or no earlier one is in the store.</returns>
+    private async Task<string?> EarlierAsync(string volume, RecoveryTarget target, CancellationToken cancellation)
+    {
+        if (target is not (RecoveryTarget.AtTime or RecoveryTarget.AtLsn)
+            || await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false) is not { Parent: { } parent } record)
+        {
+            return null;
+        }
+
+        string?[] candidates = target switch
+        {
+            RecoveryTarget.AtTime at when at.Time < record.Began => [record.Replaces, at.Time <= record.ForkTime ? parent : null],
+            RecoveryTarget.AtLsn at when Lsn.TryParse(record.ForkLsn, out var fork) && at.Lsn <= fork => [parent],
+            _ => [],
+        };
+        if (candidates.FirstOrDefault(candidate => candidate is not null && catalog.Volumes.Contains(candidate)) is not { } earlier)
+        {
+            return null;
+        }
+
+        var archive = catalog.Open(volume);
+        if (await new RestorePlanner(archive).CompleteBasesAsync(cancellation).ConfigureAwait(false) is not [var first, ..])
+        {
+            return earlier;
+        }
+
+        var begin = await archive.ReadBaseAsync(first, 0, cancellation).ConfigureAwait(false);
+        bool isOwn = target is RecoveryTarget.AtTime time
+            ? begin.Time <= TransactionTime.Of(time.Time)
+            : begin.At <= ((RecoveryTarget.AtLsn)target).Lsn.Value;
+        return isOwn ? null : earlier;
+    }
+
+    /// <summary>Waits while the archive is being written and is about to reach the time.</summary>
+    private async Task<RestorePoint> AtTimeAsync(
+        VolumeArchive archive, DateTimeOffset time, bool isAncestor, CancellationToken cancellation)
+    {
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            var asked = DateTimeOffset.UtcNow;
+            var point = await new RestorePlanner(archive).AtTimeAsync(time, cancellation).ConfigureAwait(false);
+            if (!point.IsEnd)
+            {
+                return point;
+            }
+
+            var heartbeat = await Heartbeat.ReadAsync(archive, cancellation).ConfigureAwait(false);
+            if (heartbeat is null && !isAncestor && await catalog.RecordAsync(archive.Volume, cancellation).ConfigureAwait(false) is null)
+            {
+                notice($"This archive was written by an earlier release, and does not tell whether it is complete until {Show(time)}; "
+                    + "all that it holds is restored.");
+                return point;
+            }
+
+            var newest = TransactionTime.ToMoment(point.Time);
+            var due = heartbeat?.Time > newest ? heartbeat.Next : newest;
+            bool hasStopped = heartbeat?.Time > newest && heartbeat.Next == heartbeat.Time && heartbeat.Time < time;
+            if (hasStopped || asked > due + ArchiveDelay || asked > time + Heartbeat.LongestInterval + ArchiveDelay)
+            {
+                var known = heartbeat?.Time > newest && heartbeat.Time < time ? heartbeat.Time : newest;
+                throw new ArchiveException(
+                    $"the archive is known to be complete only until {Show(known)} ({new Lsn(point.At)}), so transactions "
+                    + $"until {Show(time)} may be missing; name an earlier time, or none to restore all that is archived");
+            }
+
+            if (isFirst)
+            {
+                notice($"Waiting until the archive is complete up to {Show(time)}.");
+            }
+
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+        }
+    }
+}

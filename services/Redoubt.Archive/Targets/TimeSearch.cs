@@ -1,0 +1,64 @@
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Archive.Targets;
+
+/// <summary>
+/// The rule by which every command turns a time into an LSN: the point is behind the last transaction that ended, or was prepared, at or
+/// before the time. The search is over at the first transaction that ended later.
+/// </summary>
+/// <remarks>
+/// PostgreSQL stops before that later transaction's last record instead. That keeps what it changed in place, such as the mark with which
+/// <c>DROP DATABASE</c> makes a database invalid.
+/// </remarks>
+/// <param name="target">The time.</param>
+public sealed class TimeSearch(DateTimeOffset target)
+{
+    private readonly RecordAssembler _records = new();
+    private readonly long _target = TransactionTime.Of(target);
+    private bool _hasBegun;
+
+    /// <summary>The point so far; invalid while no transaction was at or before the time.</summary>
+    public Lsn Point { get; private set; }
+
+    /// <summary>The newest time of a transaction up to <see cref="Point"/> (<c>TimestampTz</c>); 0: there is none.</summary>
+    public long Time { get; private set; }
+
+    /// <summary>The first transaction that ended after the time; null until it has come.</summary>
+    public (Lsn End, DateTimeOffset Time)? Next { get; private set; }
+
+    /// <summary>Takes the next entry of the log. The first one may be anywhere, also inside a long record.</summary>
+    /// <returns>False when the search is over.</returns>
+    /// <exception cref="LogFrameException">Parts of a long record are missing.</exception>
+    /// <exception cref="WalFormatException">A transaction's record contradicts itself.</exception>
+    public bool Take(in LogEntry entry)
+    {
+        if (Next is not null)
+        {
+            return false;
+        }
+
+        if (entry.Kind == LogEntryKind.Import || (!_hasBegun && entry.Kind.IsPart() && entry.Start < entry.PrevEnd))
+        {
+            return true;
+        }
+
+        _hasBegun = true;
+        if (!_records.TryTake(entry, out var record))
+        {
+            return true;
+        }
+
+        bool ends = TransactionTime.TryRead(record, out long time);
+        if ((ends || TransactionTime.TryReadPrepared(record, out time)) && time <= _target)
+        {
+            (Point, Time) = (entry.End, Math.Max(Time, time));
+        }
+        else if (ends)
+        {
+            Next = (entry.End, TransactionTime.ToMoment(time));
+        }
+
+        return Next is null;
+    }
+}

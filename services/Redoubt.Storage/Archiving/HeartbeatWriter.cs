@@ -1,0 +1,62 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Targets;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>
+/// Writes the <see cref="Heartbeat"/> of an archive while no transaction ends, less and less often. An acknowledged commit is on a write
+/// quorum, so the longest log of a read quorum has it.
+/// </summary>
+internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive)
+{
+    /// <summary>The interval is this part of the time since the last transaction.</summary>
+    private const int IntervalDivisor = 3;
+    private long _newestTransaction = -1;
+    private DateTimeOffset _quietSince;
+    private DateTimeOffset _due;
+    private Heartbeat? _waiting;
+
+    /// <param name="newestTransaction">When the newest archived transaction ended (<c>TimestampTz</c>).</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task TurnAsync(long newestTransaction, CancellationToken cancellation)
+    {
+        var now = context.Time.GetUtcNow();
+        if (newestTransaction != _newestTransaction)
+        {
+            (_newestTransaction, _quietSince, _due, _waiting) = (newestTransaction, now, now, null);
+            return;
+        }
+
+        // Log may be coming that ends no transaction; what was seen a turn ago is archived by now, unless recovery has cut it off.
+        if ((_waiting is null || now > _waiting.Time + Heartbeat.LongestInterval) && now >= _due)
+        {
+            var ends = await LogEndsAsync(cancellation).ConfigureAwait(false);
+            var interval = TimeSpan.FromTicks(Math.Min((now - _quietSince).Ticks / IntervalDivisor, Heartbeat.LongestInterval.Ticks));
+            _waiting = ends.Count < context.Options.Shape.ReadQuorum ? null : new Heartbeat(now, ends.Max(), now + interval);
+        }
+
+        if (_waiting is { } heartbeat && ledger.Archived >= heartbeat.LogEnd)
+        {
+            await heartbeat.WriteAsync(archive, cancellation).ConfigureAwait(false);
+            (_waiting, _due) = (null, heartbeat.Next);
+        }
+    }
+
+    /// <summary>The process stops, and has archived the rest. It needs no quorum: the other copies may have stopped.</summary>
+    public async Task FinishAsync(CancellationToken cancellation)
+    {
+        var now = context.Time.GetUtcNow();
+        if (await LogEndsAsync(cancellation).ConfigureAwait(false) is [_, ..] ends && ledger.Archived >= ends.Max())
+        {
+            await new Heartbeat(now, ends.Max(), now).WriteAsync(archive, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<List<ulong>> LogEndsAsync(CancellationToken cancellation)
+    {
+        var others = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
+        return !ledger.Counts ? [] : [ledger.State().Scl, .. others.Where(other => other.State.Joined).Select(other => other.State.Scl)];
+    }
+}

@@ -1,0 +1,54 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Lineage;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>Sees to it that a volume's archive has its <see cref="VolumeRecord"/>.</summary>
+internal sealed class LineageWriter(SegmentContext context, VolumeArchive archive, ArchiveIdentity identity)
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+    private DateTimeOffset _due;
+    private bool _hasTriedEarly;
+
+    /// <param name="isWriter">This copy archives the log, so its key is the archive's.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task TurnAsync(bool isWriter, CancellationToken cancellation)
+    {
+        var now = context.Time.GetUtcNow();
+        if (now < _due || (!isWriter && _hasTriedEarly))
+        {
+            return;
+        }
+
+        // Followers of the replaced volume must hear of a fork before the new volume has any log.
+        _hasTriedEarly = true;
+        var fork = identity.Fork ?? (context.Options.RestoreFile is { } file ? RestoreFile.Read(file).Fork : null);
+        if (!isWriter && (fork is null || await archive.ListAsync("", cancellation).AnyAsync(cancellation).ConfigureAwait(false)))
+        {
+            return;
+        }
+
+        if (await VolumeRecord.ReadAsync(archive, cancellation).ConfigureAwait(false) is null)
+        {
+            var began = await archive.BasesAsync(cancellation).ConfigureAwait(false) is [var (at, groups), ..]
+                ? (await archive.ReadBaseAsync(at, groups[0], cancellation).ConfigureAwait(false)).Made
+                : now;
+            var record = new VolumeRecord(began)
+            {
+                Cluster = identity.Cluster,
+                Replaces = fork?.Replaces,
+                Parent = fork?.Parent,
+                ForkLsn = fork?.Lsn,
+                ForkTime = fork?.Time,
+            };
+            await record.WriteAsync(archive, cancellation).ConfigureAwait(false);
+
+            // The next turn reads it back.
+            return;
+        }
+
+        _due = now + CheckInterval;
+    }
+}
