@@ -51,7 +51,7 @@ public sealed class UsageTests : IDisposable
     [InlineData("up --port abc", "'abc' for option '--port'. See ./redoubt up --help")]
     [InlineData("up --groups 0", "1 to 64")]
     [InlineData("up --name Not/Good", "small letters")]
-    [InlineData("up -f /nowhere/cluster.yaml", "/nowhere/cluster.yaml cannot be read")]
+    [InlineData("up -f /nowhere/cluster.yaml", "'/nowhere/cluster.yaml' cannot be read")]
     [InlineData("drill", "Required command")]
     [InlineData("drill slow storage-0", "--ms")]
     [InlineData("drill slow storage-0 --ms -1", "0 to 60000")]

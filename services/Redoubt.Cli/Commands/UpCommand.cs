@@ -2,6 +2,7 @@ using System.CommandLine;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Manifests;
 using Redoubt.Cli.Up;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Commands;
 
@@ -64,6 +65,11 @@ internal static class UpCommand
         foreach (string notice in request.Manifest is { } manifest ? ManifestNotices.Of(manifest, existing, spec) : [])
         {
             Console.Error.WriteLine(notice);
+        }
+
+        if (request.RetentionHours is { } hours)
+        {
+            Console.WriteLine($"Archive retention: {(hours == 0 ? "everything is kept" : Duration.Format(TimeSpan.FromHours(hours)))}");
         }
 
         if (existing is null)
