@@ -32,6 +32,7 @@ internal sealed class PrimaryLife(
 {
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PatienceWithoutQuorum = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CheckpointPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan KeepDiscarded = TimeSpan.FromMinutes(10);
 
@@ -594,6 +595,7 @@ internal sealed class PrimaryLife(
             await new StatisticsAtStop(options, _writer!, _directory, logger).KeepAsync(PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
             status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end
+            await _writer!.AnnounceVdlAsync(AnnounceTimeout).ConfigureAwait(false);
         }
 
         logger.Stopped(new Lsn(_writer!.Vdl));

@@ -36,6 +36,24 @@ public sealed partial class VolumeWriter
         }
     }
 
+    /// <summary>Before a stop: waits until the connected copies have heard the VDL. They archive no log beyond the one that they know.</summary>
+    /// <param name="timeout">After it, copies that are slow learn it from their peers or the next writer.</param>
+    public async Task AnnounceVdlAsync(TimeSpan timeout)
+    {
+        for (ulong since = BootClock.NowMs; BootClock.NowMs - since < timeout.TotalMilliseconds; await Task.Delay(5).ConfigureAwait(false))
+        {
+            lock (_gate)
+            {
+                if (_streams.Index().All(g => g.Item.All(s => !s.IsConnected || _quorum.Confirmed(g.Index, s.Segment.Copy) > since)))
+                {
+                    return;
+                }
+
+                _heartbeatVdl = ulong.MaxValue;
+            }
+        }
+    }
+
     internal void StreamsChanged()
     {
         lock (_gate)
