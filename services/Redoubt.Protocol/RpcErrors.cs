@@ -21,7 +21,9 @@ public static partial class RpcErrors
         return cause.GetBaseException() switch
         {
             SocketException { SocketErrorCode: SocketError.ConnectionRefused } => NotListening,
-            SocketException socket => socket.Message,
+
+            // HttpClient's message for a failed connect is the socket's, with the host and port.
+            SocketException socket => cause.InnerException == socket ? cause.Message : socket.Message,
             _ => ExceptionNames().Replace(error.Status.Detail, ""),
         };
     }
