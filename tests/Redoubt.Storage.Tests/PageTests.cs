@@ -337,6 +337,21 @@ public sealed partial class PageTests
     }
 
     [Fact]
+    public async Task A_damaged_row_is_repaired_from_a_peer_that_has_just_come_back()
+    {
+        await using var volume = await TestVolume.StartAsync(3);
+        await using var writer = await OpenAsync(volume, All);
+        await AppendAsync(writer, All, TestRecords.FullPage(Key(0), TestRecords.Page(42)));
+        byte[] good = (await ReadAsync(volume, 0, writer, writer.End, Key(0)))!;
+        await volume.StopAsync(1);
+        await volume.StopAsync(2);
+        volume.Server(0).Host.Segments[0].SpoilRow(Key(0), writer.End);
+        Assert.Equal(StatusCode.DataLoss, (await Assert.ThrowsAsync<RpcException>(() => ReadAsync(volume, 0, writer, writer.End, Key(0)))).StatusCode);
+        await volume.StartAsync(1);
+        Assert.Equal(good, await ReadAsync(volume, 0, writer, writer.End, Key(0)));
+    }
+
+    [Fact]
     public async Task Scrubbing_finds_damage_in_every_round()
     {
         await using var volume = await TestVolume.StartAsync(3, change: o => o with { ScrubBytesPerSecond = 1 << 20 });

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Status;
 
 /// <summary>A group's archive as one copy knows it. Only the copy that writes it knows more than <see cref="End"/> and the lag.</summary>
@@ -25,14 +27,17 @@ public sealed record ArchiveReport
     public string? Base { get; init; }
 
     /// <summary>Estimated seconds until a restore to the end of the archive answers queries; null when it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long? EstimatedRestoreSeconds { get; init; }
 
     /// <summary>Why archiving is stalled; null when it is not.</summary>
     public string? Problem { get; init; }
 
     /// <summary>Whether the problem is that the archive is not this copy's own: another key, database or log.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMismatch { get; init; }
 
     /// <summary>What can be restored; null unless this copy is the writer and has audited the archive.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WindowReport? Window { get; init; }
 }

@@ -17,9 +17,11 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     {
         context.FoundCorruption();
         context.Logger.CorruptionFound(context.Group, "page store", error);
-        foreach (var peer in peers.All)
+
+        // The channel to a peer that has just come back fails calls until it reconnects: before the page counts as lost, that is waited for.
+        foreach (var (peer, waits) in peers.All.Select(p => (p, false)).Concat(peers.All.Select(p => (p, true))))
         {
-            if (await AskAsync(peer, key, at, page, cancellation).ConfigureAwait(false) is not { } found)
+            if (await AskAsync(peer, key, at, page, cancellation, waits).ConfigureAwait(false) is not { } found)
             {
                 continue;
             }
@@ -56,7 +58,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
     }
 
     /// <returns>Whether there is a version of the page; null when the peer does not say.</returns>
-    private async Task<bool?> AskAsync(Peer peer, PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation)
+    private async Task<bool?> AskAsync(Peer peer, PageKey key, ReadAt at, Memory<byte> page, CancellationToken cancellation, bool waitsForChannel = false)
     {
         var bytes = new byte[PageKey.EncodedLength];
         key.Write(bytes);
@@ -70,8 +72,8 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
         };
         try
         {
-            var reply = await peer.Client.GetPagesAsync(ask, deadline: DateTime.UtcNow.AddSeconds(5), cancellationToken: cancellation)
-                .ConfigureAwait(false);
+            var options = new CallOptions(deadline: DateTime.UtcNow.AddSeconds(waitsForChannel ? 2 : 5), cancellationToken: cancellation);
+            var reply = await peer.Client.GetPagesAsync(ask, options.WithWaitForReady(waitsForChannel)).ConfigureAwait(false);
             if (reply.Pages.Length != PageRedo.PageSize || reply.Found.Length != 1)
             {
                 return null;
