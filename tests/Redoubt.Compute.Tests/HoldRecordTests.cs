@@ -27,7 +27,8 @@ public sealed class HoldRecordTests
         Assert.Null(Read(Format1).Of(copy));
         var record = Read(Format1).With(new(copy, 4294967401, 0)).With(new(copy, 4294967401, 4294967402));
         Assert.Equal(3, record.Holds.Count);
-        Assert.Equal([104u, 105u], new[] { 103u, 104u, 105u, 106u }.Where(record.Wrote));
+        uint[] transactions = [103, 104, 105, 106];
+        Assert.Equal([104u, 105u], transactions.Where(record.Wrote));
     }
 
     [Theory]

@@ -42,7 +42,8 @@ internal static class SnapshotRestoreCommand
                 var of = ClusterSpec.Load(source.Spec)!;
                 var described = ManifestBootstrap.Inheriting(RestoreWithManifest.Describe(request, "the snapshot that is named"), of, request) with
                 {
-                    Copies = request.Manifest.Number("spec.storage.copies") ?? of.Copies, Port = request.Port ?? of.Port,
+                    Copies = request.Manifest.Number("spec.storage.copies") ?? of.Copies,
+                    Port = request.Port ?? of.Port,
                 };
                 return await ClusterStart.StartAsync(await PrepareAsync(source, parsed.GetValue(snapshot)!, described, paths, cancellation), paths, parsed.GetValue(detach), cancellation);
             }

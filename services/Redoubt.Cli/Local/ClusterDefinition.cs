@@ -90,8 +90,10 @@ internal static class ClusterDefinition
     /// <param name="primary">The primary: all that is not of one process is the same.</param>
     public static ManagedProcess.Definition Replica(ReplicaSpec replica, int port, ClusterSpec spec, ClusterPaths paths, ManagedProcess.Definition primary) =>
         Compute(
-            Settings(replica.Name, ProcessRoles.Replica, FreePorts.Take(1)[0], port, spec, paths, primary.Environment[Variables.PgBin], primary.Environment[Variables.Shim])
-                with { AsOf = replica.AsOf ?? "" },
+            Settings(replica.Name, ProcessRoles.Replica, FreePorts.Take(1)[0], port, spec, paths, primary.Environment[Variables.PgBin], primary.Environment[Variables.Shim]) with
+            {
+                AsOf = replica.AsOf ?? "",
+            },
             primary.Environment);
 
     private static ComputeEnvironment Settings(string name, string role, int httpPort, int port, ClusterSpec spec, ClusterPaths paths, string pgBin, string shim) => new()

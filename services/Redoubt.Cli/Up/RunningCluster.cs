@@ -21,8 +21,13 @@ internal static class RunningCluster
             var now = ClusterSpec.Load(paths.Spec)!;
             (spec with
             {
-                Primary = now.Primary, Replicas = now.Replicas, ReadPort = now.ReadPort, Follows = now.Follows, Folders = now.Folders,
-                Replacing = now.Replacing, RestoredFrom = now.RestoredFrom,
+                Primary = now.Primary,
+                Replicas = now.Replicas,
+                ReadPort = now.ReadPort,
+                Follows = now.Follows,
+                Folders = now.Folders,
+                Replacing = now.Replacing,
+                RestoredFrom = now.RestoredFrom,
             }).Save(paths.Spec);
         }
 

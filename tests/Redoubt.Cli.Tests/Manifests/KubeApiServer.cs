@@ -68,7 +68,9 @@ internal sealed class KubeApiServer : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private void Start(string program, string arguments) => _processes.Add(Process.Start(
-        new ProcessStartInfo(
-            "sh", ["-c", "exec \"$0\" \"$@\" >>log 2>&1", program, .. arguments.Split(' ')]) { WorkingDirectory = _folder })!);
+    private void Start(string program, string arguments)
+    {
+        string[] command = ["-c", "exec \"$0\" \"$@\" >>log 2>&1", program, .. arguments.Split(' ')];
+        _processes.Add(Process.Start(new ProcessStartInfo("sh", command) { WorkingDirectory = _folder })!);
+    }
 }
