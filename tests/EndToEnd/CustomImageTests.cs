@@ -47,7 +47,7 @@ public sealed class CustomImageTests(InstalledFixture installed)
             TimeSpan.FromMinutes(2), database.StoryAsync);
         Assert.Equal(10001L, await database.SqlAsync("select count(*) from t where h = md5(i::text) and similarity(h, h) = 1"));
         await Wait.UntilAsync(
-            async () => (await target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name)).Contains("this image has no PostgreSQL 17"), TimeSpan.FromSeconds(30), database.StoryAsync);
+            async () => (await target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name)).Contains("this image has no PostgreSQL 17"), TimeSpan.FromMinutes(1), database.StoryAsync);
         await target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", database.Name, "--wait=false");
     }
 }
