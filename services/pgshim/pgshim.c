@@ -8,6 +8,7 @@
  *
  * And shared memory ends with its server: stock PostgreSQL finds what a killed life left through its data directory, which is made anew here.
  * And initdb, which looks its user up by name, runs as a user that has none. And a tablespace is a folder of the data directory.
+ * And a backend closes its client's connection with a FIN, not with a reset (end_connection).
  *
  * Tracked: relation files (base/N/N, global/N, pg_tblspc/N/PG_x/N/N; every fork and .N segment) and the files of pg_xact,
  * pg_multixact/offsets, pg_multixact/members, pg_commit_ts; and where the disk is a cache, temporary files and relations (tN_N), whose holes are pages that the agent
@@ -175,6 +176,10 @@ static char zeros[65536] __attribute__((aligned(4096)));
 /* The agent's connection of this process; a forked child makes its own. */
 static int agent_fd = -1;
 static pid_t agent_owner;
+
+/* The client's socket, once this backend has sent something on it. */
+static int client_fd = -1;
+static pid_t client_owner;
 
 /* ---- system calls, so that nothing here comes back through the names interposed below ---- */
 
@@ -1499,6 +1504,7 @@ EXPORT int __openat64_2(int dir, const char *path, int flags) { return remember_
 EXPORT int close(int fd)
 {
     if ((unsigned) fd < MAX_FDS) tracked[fd] = 0;
+    if (fd == client_fd) client_fd = -1;
     return sys_close(fd);
 }
 
@@ -1644,7 +1650,19 @@ EXPORT int sync_file_range(int fd, off64_t off, off64_t length, unsigned flags) 
 EXPORT ssize_t send(int fd, const void *buf, size_t n, int flags)
 {
     if (!lease_holds()) { errno = ECONNRESET; return -1; }
+    /* The socket is the first member of struct Port (libpq-be.h), and is erased there before the backend exits. */
+    if (client_fd < 0 && client && *client && fd == *(int *) *client) client_fd = fd, client_owner = getpid();
     return sys_send(fd, buf, n, flags);
+}
+
+/* PostgreSQL exits on a Terminate message without reading the TLS close_notify behind it, and the kernel resets a connection that is closed
+ * with unread data. kubectl port-forward takes one reset for the loss of the pod, and ends. So the FIN goes first, after all of PostgreSQL's
+ * exit callbacks, and what has arrived is discarded. Nothing is waited for: a peer that has the FIN reads end-of-file, whatever follows. */
+__attribute__((destructor)) static void end_connection(void)
+{
+    char unread[4096];
+    if (client_fd < 0 || client_owner != getpid() || shutdown(client_fd, SHUT_WR) != 0) return;
+    for (int i = 0; i < 64 && recv(client_fd, unread, sizeof unread, MSG_DONTWAIT) > 0; i++) continue;
 }
 
 /* ---- shared memory ---- */
