@@ -1,4 +1,5 @@
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Retention;
 
 namespace Redoubt.Operator.Planning;
 
@@ -60,6 +61,7 @@ public static class ClusterPlanner
         draft.Apply(ServiceBuilder.Read(draft.Cluster));
         ReplicaPlan.Plan(draft);
         PodMetadataPlan.Plan(draft);
+        RetentionPlan.Plan(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);
         return StatusPlan.Finish(draft);

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -49,6 +50,11 @@ internal static class DeletionPlan
             {
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "the cluster is deleted with its data"));
             }
+        }
+        else if (!RetentionPlan.Settle(draft))
+        {
+            draft.Activities.Add(draft.Spec.DeletionPolicy == "Delete" ? "Deleting: deleting Secrets" : "Deleting: releasing the Secrets that are retained");
+            draft.Problems.AddRange(draft.Snapshot.Refusals.Where(r => r.IsTold).Select(r => r.ToProblem()));
         }
         else
         {

@@ -134,6 +134,10 @@ public static class Names
     /// <summary>cert-manager's Certificate for PostgreSQL, and the Secret that comes of it.</summary>
     public static string ServerCertificate(string cluster) => cluster + "-server";
     public static string TlsSecret(string cluster, int generation = 1) => OfVolume(cluster + "-tls", generation);
+
+    /// <summary>Whether a name is that of <see cref="TlsSecret"/> for any generation.</summary>
+    public static bool IsTlsSecret(string cluster, string name) =>
+        name == TlsSecret(cluster, int.TryParse(name.AsSpan(name.LastIndexOf('v') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int generation) ? generation : 1);
     public static string PostgresConfig(string cluster) => cluster + "-postgres";
     public static string RestoreObject(string cluster, int generation = 1) => OfVolume(cluster + "-restore", generation);
     public static string Membership(string cluster, int generation = 1) => OfVolume(cluster + "-membership", generation);

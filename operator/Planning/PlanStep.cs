@@ -43,6 +43,12 @@ public abstract record PlanStep(string Why)
     public sealed record MarkPod(
         ObjectKey Key, IReadOnlyDictionary<string, string?> Labels, IReadOnlyDictionary<string, string?> Annotations, string Why) : PlanStep(Why);
 
+    /// <summary>Set annotations of an object that is not applied.</summary>
+    public sealed record Annotate(ResourceType Type, ObjectKey Key, IReadOnlyDictionary<string, string> Annotations, string Why) : PlanStep(Why);
+
+    /// <summary>Remove the cluster from the owners of an object. An apply cannot: it does not own the fields that a create has set.</summary>
+    public sealed record Disown(ResourceType Type, ObjectKey Key, string Why) : PlanStep(Why);
+
     /// <summary>Put the operator's finalizer and its name on the cluster, or take them off.</summary>
     /// <param name="Present">Whether they shall be there.</param>
     /// <param name="Claim">Value of the annotation that names the operator; null when it is taken off.</param>

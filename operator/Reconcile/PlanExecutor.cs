@@ -81,6 +81,8 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
             PlanStep.AnnotatePod a => ($"annotation of Pod {a.Key.Name}", string.Join(',', a.Annotations.Values)),
             PlanStep.MarkPod m => ($"labels of Pod {m.Key.Name}", string.Join(',', m.Labels.Values.Concat(m.Annotations.Values))),
+            PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
+            PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
             _ => ("finalizer", generation),
         };
     }
@@ -107,6 +109,13 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 break;
             case PlanStep.MarkPod mark:
                 await MarkAsync(cluster, mark.Key, mark.Labels, mark.Annotations, $"marked Pod {mark.Key.Name}: {mark.Why}", cancel);
+                break;
+            case PlanStep.Annotate annotate:
+                var annotations = new JsonObject { ["annotations"] = JsonSerializer.SerializeToNode(annotate.Annotations) };
+                await PatchAsync(cluster, annotate.Type, annotate.Key, annotations, annotate.Why, cancel);
+                break;
+            case PlanStep.Disown disown:
+                await DisownAsync(cluster, disown, cancel);
                 break;
             case PlanStep.SetFinalizer finalizer:
                 await SetFinalizerAsync(cluster, finalizer, cancel);
@@ -240,7 +249,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     }
 
     private static bool IsOurs(DatabaseCluster cluster, V1ObjectMeta found) =>
-        found.Label(Names.ClusterLabel) == cluster.Metadata.Name || found.OwnerReferences?.Any(o => o.Uid == cluster.Metadata.Uid) == true;
+        found.Label(Names.ClusterLabel) == cluster.Metadata.Name || Owners.Include(found, cluster);
 
     private async Task DeleteAsync(DatabaseCluster cluster, PlanStep.Delete step, CancellationToken cancel)
     {
@@ -289,6 +298,30 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         catch (KubeApiException e) when (e.IsNotFound)
         {
             // Its successor is made with the annotation.
+        }
+    }
+
+    private async Task DisownAsync(DatabaseCluster cluster, PlanStep.Disown step, CancellationToken cancel)
+    {
+        // Read anew: an earlier step of the plan may have written the object, and the version guards its other owners.
+        if (await api.GetMetadataAsync(step.Type, step.Key, cancel) is { } found && Owners.Include(found, cluster))
+        {
+            var others = JsonNode.Parse(KubernetesJson.Serialize(found.OwnerReferences.Where(o => o.Uid != cluster.Metadata.Uid)));
+            await PatchAsync(cluster, step.Type, step.Key, new JsonObject { ["ownerReferences"] = others, ["resourceVersion"] = found.ResourceVersion }, step.Why, cancel);
+        }
+    }
+
+    private async Task PatchAsync(DatabaseCluster cluster, ResourceType type, ObjectKey key, JsonObject metadata, string why, CancellationToken cancel)
+    {
+        try
+        {
+            var written = await api.PatchMetadataAsync(type, key, metadata, cancel);
+            expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
+            Log.Step(log, ObjectKey.Of(cluster).ToString(), $"patched {type.Kind} {key.Name}: {why}");
+        }
+        catch (KubeApiException e) when (e.IsNotFound)
+        {
+            // Deleted since the plan was made.
         }
     }
 

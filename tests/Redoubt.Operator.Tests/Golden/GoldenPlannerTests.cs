@@ -84,6 +84,12 @@ public sealed class GoldenPlannerTests
                 case PlanStep.MarkPod m:
                     steps.Add($"mark Pod {m.Key.Name} with {string.Join(", ", m.Labels.Concat(m.Annotations).Select(p => $"{p.Key}={p.Value}"))}: {m.Why}");
                     break;
+                case PlanStep.Annotate a:
+                    steps.Add($"annotate {a.Type.Kind} {a.Key.Name} with {string.Join(", ", a.Annotations.Select(p => $"{p.Key}={p.Value}"))}: {a.Why}");
+                    break;
+                case PlanStep.Disown d:
+                    steps.Add($"disown {d.Type.Kind} {d.Key.Name}: {d.Why}");
+                    break;
                 case PlanStep.CheckPod c:
                     steps.Add($"check {Name(c.Pod)}");
                     break;

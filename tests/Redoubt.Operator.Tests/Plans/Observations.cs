@@ -1,0 +1,17 @@
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Tests.Golden;
+
+#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
+namespace Redoubt.Operator.Tests.Plans;
+#pragma warning restore CA1716
+
+/// <summary>The inputs of the golden cases, for tests that vary one.</summary>
+internal static class Observations
+{
+    private const string Suffix = ".input.yaml";
+    private static readonly string Folder = Repository.PathOf("tests", "Redoubt.Operator.Tests", "Golden", "Cases");
+
+    public static IEnumerable<ClusterSnapshot> All => Directory.GetFiles(Folder, "*" + Suffix).Select(f => GoldenCase.Read(f).Snapshot());
+
+    public static ClusterSnapshot Of(string name) => GoldenCase.Read(Path.Combine(Folder, name + Suffix)).Snapshot();
+}
