@@ -23,6 +23,9 @@ public static class Names
     /// <summary>Hash of the ConfigMap, on the compute pod: a change of a pod makes the kubelet renew its mounts at once.</summary>
     public const string ConfigHashAnnotation = "redoubt.dev/config-hash";
 
+    /// <summary>On a claim: the node of its last pod, where Kubernetes has not noted that one.</summary>
+    public const string NodeAnnotation = "redoubt.dev/node";
+
     /// <summary>How many compute pods before this one ended soon after their start, in a row.</summary>
     public const string AttemptAnnotation = "redoubt.dev/attempt";
 
@@ -142,6 +145,9 @@ public static class Names
     public static string RestoreObject(string cluster, int generation = 1) => OfVolume(cluster + "-restore", generation);
     public static string Membership(string cluster, int generation = 1) => OfVolume(cluster + "-membership", generation);
     public static string ServiceAccount(string cluster) => cluster;
+
+    /// <summary>An object's name as a label value, which may have 63 characters: a longer one is cut, and ends in a hash of the whole.</summary>
+    public static string LabelValue(string name) => name.Length <= 63 ? name : $"{name[..46]}_{Builders.PodParts.Hash(name)}";
 
     /// <summary>Labels of every object of a cluster.</summary>
     public static Dictionary<string, string> Labels(string cluster, string? role = null)
