@@ -53,7 +53,11 @@ priorityClassName: ""
 logFormat: json
 
 # Where traces go (OTLP), for example http://collector.monitoring:4317; none when empty.
+# The operator sends all of its traces. Database pods that start afterwards send one in a hundred; none is restarted for it.
 otlpEndpoint: ""
+
+# grpc (when empty) or http/protobuf.
+otlpProtocol: ""
 
 monitoring:
   # At most one of the two; both need the Prometheus operator.

@@ -185,7 +185,7 @@ public sealed class MonitoringTests(InstalledFixture installed)
         var jobs = new List<string>();
         foreach (var pod in (await database.PodsAsync()).Where(p => p.Status.Phase == "Running"))
         {
-            jobs.Add(Job(pod, $"namespace: e2e, cluster: {Cluster}, pod: {pod.Name()}"));
+            jobs.Add(Job(pod, $"namespace: e2e, cluster: kubernetes, redoubt_cluster: {Cluster}, pod: {pod.Name()}"));
         }
 
         foreach (var pod in (await installed.Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items)

@@ -6,7 +6,7 @@ kind: {{ if $namespaced }}Role{{ else }}ClusterRole{{ end }}
 metadata:
   name: {{ $name }}-clusters
   {{- if $namespaced }}
-  namespace: {{ .Values.watchNamespace }}
+  namespace: {{ toYaml .Values.watchNamespace }}
   {{- end }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
@@ -57,7 +57,7 @@ kind: {{ if $namespaced }}RoleBinding{{ else }}ClusterRoleBinding{{ end }}
 metadata:
   name: {{ $name }}-clusters
   {{- if $namespaced }}
-  namespace: {{ .Values.watchNamespace }}
+  namespace: {{ toYaml .Values.watchNamespace }}
   {{- end }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
@@ -68,7 +68,7 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "redoubt.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ toYaml .Release.Namespace }}
 ---
 # Zones come from nodes; whether volumes can be made and grow, from storage classes. Helm never upgrades a definition: the operator does.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -102,14 +102,14 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "redoubt.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ toYaml .Release.Namespace }}
 ---
 # Leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}-leader
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 rules:
@@ -125,7 +125,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}-leader
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 roleRef:
@@ -135,4 +135,4 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "redoubt.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ toYaml .Release.Namespace }}

@@ -23,7 +23,6 @@ spec:
       ports:
         - port: 8080
           protocol: TCP
-
 ---
 # Source: redoubt/templates/serviceaccount.yaml
 apiVersion: v1
@@ -39,7 +38,6 @@ metadata:
     helm.sh/chart: redoubt-0.1.0
   annotations:
     a: b
-
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: v1
@@ -64,26 +62,26 @@ data:
       "editable": true,
       "refresh": "30s",
       "time": {"from": "now-1h", "to": "now"},
-      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, cluster)", "refresh": 2, "sort": 1}]},
+      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, redoubt_cluster)", "refresh": 2, "sort": 1}]},
       "panels": [
-        {"id": 1, "title": "Commits are possible", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(redoubt_ready{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": ""}]},
-        {"id": 2, "title": "Sessions", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 6, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(pg_stat_activity_count{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": ""}]},
-        {"id": 3, "title": "max_connections", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(pg_settings_max_connections{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": ""}]},
-        {"id": 4, "title": "Size", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 18, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}))", "legendFormat": ""}]},
-        {"id": 5, "title": "Transactions a second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (datname) (rate(pg_stat_database_xact_commit{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} committed"}, {"refId": "B", "expr": "sum by (datname) (rate(pg_stat_database_xact_rollback{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} rolled back"}]},
-        {"id": 6, "title": "Sessions by state", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (state) (pg_stat_activity_count{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{state}}"}]},
-        {"id": 7, "title": "Found in shared buffers", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) / (sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) + sum(rate(pg_stat_database_blks_read{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "hits"}]},
-        {"id": 8, "title": "Locks", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (mode) (pg_locks_count{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{mode}}"}]},
-        {"id": 9, "title": "Oldest transaction", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_stat_activity_max_tx_duration{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
-        {"id": 10, "title": "Sizes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
-        {"id": 11, "title": "Transactions since the last freeze", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_xid_age{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
-        {"id": 12, "title": "Free for the cache of pages", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_cache_disk_free_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 13, "title": "How far replicas are behind", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_seconds{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 14, "title": "Log that replicas have not replayed", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 15, "title": "Sessions busy with the costliest statements", "description": "With pg_stat_statements in shared_preload_libraries and the extension in the database postgres. The text of one: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{datname}} {{queryid}}"}]},
-        {"id": 16, "title": "Mean time of the costliest statements", "description": "With pg_stat_statements in shared_preload_libraries and the extension in the database postgres. The text of one: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) / (sum by (datname, queryid) (rate(pg_stat_statements_calls_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) > 0))", "legendFormat": "{{datname}} {{queryid}}"}]},
-        {"id": 17, "title": "Dead rows by table", "description": "The ten tables with the most.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
-        {"id": 18, "title": "Share of dead rows by table", "description": "Bloat: autovacuum comes at a fifth. More for long: a transaction or a replication slot holds old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]}
+        {"id": 1, "title": "Commits are possible", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(redoubt_ready{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": ""}]},
+        {"id": 2, "title": "Sessions", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 6, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(pg_stat_activity_count{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": ""}]},
+        {"id": 3, "title": "max_connections", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(pg_settings_max_connections{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": ""}]},
+        {"id": 4, "title": "Size", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 18, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": ""}]},
+        {"id": 5, "title": "Transactions a second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (datname) (rate(pg_stat_database_xact_commit{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} committed"}, {"refId": "B", "expr": "sum by (datname) (rate(pg_stat_database_xact_rollback{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} rolled back"}]},
+        {"id": 6, "title": "Sessions by state", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (state) (pg_stat_activity_count{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{state}}"}]},
+        {"id": 7, "title": "Found in shared buffers", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) / (sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) + sum(rate(pg_stat_database_blks_read{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "hits"}]},
+        {"id": 8, "title": "Locks", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (mode) (pg_locks_count{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{mode}}"}]},
+        {"id": 9, "title": "Oldest transaction", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_stat_activity_max_tx_duration{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
+        {"id": 10, "title": "Sizes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
+        {"id": 11, "title": "Transactions since the last freeze", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_xid_age{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
+        {"id": 12, "title": "Free for the cache of pages", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_cache_disk_free_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 13, "title": "How far replicas are behind", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_seconds{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 14, "title": "Log that replicas have not replayed", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 15, "title": "Sessions busy with the costliest statements", "description": "With pg_stat_statements in shared_preload_libraries and the extension in the database postgres. The text of one: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{datname}} {{queryid}}"}]},
+        {"id": 16, "title": "Mean time of the costliest statements", "description": "With pg_stat_statements in shared_preload_libraries and the extension in the database postgres. The text of one: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) / (sum by (datname, queryid) (rate(pg_stat_statements_calls_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) > 0))", "legendFormat": "{{datname}} {{queryid}}"}]},
+        {"id": 17, "title": "Dead rows by table", "description": "The ten tables with the most.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
+        {"id": 18, "title": "Share of dead rows by table", "description": "Bloat: autovacuum comes at a fifth. More for long: a transaction or a replication slot holds old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]}
       ]
     }
 ---
@@ -110,16 +108,16 @@ data:
       "editable": true,
       "refresh": "30s",
       "time": {"from": "now-1h", "to": "now"},
-      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, cluster)", "refresh": 2, "sort": 1}]},
+      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, redoubt_cluster)", "refresh": 2, "sort": 1}]},
       "panels": [
-        {"id": 1, "title": "Stages, median", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.5, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
-        {"id": 2, "title": "Stages, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
-        {"id": 3, "title": "Commits that wait for a quorum", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_commits_waiting{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 4, "title": "The longest of these waits", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_quorum_wait_seconds{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 5, "title": "Segments behind the VDL", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_segment_lag_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{segment}}"}]},
-        {"id": 6, "title": "Log to all copies", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_log_bytes_sent{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "sent"}]},
-        {"id": 7, "title": "Acknowledgement by a copy, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_ack_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]},
-        {"id": 8, "title": "fdatasync of the log, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_fsync_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]}
+        {"id": 1, "title": "Stages, median", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.5, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
+        {"id": 2, "title": "Stages, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
+        {"id": 3, "title": "Commits that wait for a quorum", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_commits_waiting{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 4, "title": "The longest of these waits", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_quorum_wait_seconds{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 5, "title": "Segments behind the VDL", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_segment_lag_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{segment}}"}]},
+        {"id": 6, "title": "Log to all copies", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_log_bytes_sent{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "sent"}]},
+        {"id": 7, "title": "Acknowledgement by a copy, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_ack_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]},
+        {"id": 8, "title": "fdatasync of the log, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_fsync_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]}
       ]
     }
 ---
@@ -153,8 +151,8 @@ data:
         {"id": 3, "title": "Operators that lead", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 0, "w": 8, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(redoubt_operator_leader)", "legendFormat": ""}]},
         {"id": 4, "title": "Ready by cluster", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_cluster_ready", "legendFormat": "{{namespace}}/{{name}}"}]},
         {"id": 5, "title": "Segments that are not complete", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (namespace, name) (redoubt_cluster_segments{state!=\"complete\"})", "legendFormat": "{{namespace}}/{{name}}"}]},
-        {"id": 6, "title": "Commits a second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (namespace, cluster) (rate(pg_stat_database_xact_commit[$__rate_interval]))", "legendFormat": "{{namespace}}/{{cluster}}"}]},
-        {"id": 7, "title": "Fullest storage volume", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "1 - min by (namespace, cluster) (redoubt_storage_disk_free_bytes / redoubt_storage_disk_bytes)", "legendFormat": "{{namespace}}/{{cluster}}"}]},
+        {"id": 6, "title": "Commits a second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (namespace, redoubt_cluster) (rate(pg_stat_database_xact_commit[$__rate_interval]))", "legendFormat": "{{namespace}}/{{redoubt_cluster}}"}]},
+        {"id": 7, "title": "Fullest storage volume", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "1 - min by (namespace, redoubt_cluster) (redoubt_storage_disk_free_bytes / redoubt_storage_disk_bytes)", "legendFormat": "{{namespace}}/{{redoubt_cluster}}"}]},
         {"id": 8, "title": "Requests of the operator to the API server", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 20, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "reqps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (verb) (rate(redoubt_operator_api_requests_total[$__rate_interval]))", "legendFormat": "{{verb}}"}]},
         {"id": 9, "title": "Reconciliations, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 20, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le) (rate(redoubt_operator_reconcile_seconds_bucket[$__rate_interval])))", "legendFormat": "p99"}]}
       ]
@@ -183,21 +181,19 @@ data:
       "editable": true,
       "refresh": "30s",
       "time": {"from": "now-1h", "to": "now"},
-      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, cluster)", "refresh": 2, "sort": 1}]},
+      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, redoubt_cluster)", "refresh": 2, "sort": 1}]},
       "panels": [
-        {"id": 1, "title": "Free on the volumes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_storage_disk_free_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 2, "title": "Log files and pages", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_log_file_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} log"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_page_store_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} pages"}]},
-        {"id": 3, "title": "Log that is not applied yet", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_apply_lag_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
-        {"id": 4, "title": "Fetched from peers", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_gossip_bytes_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]},
-        {"id": 5, "title": "Copies being repaired", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_repairing{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
-        {"id": 6, "title": "Pages given to PostgreSQL", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_pages_served_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "pages"}]},
-        {"id": 7, "title": "Page requests in storage, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le) (rate(redoubt_storage_get_pages_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "p99"}]},
-        {"id": 8, "title": "Damage found", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_corruption_found_total{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} found"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_corruption_repaired_total{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} repaired"}]},
-        {"id": 9, "title": "Scrubbed", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_scrubbed_bytes_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]}
+        {"id": 1, "title": "Free on the volumes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_storage_disk_free_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 2, "title": "Log files and pages", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_log_file_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} log"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_page_store_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} pages"}]},
+        {"id": 3, "title": "Log that is not applied yet", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_apply_lag_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
+        {"id": 4, "title": "Fetched from peers", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_gossip_bytes_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]},
+        {"id": 5, "title": "Copies being repaired", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_repairing{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
+        {"id": 6, "title": "Pages given to PostgreSQL", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_pages_served_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "pages"}]},
+        {"id": 7, "title": "Page requests in storage, 99th percentile", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le) (rate(redoubt_storage_get_pages_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "p99"}]},
+        {"id": 8, "title": "Damage found", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_corruption_found_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} found"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_corruption_repaired_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} repaired"}]},
+        {"id": 9, "title": "Scrubbed", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_scrubbed_bytes_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]}
       ]
     }
-    
-
 ---
 # Source: redoubt/templates/rbac.yaml
 # Zones come from nodes; whether volumes can be made and grow, from storage classes. Helm never upgrades a definition: the operator does.
@@ -260,7 +256,6 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasesnapshots, snapshotschedules]
     verbs: [create, update, patch, delete, deletecollection]
-
 ---
 # Source: redoubt/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -305,7 +300,7 @@ rules:
     verbs: [patch]
   - apiGroups: [redoubt.dev]
     resources: [databasesnapshots]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
@@ -316,21 +311,20 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/finalizers]
     verbs: [update]
+  # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
+  # a cluster adopts what an earlier one of its name has left.
   - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
+    resources: [pods, persistentvolumeclaims, services, configmaps, secrets, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
-  - apiGroups: [""]
-    resources: [services, configmaps, secrets, serviceaccounts]
-    verbs: [get, list, watch, create, patch]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
@@ -401,7 +395,6 @@ subjects:
   - kind: ServiceAccount
     name: keeper
     namespace: redoubt-system
-
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: v1
@@ -552,7 +545,6 @@ spec:
             - matchExpressions:
               - key: h
                 operator: Exists
-
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -605,8 +597,8 @@ spec:
     - alert: RedoubtCommitsWait
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtCommitsWait.md
-        summary: Commits of {{ $labels.namespace }}/{{ $labels.cluster }} have been
-          waiting for a write quorum for {{ $value | humanizeDuration }}
+        summary: Commits of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster
+          }} have been waiting for a write quorum for {{ $value | humanizeDuration }}
       expr: redoubt_quorum_wait_seconds > 5
       for: 30s
       labels:
@@ -652,9 +644,9 @@ spec:
           | humanizeDuration }} to make log durable, five times as long as the others
           or more
       expr: |
-        sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
-        > on (namespace, cluster) group_left clamp_min(
-          5 * quantile by (namespace, cluster) (0.5, sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
+        sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
+        > on (namespace, cluster, redoubt_cluster) group_left clamp_min(
+          5 * quantile by (namespace, cluster, redoubt_cluster) (0.5, sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
           0.02)
       for: 15m
       labels:
@@ -662,8 +654,8 @@ spec:
     - alert: RedoubtReplicaLags
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtReplicaLags.md
-        summary: Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.cluster
-          }} shows the past of {{ $value | humanizeDuration }} ago
+        summary: Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} shows the past of {{ $value | humanizeDuration }} ago
       expr: redoubt_replica_lag_seconds > 10
       for: 2m
       labels:
@@ -672,17 +664,18 @@ spec:
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtConnectionsRunOut.md
         summary: '{{ $value | humanizePercentage }} of max_connections of {{ $labels.namespace
-          }}/{{ $labels.cluster }} are taken'
-      expr: sum by (namespace, cluster, pod) (pg_stat_activity_count) / on (namespace,
-        cluster, pod) pg_settings_max_connections > 0.85
+          }}/{{ or $labels.redoubt_cluster $labels.cluster }} are taken'
+      expr: sum by (namespace, cluster, redoubt_cluster, pod) (pg_stat_activity_count)
+        / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections
+        > 0.85
       for: 5m
       labels:
         severity: warning
     - alert: RedoubtTransactionIdsRunOut
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtTransactionIdsRunOut.md
-        summary: Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster
-          }} has not been frozen for {{ $value | humanize }} transactions
+        summary: Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} has not been frozen for {{ $value | humanize }} transactions
       expr: pg_database_xid_age > 1e9
       for: 10m
       labels:
@@ -691,8 +684,9 @@ spec:
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtLongTransaction.md
         summary: A transaction in {{ $labels.datname }} of {{ $labels.namespace }}/{{
-          $labels.cluster }} has been open for {{ $value | humanizeDuration }}
-      expr: max by (namespace, cluster, datname) (pg_stat_activity_max_tx_duration)
+          or $labels.redoubt_cluster $labels.cluster }} has been open for {{ $value
+          | humanizeDuration }}
+      expr: max by (namespace, cluster, redoubt_cluster, datname) (pg_stat_activity_max_tx_duration)
         > 3600
       for: 5m
       labels:
@@ -719,9 +713,10 @@ spec:
     - alert: RedoubtArchiveBehind
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtArchiveBehind.md
-        summary: What was committed in {{ $labels.namespace }}/{{ $labels.cluster }}
-          in the last {{ $value | humanizeDuration }} is not in its archive
-      expr: min by (namespace, cluster, group) (redoubt_storage_archive_lag_seconds)
+        summary: What was committed in {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} in the last {{ $value | humanizeDuration }} is not in its
+          archive
+      expr: min by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_lag_seconds)
         > 300
       for: 5m
       labels:
@@ -729,9 +724,9 @@ spec:
     - alert: RedoubtArchiveNotRestorable
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtArchiveNotRestorable.md
-        summary: The archive of {{ $labels.namespace }}/{{ $labels.cluster }} cannot
-          be relied on to restore its newest commits
-      expr: max by (namespace, cluster, group) (redoubt_storage_archive_restorable)
+        summary: The archive of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} cannot be relied on to restore its newest commits
+      expr: max by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_restorable)
         == 0
       for: 30m
       labels:
@@ -739,17 +734,18 @@ spec:
     - alert: RedoubtArchiveLosesObjects
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtArchiveLosesObjects.md
-        summary: The archive of {{ $labels.namespace }}/{{ $labels.cluster }} has lost
-          objects
-      expr: sum by (namespace, cluster) (increase(redoubt_storage_archive_losses_total[6h]))
+        summary: The archive of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} has lost objects
+      expr: sum by (namespace, cluster, redoubt_cluster) (increase(redoubt_storage_archive_losses_total[6h]))
         > 0
       labels:
         severity: warning
     - alert: RedoubtFollowBehind
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtFollowBehind.md
-        summary: '{{ $labels.namespace }}/{{ $labels.cluster }}, which follows an archive,
-          lacks the last {{ $value | humanizeDuration }} of it'
+        summary: '{{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster
+          }}, which follows an archive, lacks the last {{ $value | humanizeDuration
+          }} of it'
       expr: redoubt_follow_lag_seconds > 300
       for: 5m
       labels:
@@ -854,4 +850,3 @@ spec:
       tolerations:
         - key: g
           operator: Exists
-
