@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Runtime;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -37,7 +38,7 @@ internal static class DeletionPlan
         }
         else if (storagePods.Count > 0 || computePods.Count > 0)
         {
-            draft.Activities.Add($"Deleting: stopping storage ({storagePods.Count + computePods.Count} pods left)");
+            draft.Activities.Add($"Deleting: stopping storage ({Plural.Of(storagePods.Count + computePods.Count, "pod")} left)");
             foreach (var pod in storagePods)
             {
                 Remove(draft, pod);

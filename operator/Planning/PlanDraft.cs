@@ -104,6 +104,9 @@ public sealed class PlanDraft
     /// <summary>A compute has been ready on this volume. Opening is not enough: it comes before the import of a new database.</summary>
     public bool HasHadDatabase => HadDatabase(OldStatus);
 
+    /// <summary>The cluster is still being created: its compute opens the volume before it runs initdb.</summary>
+    public bool IsFirstStart => !HasHadDatabase && OldStatus.Conditions?.Any(c => c.Type == ConditionTypes.Ready && c.Status == "False" && c.Reason != "Recovering") == true;
+
     /// <inheritdoc cref="HasHadDatabase"/>
     public static bool HadDatabase(DatabaseClusterStatus? status) => status is { Epoch: > 0, LastGoodComputeImage: not null };
 
@@ -188,7 +191,15 @@ public sealed class PlanDraft
     /// <param name="value">The object.</param>
     /// <param name="why">The reason in words for the log.</param>
     /// <param name="told">Events to record once it is made.</param>
-    public void Create(IKubernetesObject<V1ObjectMeta> value, string why, params PlannedEvent[] told) => Steps.Add(new PlanStep.Create(value, why) { Told = told });
+    public void Create(IKubernetesObject<V1ObjectMeta> value, string why, params PlannedEvent[] told)
+    {
+        if (value is V1Pod pod)
+        {
+            Builders.UnhashedParts.AddTo(pod, Snapshot);
+        }
+
+        Steps.Add(new PlanStep.Create(value, why) { Told = told });
+    }
 
     /// <summary>Deletes this very pod unless that is under way.</summary>
     public void DeletePod(V1Pod pod, string why, params PlannedEvent[] told)

@@ -49,7 +49,7 @@ internal static class StatusPlan
         conditions.Set(ConditionTypes.Progressing, progressing, progressing ? "Reconciling" : hindrance is null ? "UpToDate" : "Hindered",
             progressing ? string.Join("; ", draft.Activities) : hindrance is null ? "The cluster is what its spec asks for" : hindrance.Message);
 
-        var degraded = draft.Problems.Count > 0 || (draft.WasOpened && !deleting && (bad.Count > 0 || !ready));
+        var degraded = draft.Problems.Count > 0 || (draft.WasOpened && !deleting && (bad.Count > 0 || (!ready && !draft.IsFirstStart)));
         conditions.Set(ConditionTypes.Degraded, degraded,
             !degraded ? "Sound" : draft.Problems.Count > 0 ? (hindrance ?? draft.Problems[0]).Reason : bad.Count > 0 ? "SegmentsIncomplete" : "NotReady",
             !degraded ? "Nothing is wrong"
@@ -217,7 +217,7 @@ internal static class StatusPlan
         }
 
         return draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
-            : draft.WasOpened ? ClusterPhases.Recovering
+            : draft.WasOpened && !draft.IsFirstStart ? ClusterPhases.Recovering
             : draft.Primary is not null ? ClusterPhases.Starting
             : $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";
     }
@@ -263,7 +263,7 @@ internal static class StatusPlan
     private static string ReasonNotReady(PlanDraft draft, bool deleting) =>
         deleting ? "Deleting"
         : Hindrance(draft) is { } hindrance ? hindrance.Reason
-        : draft.WasOpened ? "Recovering" : "Creating";
+        : draft.WasOpened && !draft.IsFirstStart ? "Recovering" : "Creating";
 
     private static string ZoneRemark(PlanDraft draft)
     {

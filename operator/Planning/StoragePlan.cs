@@ -81,7 +81,7 @@ internal static class StoragePlan
         }
         else if (copy.Claim.Metadata.DeletionTimestamp is null && !lost)
         {
-            draft.Apply(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)));
+            draft.Apply(RepairPlan.WithNode(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)), copy));
             return true;
         }
 
@@ -139,7 +139,7 @@ internal static class StoragePlan
         }
         else if (pod.Trouble() is { } found)
         {
-            draft.Problems.Add(new Problem(found.Reason, found.Message));
+            draft.Problems.Add(new Problem(found.Reason, found.Message + RepairPlan.BindingAdvice(draft, copy)));
         }
         else if (pod.Status?.Phase is null or "Pending")
         {
@@ -194,7 +194,7 @@ internal static class StoragePlan
         {
             draft.Problems.Add(new Problem(
                 "StorageClassMissing",
-                $"StorageClass {named} does not exist, so {unbound.Count} of {draft.Shape.Copies} volumes wait: make it, or make the cluster with one of "
+                $"StorageClass {named} does not exist, so {(draft.Shape.Copies == 1 ? "the volume waits" : $"{unbound.Count} of {draft.Shape.Copies} volumes wait")}: make it, or make the cluster with one of "
                 + (classes.Count == 0 ? "your own" : string.Join(", ", classes.Select(s => s.Metadata.Name).Order(StringComparer.Ordinal))),
                 Blocks: true));
         }

@@ -18,7 +18,8 @@ public static class ServiceBuilder
             Selector = Names.Selector(cluster.Metadata.Name, Names.Storage),
             Ports =
             [
-                new V1ServicePort { Name = "grpc", Port = Ports.StorageGrpc, TargetPort = "grpc", Protocol = "TCP" },
+                // A service mesh would go by the name; the port carries TLS and raw streams.
+                new V1ServicePort { Name = "grpc", Port = Ports.StorageGrpc, TargetPort = "grpc", Protocol = "TCP", AppProtocol = "tcp" },
                 new V1ServicePort { Name = "http", Port = Ports.StorageHttp, TargetPort = "http", Protocol = "TCP" },
             ],
         },
@@ -53,7 +54,7 @@ public static class ServiceBuilder
         {
             Type = "ClusterIP",
             Selector = selector,
-            Ports = [new V1ServicePort { Name = "postgres", Port = Ports.Postgres, TargetPort = "postgres", Protocol = "TCP" }],
+            Ports = [new V1ServicePort { Name = "postgres", Port = Ports.Postgres, TargetPort = "postgres", Protocol = "TCP", AppProtocol = "tcp" }],
         },
     };
 }

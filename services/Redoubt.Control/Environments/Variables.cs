@@ -61,6 +61,7 @@ public static class Variables
     public const string RolePasswordsDir = "REDOUBT_ROLE_PASSWORDS_DIR";
     public const string CacheSizeMb = "REDOUBT_CACHE_SIZE_MB";
     public const string DiskSizeFile = "REDOUBT_DISK_SIZE_FILE";
+    public const string DiskKeepFreePercent = "REDOUBT_DISK_KEEP_FREE_PERCENT";
     public const string VolumeMarkerFile = "REDOUBT_VOLUME_MARKER_FILE";
     public const string LeaseMs = "REDOUBT_LEASE_MS";
     public const string InitDbEncoding = "REDOUBT_INITDB_ENCODING";

@@ -77,7 +77,7 @@ internal sealed class GoldenCase
 
             if (description.VolumeNode is { } home)
             {
-                claim.Metadata.Annotations = new Dictionary<string, string> { ["volume.kubernetes.io/selected-node"] = home };
+                claim.Metadata.Annotations["volume.kubernetes.io/selected-node"] = home;
             }
 
             if (description.Volume != "none")

@@ -27,6 +27,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -49,6 +51,8 @@ objects:
       annotations:
         redoubt.dev/signer: 51341c6b3b2718f9
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -69,6 +73,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -89,6 +96,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -150,7 +160,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -310,11 +321,17 @@ objects:
         - port: http
           path: /metrics
           relabelings:
+            - targetLabel: redoubt_cluster
+              replacement: orders
             - targetLabel: cluster
               replacement: orders
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w1
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -355,7 +372,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -385,7 +403,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -415,7 +434,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -549,6 +569,8 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_DISK_KEEP_FREE_PERCENT
+              value: "20"
           image: redoubt-compute:1-pg17
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -575,6 +597,9 @@ objects:
               scheme: HTTP
             periodSeconds: 1
             timeoutSeconds: 3
+          resources:
+            requests:
+              ephemeral-storage: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

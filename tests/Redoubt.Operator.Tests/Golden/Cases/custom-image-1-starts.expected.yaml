@@ -27,6 +27,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -49,6 +51,8 @@ objects:
       annotations:
         redoubt.dev/signer: 069ff573b4f19e9f
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -69,6 +73,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -89,6 +96,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -150,7 +160,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -285,6 +296,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w1
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -401,6 +416,8 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_DISK_KEEP_FREE_PERCENT
+              value: "20"
           image: registry.example.com/postgres:17-vector
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -430,6 +447,7 @@ objects:
           resources:
             requests:
               memory: 1Gi
+              ephemeral-storage: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -615,7 +633,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -645,7 +664,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -675,7 +695,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
