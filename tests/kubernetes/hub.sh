@@ -66,6 +66,7 @@ controller_manager() {
   until api_server_is_ready && kubectl -n kube-system delete lease kube-controller-manager --ignore-not-found; do sleep 0.5; done
   exec kube-controller-manager --kubeconfig kube-controller-manager.conf --secure-port 0 --kube-api-qps 200 --kube-api-burst 400 \
     --leader-elect-lease-duration 35s --leader-elect-renew-deadline 30s --leader-elect-retry-period 4s \
+    --flex-volume-plugin-dir "$state/volume-plugins" \
     --use-service-account-credentials --service-account-private-key-file accounts.key --root-ca-file ca.crt "$@"
 }
 
