@@ -20,6 +20,9 @@ public sealed record ComputeOptions
     /// <summary>File that says the role where it may change while the process runs; null: it is told once.</summary>
     public string? RoleFile { get; init; }
 
+    /// <summary>Its number among the primaries of its cluster.</summary>
+    public PrimaryTurn Turn { get; init; } = new(file: null, cluster: null);
+
     /// <summary>A replica shows the volume as it was there and does not go on: an LSN or a time; null: it follows.</summary>
     public Moment? AsOf { get; init; }
 
@@ -144,6 +147,7 @@ public sealed record ComputeOptions
             Name = s.Optional(Variables.Name) ?? "compute",
             IsReplica = isReplica,
             RoleFile = roleFile,
+            Turn = new PrimaryTurn(s.ExistingFile(Variables.TurnFile), s.Optional(Variables.ClusterUid)),
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,
             FollowFile = followFile,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,

@@ -40,6 +40,8 @@ public static class Variables
     // Compute
     public const string Role = "REDOUBT_ROLE";
     public const string RoleFile = "REDOUBT_ROLE_FILE";
+    public const string TurnFile = "REDOUBT_TURN_FILE";
+    public const string ClusterUid = "REDOUBT_CLUSTER_UID";
     public const string AsOf = "REDOUBT_AS_OF";
     public const string CopyId = "REDOUBT_COPY_ID";
     public const string FollowFile = "REDOUBT_FOLLOW_FILE";

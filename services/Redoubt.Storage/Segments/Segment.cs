@@ -11,6 +11,7 @@ using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Witness;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -78,6 +79,7 @@ internal sealed partial class Segment : IDisposable
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             metrics.Of(group), disk, drills, logger)
         { Trust = trust, Takeover = takeover, Time = options.Time, Disk = new RealDisk(disk.Ballast) };
+        Silence = new WriterSilence(options.Time);
         _ledger = new SegmentLedger(_context, kick);
         _admission = new LogAdmission(disk, () => _ledger.Epoch);
         _ledger.Log.Admits = _admission.Admits;
@@ -108,6 +110,8 @@ internal sealed partial class Segment : IDisposable
     public int Group => _context.Group;
 
     public SegmentLog Log => _ledger.Log;
+
+    public WriterSilence Silence { get; }
 
     public DrillState Drills => _context.Drills;
 
@@ -142,6 +146,7 @@ internal sealed partial class Segment : IDisposable
     {
         var session = new AppendSession(epoch);
         _ledger.Enter(session, greeted);
+        Silence.Heard();
         return session;
     }
 
@@ -206,6 +211,7 @@ internal sealed partial class Segment : IDisposable
 
         await _joining.RequireAsync(cancellation).ConfigureAwait(false);
         var state = _ledger.Grant(request.Epoch, request.Writer, request.Generation);
+        Silence.Heard();
         ExpectWriter();
         return WithStore(state);
     }
