@@ -1,4 +1,5 @@
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Retention;
 
 namespace Redoubt.Operator.Planning;
@@ -55,13 +56,14 @@ public static class ClusterPlanner
             FollowPlan.Plan(draft);
         }
 
-        // A replica that becomes the primary still refuses to write until it says that it is.
-        draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, draft.IsPromoting || draft.IsFollowing ? null : draft.Primary));
+        draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, HandoverPlan.Writer(draft)));
+        ComputePlan.RemoveOld(draft);
         draft.Apply(ServiceBuilder.ReadOnly(draft.Cluster));
         draft.Apply(ServiceBuilder.Read(draft.Cluster));
         ReplicaPlan.Plan(draft);
         PodMetadataPlan.Plan(draft);
         RetentionPlan.Plan(draft);
+        NodeOpinionPlan.Check(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);
         return StatusPlan.Finish(draft);

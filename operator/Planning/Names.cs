@@ -48,8 +48,11 @@ public static class Names
     public const string SilenceAnnotation = "redoubt.dev/silences";
     public const string Finalizer = "redoubt.dev/cluster";
 
-    /// <summary>On a replica that became the primary: which number a new pod would have had in its place.</summary>
+    /// <summary>On a primary: its number; of a replica that became it, the number that a new pod would have had in its place.</summary>
     public const string TurnAnnotation = "redoubt.dev/turn";
+
+    /// <summary>On a replica that became the primary: when.</summary>
+    public const string PromotedAnnotation = "redoubt.dev/promoted-at";
 
     /// <summary>On a cluster, by its users: the pod that shall be the primary. A replica of that name takes over; any other name has no effect.</summary>
     public const string PrimaryAnnotation = "redoubt.dev/primary";

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol;
 
@@ -42,12 +43,15 @@ public sealed class PlanDraft
             .. Enumerable.Range(0, Shape.Copies).Select(i =>
             {
                 var name = Names.StoragePod(Name, i, StorageGeneration);
-                return new CopyState(i, name, zones[i], claims.GetValueOrDefault(name), pods.GetValueOrDefault(name), snapshot.Reports.GetValueOrDefault(name), lagging[$"storage-{i}"].ToHashSet());
+                return new CopyState(i, name, zones[i], claims.GetValueOrDefault(name), pods.GetValueOrDefault(name), snapshot.Reports.GetValueOrDefault(name), lagging[$"storage-{i}"].ToHashSet())
+                {
+                    IsReady = pods.TryGetValue(name, out var pod) && this.IsUp(pod),
+                };
             }),
         ];
         ComputePods =
         [
-            .. snapshot.Pods.Where(p => p.Role() == Names.Compute).OrderBy(p => Names.Turn(Name, p)),
+            .. snapshot.Pods.Where(p => p.Role() == Names.Compute).OrderBy(p => Names.Turn(Name, p)).ThenBy(p => p.Metadata.Name, StringComparer.Ordinal),
         ];
         Replicas = [.. snapshot.Pods.Where(p => p.Role() == Names.Replica).OrderBy(p => Names.ComputeGeneration(Name, p.Metadata.Name))];
 
@@ -178,7 +182,7 @@ public sealed class PlanDraft
     /// The state of a segment in the old status, while its ready pod has not been asked yet: an operator that has just started
     /// must not tell that everything is broken. Never used to decide about taking a pod away.
     /// </summary>
-    public string? Remembered(CopyState copy, int group) => copy is { IsReady: true, Report: null }
+    public string? Remembered(CopyState copy, int group) => copy is { Pod: { } pod, Report: null } && (copy.IsReady || this.IsInDoubt(pod))
         ? OldStatus.Segments?.FirstOrDefault(s => s.Name == copy.Name && s.Group == group)?.State : null;
 
     public ObjectKey Key(string name) => new(Cluster.Metadata.NamespaceProperty, name);
@@ -221,7 +225,7 @@ public sealed class PlanDraft
         }
     }
 
-    /// <summary>Why the node of a pod cannot run it any more; null when it can, or when nodes cannot be seen.</summary>
+    /// <summary>What Kubernetes has against the node of a pod, which may serve all the same; null when nothing, or when nodes cannot be seen.</summary>
     public string? NodeTrouble(V1Pod pod)
     {
         if (pod.Spec?.NodeName is not { Length: > 0 } name || nodeNames.Count == 0)
@@ -270,6 +274,9 @@ public sealed class PlanDraft
 
     /// <summary>Whether the server refused to make pods of a role when it was last asked.</summary>
     public bool IsRefused(string role) => Snapshot.Refusals.Any(r => r.Subject == Refusal.PodsOf(role));
+
+    /// <summary>Whether the server refused to delete a pod when it was last asked.</summary>
+    public bool IsDeletionRefused(V1Pod pod) => Snapshot.Refusals.Any(r => r.Subject == Refusal.DeletionOf(ResourceType.Pods, pod.Metadata.Name));
 
     public bool NodeIsGone(V1Pod pod) => pod.Spec?.NodeName is { Length: > 0 } name && NodeTrouble(pod) is not null && !nodes.ContainsKey(name);
 

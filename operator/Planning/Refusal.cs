@@ -8,6 +8,12 @@ namespace Redoubt.Operator.Planning;
 /// <param name="Error">The server's answer.</param>
 public sealed record Refusal(string Subject, int Times, KubeApiException Error)
 {
+    /// <summary>Subject of the label that makes a replica the primary.</summary>
+    public const string Promotion = "promotion";
+
+    /// <summary>Subject of the deletion of an object.</summary>
+    public static string DeletionOf(ResourceType type, string name) => $"deletion of {type.Kind} {name}";
+
     /// <summary>Subject of the creation of the pods of a role.</summary>
     public static string PodsOf(string role) => "Pod " + role;
 
@@ -18,13 +24,14 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     public bool IsAboutPods => Subject.StartsWith("Pod ", StringComparison.Ordinal);
 
     /// <summary>What no pod can be without.</summary>
-    private bool PodsNeedIt => (IsAboutPods && Subject != PodsOf(Names.Replica)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
+    private bool PodsNeedIt => Subject == Promotion || (IsAboutPods && Subject != PodsOf(Names.Replica)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
 
     /// <summary>Reason in one word and a sentence that says the way back.</summary>
     public Problem ToProblem()
     {
         var blocks = PodsNeedIt;
-        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not brought to the pods, because a new one would be refused: {Error.Message}" : Error.Message;
+        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not brought to the pods, because a new one would be refused: {Error.Message}"
+            : Subject == Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Error.IsNotFound && Subject.StartsWith(ResourceType.Certificates.Kind + " ", StringComparison.Ordinal)
                 ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef asks: install it, or remove issuerRef", blocks)

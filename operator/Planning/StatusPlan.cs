@@ -3,6 +3,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning;
 
@@ -16,7 +17,7 @@ internal static class StatusPlan
         var primaryPod = draft.ComputePods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
         var report = draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
         var deleting = draft.Cluster.Metadata.DeletionTimestamp is not null;
-        var ready = !deleting && primaryPod is not null && primaryPod.IsReady() && !draft.IsPromoting && (report?.State is null or ProcessStates.Ready);
+        var ready = !deleting && primaryPod is not null && draft.Serves(primaryPod) && !draft.IsPromoting && !HandoverPlan.IsPending(draft, primaryPod);
         var restart = RestartPlan.Tell(draft, report);
         var rejected = ParametersPlan.Rejected(draft, draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary));
         if (!deleting)
@@ -130,8 +131,8 @@ internal static class StatusPlan
     private static string State(PlanDraft draft, CopyState copy, int group, SegmentReport? segment) => copy switch
     {
         { Pod: null } => draft.WasOpened ? SegmentStates.Missing : SegmentStates.Starting,
-        { Report: { UnreachableSince: not null, Storage: not null } } when copy.Pod!.IsReady() => SegmentStates.Unreachable,
-        { IsReady: false } => segment?.State == SegmentStates.Failed ? SegmentStates.Failed : SegmentStates.Starting,
+        _ when draft.IsSilent(copy.Pod) && !draft.IsDown(copy.Pod) => SegmentStates.Unreachable,
+        { IsReady: false } => segment?.State == SegmentStates.Failed ? SegmentStates.Failed : draft.Remembered(copy, group) ?? SegmentStates.Starting,
         _ when segment is { State: SegmentStates.Complete } && copy.Lagging.Contains(segment.Group) => SegmentStates.Behind,
         _ => segment?.State ?? draft.Remembered(copy, group) ?? SegmentStates.Starting,
     };

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -122,7 +123,7 @@ internal static class StoragePlan
             return;
         }
 
-        if (draft.NodeIsGone(pod))
+        if (draft.NodeIsGone(pod) && (!pod.IsLiving() || draft.IsSilent(pod) || draft.IsDown(pod)))
         {
             // Nobody is left to confirm the end of the pod; a node that is gone from the API is gone for good.
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 0, draft.NodeTrouble(pod)!));
@@ -133,7 +134,7 @@ internal static class StoragePlan
                 pod, $"it has ended ({pod.Status?.Reason ?? pod.Status?.Phase})",
                 new PlannedEvent(true, "StoragePodEnded", $"{copy.Name} was ended by its node ({pod.Status?.Reason ?? pod.Status?.Phase}){(string.IsNullOrEmpty(pod.Status?.Message) ? "" : $": {pod.Status.Message}")}"));
         }
-        else if (draft.NodeTrouble(pod) is { } trouble)
+        else if (draft.NodeTrouble(pod) is { } trouble && (pod.Status?.Phase != "Running" || !pod.IsLiving() || draft.IsSilent(pod)))
         {
             draft.Problems.Add(new Problem("NodeLost", $"{copy.Name} cannot be reached: {trouble}"));
         }

@@ -13,7 +13,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>Does the steps of a plan, leaving out what is so already.</summary>
-public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, Repeats repeats, ILogger log)
+public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, AgentOrders orders, Repeats repeats, ILogger log)
 {
     /// <summary>Reason of a refusal that is our own: somebody else's object has a name that the cluster needs.</summary>
     public const string NameTaken = "NameTaken";
@@ -38,10 +38,23 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         var key = ObjectKey.Of(cluster);
         var events = new List<PlannedEvent>();
         var subjects = new HashSet<string>();
+        var isPreviousDone = true;
         foreach (var step in steps)
         {
+            if (step.IfPreviousDone is { } condition && condition != isPreviousDone)
+            {
+                continue;
+            }
+
+            if (step is PlanStep.Order order)
+            {
+                await orders.SendAsync(key, order, cancel);
+                continue;
+            }
+
             var (subject, wish) = Identity(cluster, step);
             subjects.Add(subject);
+            isPreviousDone &= step.IfPreviousDone is not null;
             if (refusals.Stands(key, subject, wish))
             {
                 continue;
@@ -52,6 +65,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 await DoAsync(cluster, step, events, cancel);
                 events.AddRange(step.Told);
                 refusals.Remove(key, subject);
+                isPreviousDone |= step.IfPreviousDone is null;
             }
             catch (KubeApiException e) when (!e.IsConflict && step is not PlanStep.SetFinalizer { Present: true })
             {
@@ -73,16 +87,19 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         var generation = cluster.Metadata.Generation?.ToString() ?? "";
         return step switch
         {
+            // What holds a time, a key or a number that is new with every plan is no new wish: it would be tried without a pause.
+            PlanStep.Apply { Object: V1Secret secret } => ($"Secret {secret.Metadata.Name}", generation),
             PlanStep.Apply { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation + PodParts.Hash(KubernetesJson.Serialize(o))),
             PlanStep.Create { Object: V1Pod pod } => (Refusal.PodsOf(pod.Role() ?? ""), generation),
             PlanStep.Create { Object: V1PersistentVolumeClaim } => ("PersistentVolumeClaim " + Names.Storage, generation),
             PlanStep.Create { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation),
-            PlanStep.Delete d => ($"deletion of {d.Type.Kind} {d.Key.Name}", d.Uid ?? generation),
+            PlanStep.Delete d => (Refusal.DeletionOf(d.Type, d.Key.Name), d.Uid ?? generation),
             PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
-            PlanStep.AnnotatePod a => ($"annotation of Pod {a.Key.Name}", string.Join(',', a.Annotations.Values)),
-            PlanStep.MarkPod m => ($"labels of Pod {m.Key.Name}", string.Join(',', m.Labels.Values.Concat(m.Annotations.Values))),
             PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
             PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
+            PlanStep.AnnotatePod a => ($"{string.Join(", ", a.Annotations.Keys)} of Pod {a.Key.Name}", generation),
+            PlanStep.MarkPod m when m.Labels.ContainsKey(Names.RoleLabel) => (Refusal.Promotion, generation),
+            PlanStep.MarkPod m => ($"{string.Join(", ", m.Labels.Keys.Concat(m.Annotations.Keys))} of Pod {m.Key.Name}", generation),
             _ => ("finalizer", generation),
         };
     }

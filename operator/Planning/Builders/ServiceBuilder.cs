@@ -32,7 +32,11 @@ public static class ServiceBuilder
     {
         var selector = Names.Selector(cluster.Metadata.Name, Names.Compute);
         selector[Names.PodLabel] = computePod ?? "none";
-        return Postgres(cluster, Names.ReadWriteService(cluster.Metadata.Name), selector);
+        var service = Postgres(cluster, Names.ReadWriteService(cluster.Metadata.Name), selector);
+
+        // The operator chooses the one pod. Its readiness would only add the kubelet's delay and the node controller's guesses.
+        service.Spec.PublishNotReadyAddresses = true;
+        return service;
     }
 
     /// <summary>Leads to replicas, without those that lag far behind.</summary>

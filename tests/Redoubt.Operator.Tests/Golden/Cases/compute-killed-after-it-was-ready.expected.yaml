@@ -454,6 +454,7 @@ objects:
     metadata:
       annotations:
         redoubt.dev/spec-hash: 3ceeef6e902dbb4f
+        redoubt.dev/turn: "2"
         redoubt.dev/attempt: "0"
         redoubt.dev/silences: "0"
         redoubt.dev/config-hash: b5e148f5950347d2
@@ -550,6 +551,10 @@ objects:
               value: /etc/redoubt/postgres/cache-size
             - name: REDOUBT_VOLUME_EXISTS
               value: "1"
+            - name: REDOUBT_TURN_FILE
+              value: /etc/redoubt/pod/turn
+            - name: REDOUBT_CLUSTER_UID
+              value: 11111111-2222-3333-4444-555555555555
             - name: REDOUBT_DISK_KEEP_FREE_PERCENT
               value: "20"
           image: redoubt-compute:1-pg17
@@ -709,6 +714,10 @@ objects:
                   apiVersion: v1
                   fieldPath: metadata.labels['redoubt.dev/role']
                 path: role
+              - fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['redoubt.dev/turn']
+                path: turn
           name: pod
         - emptyDir:
             sizeLimit: 1Gi
@@ -742,6 +751,7 @@ objects:
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: demo
         redoubt.dev/role: compute

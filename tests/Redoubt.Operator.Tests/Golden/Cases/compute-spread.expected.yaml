@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod orders-compute-2: the spec asks for 1 replicas'
+  - 'create Pod orders-compute-2: the spec asks for 1 replica'
 objects:
   - apiVersion: v1
     automountServiceAccountToken: false
@@ -377,6 +377,7 @@ objects:
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: orders
         redoubt.dev/role: compute
@@ -569,6 +570,10 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_TURN_FILE
+              value: /etc/redoubt/pod/turn
+            - name: REDOUBT_CLUSTER_UID
+              value: 11111111-2222-3333-4444-555555555555
             - name: REDOUBT_DISK_KEEP_FREE_PERCENT
               value: "20"
           image: redoubt-compute:1-pg17
@@ -728,6 +733,10 @@ objects:
                   apiVersion: v1
                   fieldPath: metadata.labels['redoubt.dev/role']
                 path: role
+              - fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['redoubt.dev/turn']
+                path: turn
           name: pod
         - emptyDir:
             sizeLimit: 1Gi

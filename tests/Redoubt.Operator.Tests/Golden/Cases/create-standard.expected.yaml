@@ -1639,6 +1639,7 @@ objects:
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: orders
         redoubt.dev/role: compute

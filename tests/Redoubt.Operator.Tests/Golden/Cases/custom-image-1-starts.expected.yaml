@@ -324,6 +324,7 @@ objects:
     metadata:
       annotations:
         redoubt.dev/spec-hash: d1e4469346378c42
+        redoubt.dev/turn: "1"
         redoubt.dev/attempt: "0"
         redoubt.dev/silences: "0"
         redoubt.dev/config-hash: b5e148f5950347d2
@@ -416,6 +417,10 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_TURN_FILE
+              value: /etc/redoubt/pod/turn
+            - name: REDOUBT_CLUSTER_UID
+              value: 11111111-2222-3333-4444-555555555555
             - name: REDOUBT_DISK_KEEP_FREE_PERCENT
               value: "20"
           image: registry.example.com/postgres:17-vector
@@ -603,6 +608,10 @@ objects:
                   apiVersion: v1
                   fieldPath: metadata.labels['redoubt.dev/role']
                 path: role
+              - fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['redoubt.dev/turn']
+                path: turn
           name: pod
         - emptyDir:
             sizeLimit: 1Gi
@@ -638,6 +647,7 @@ objects:
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: demo
         redoubt.dev/role: compute
