@@ -204,7 +204,7 @@ internal static class ComputePlan
         {
             draft.Problems.Add(new Problem(trouble.Reason, trouble.Message, Blocks: true));
         }
-        else if (draft.IsDown(current) && current.Status?.Phase == "Running" && draft.Activities.Count == 0)
+        else if (draft.IsDown(current) && draft.ReportOf(current) is not { IsReachable: false, Compute: not null } && current.Status?.Phase == "Running" && draft.Activities.Count == 0)
         {
             CheckSlowStart(draft, current);
         }

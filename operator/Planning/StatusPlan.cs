@@ -147,7 +147,9 @@ internal static class StatusPlan
         if (!ready && draft.Primary is not null)
         {
             var detail = string.IsNullOrEmpty(report?.Message) ? report?.State : report.Message;
-            draft.Activities.Add(draft.IsPromoting ? $"The replica {draft.Primary} becomes the primary" : $"Starting PostgreSQL in {draft.Primary}" + (string.IsNullOrEmpty(detail) ? "" : $" ({detail})"));
+            var isSilent = draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.IsSilent(p));
+            draft.Activities.Add(isSilent ? $"Waiting for {draft.Primary}, which does not answer"
+                : draft.IsPromoting ? $"The replica {draft.Primary} becomes the primary" : $"Starting PostgreSQL in {draft.Primary}" + (string.IsNullOrEmpty(detail) ? "" : $" ({detail})"));
         }
 
         if (ready && complete < all)
@@ -248,7 +250,7 @@ internal static class StatusPlan
                 : "Ready";
         }
 
-        if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().FirstOrDefault() is { Count: var count } lacking && lacking != default)
+        if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().ToList() is [{ Count: var count }, ..])
         {
             return $"Unavailable: {count} of the {draft.Shape.WriteQuorum} storage segments that a commit needs";
         }

@@ -9,9 +9,12 @@ namespace Redoubt.Compute.Http;
 /// <summary>Takes the operator's orders (<see cref="AgentOrder"/>), and answers each with the status after it.</summary>
 public static class OrderEndpoints
 {
+    /// <summary>Most preparations are over by then, and the operator need not poll for their end.</summary>
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromMilliseconds(250);
+
     public static void MapOrders(this IEndpointRouteBuilder routes, ComputeOptions options, AgentStatus status, AgentMetrics metrics)
     {
-        routes.MapPost("/orders/{action}", (HttpRequest request) =>
+        routes.MapPost("/orders/{action}", async (HttpRequest request) =>
         {
             if (request.RouteValues["action"] is not (string action and (AgentOrder.Prepare or AgentOrder.Promote))
                 || !long.TryParse(request.Query["turn"], NumberStyles.None, CultureInfo.InvariantCulture, out long turn))
@@ -29,9 +32,9 @@ public static class OrderEndpoints
                 options.Turn.Take(turn);
                 replica.Promote(options.Port);
             }
-            else
+            else if (status.Agent is { } preparing)
             {
-                status.Agent?.Prepare();
+                await preparing.PrepareAsync().WaitAsync(AnswerWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             return Results.Json(StatusEndpoints.Document(options.Name, status, metrics), StatusJson.Compute);

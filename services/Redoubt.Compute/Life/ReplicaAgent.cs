@@ -74,8 +74,8 @@ public sealed class ReplicaAgent(
         _ = _promoted.CancelAsync();
     }
 
-    /// <summary>Begins to write the dirty pages that a promotion would have to write while clients wait.</summary>
-    public void Prepare()
+    /// <summary>Writes the dirty pages that a promotion would have to write while clients wait.</summary>
+    public Task PrepareAsync()
     {
         lock (_gate)
         {
@@ -87,6 +87,8 @@ public sealed class ReplicaAgent(
                     Volatile.Write(ref _preparedUntil, Environment.TickCount64 + PreparedForMs);
                 });
             }
+
+            return _preparing;
         }
     }
 

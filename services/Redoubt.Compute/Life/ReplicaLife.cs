@@ -28,7 +28,7 @@ internal sealed class ReplicaLife(
 {
     private const int AskAgainMs = 500;
 
-    /// <summary>So little WAL since the last checkpoint has made too few pages dirty to ask the primary for another.</summary>
+    /// <summary>So little WAL since the start or the last checkpoint has made too few pages dirty to ask the primary for another.</summary>
     private const ulong LittleLog = 1 << 20;
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan CheckpointPause = TimeSpan.FromMilliseconds(20);
@@ -226,7 +226,7 @@ internal sealed class ReplicaLife(
     /// <exception cref="OperationCanceledException">That took too long; the promotion then has more to write.</exception>
     public async Task WritePagesAsync(CancellationToken stop)
     {
-        if (_checkpoints is not { } checkpoints)
+        if (_checkpoints is not { } checkpoints || _volume.Vdl < _control!.Lsn.Value + LittleLog)
         {
             return;
         }
