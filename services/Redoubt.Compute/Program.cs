@@ -131,6 +131,12 @@ catch (Exception e)
     exitStatus = 1;
 }
 
+if (options.RoleFile is not null && !status.IsReplica && exitStatus is 0 or 3)
+{
+    // kube-proxy may lead clients here for another second. While the pod exists they are refused at once; after it they wait for their timeout.
+    await Task.Delay(TimeSpan.FromSeconds(1));
+}
+
 await app.StopAsync(new CancellationTokenSource(TimeSpan.FromSeconds(1)).Token);
 return exitStatus;
 
