@@ -64,7 +64,8 @@ internal static class ReplicaPlan
         var able = Living(draft).FindAll(p => CanTakeOver(draft, p));
 
         // The choice must not move with the replicas' LSNs once one of them prepares for a switchover.
-        var chosen = able.Find(p => IsAsked(draft, p)) ?? able.Find(p => Report(draft, p)?.Compute?.Promotion is not null && !IsOutdated(draft, p));
+        var chosen = able.Find(p => HasTakenOver(draft, p)) ?? able.Find(p => IsAsked(draft, p))
+            ?? able.Find(p => Report(draft, p)?.Compute?.Promotion is not null && !IsOutdated(draft, p));
         return ReplicaChoice.ForPromotion(able, p => new ReplicaCandidate(
             Report(draft, p)?.Compute, p == chosen, IsOutdated(draft, p), draft.IsCordoned(p) || draft.NodeTrouble(p) is not null || draft.IsSilent(p)));
     }
@@ -103,10 +104,15 @@ internal static class ReplicaPlan
     private static bool CanTakeOver(PlanDraft draft, V1Pod pod) => !draft.IsFollowing && Report(draft, pod) switch
     {
         null => pod.IsReady() && draft.NodeTrouble(pod) is null,
+        _ when HasTakenOver(draft, pod) => true,
         { Compute: not { State: ProcessStates.Ready, Role: ProcessRoles.Replica } } => false,
         { IsReachable: true } r => draft.NodeTrouble(pod) is null || r.Compute.OrderNonce is not null,
         var r => pod.IsReady() && draft.NodeTrouble(pod) is null && draft.Snapshot.Now - r.UnreachableSince < Witness.Suspicion,
     };
+
+    /// <summary>Its agent is ahead of the label that this operator sees, whose cache is stale then: any other successor would fence it.</summary>
+    private static bool HasTakenOver(PlanDraft draft, V1Pod pod) =>
+        Report(draft, pod) is { IsReachable: true, Compute: { Role: ProcessRoles.Primary } or { Promotion: PromotionStates.Promoting } };
 
     /// <summary>Kubernetes has given up its node, and it never ran there or has fallen silent while storage answers.</summary>
     private static bool IsLost(PlanDraft draft, V1Pod pod) =>

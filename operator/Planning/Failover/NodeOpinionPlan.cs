@@ -1,6 +1,6 @@
 namespace Redoubt.Operator.Planning.Failover;
 
-/// <summary>Tells when Kubernetes has given up nodes whose pods still serve. It evicts those pods in the end; the operator does not.</summary>
+/// <summary>Tells when Kubernetes has given up nodes whose pods still serve.</summary>
 internal static class NodeOpinionPlan
 {
     public static void Check(PlanDraft draft)

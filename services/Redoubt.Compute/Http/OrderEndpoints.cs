@@ -19,12 +19,14 @@ public static class OrderEndpoints
             if (request.RouteValues["action"] is not (string action and (AgentOrder.Prepare or AgentOrder.Promote))
                 || !long.TryParse(request.Query["turn"], NumberStyles.None, CultureInfo.InvariantCulture, out long turn))
             {
-                return Results.Text("write /orders/prepare?turn=0 or /orders/promote?turn=N\n", statusCode: StatusCodes.Status400BadRequest);
+                return Results.Text(
+                    "write /orders/prepare?turn=0 or /orders/promote?turn=N\n", statusCode: StatusCodes.Status400BadRequest);
             }
 
             if (!IsSigned(new AgentOrder(action, turn), request.Headers[AgentOrder.SignatureHeader].ToString(), options, status))
             {
-                return Results.Text("the order is not signed by a CA that this process trusts\n", statusCode: StatusCodes.Status403Forbidden);
+                return Results.Text(
+                    "the order is not signed by a CA that this process trusts\n", statusCode: StatusCodes.Status403Forbidden);
             }
 
             if (status.Agent is { } replica && action == AgentOrder.Promote)
