@@ -58,7 +58,7 @@ status:
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods; PostgreSQL in demo-compute-1 has not become ready for a long time: ready: see kubectl logs demo-compute-1'
+      message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
       observedGeneration: 1
       reason: NodeStarved
       status: "True"

@@ -22,11 +22,11 @@ upkeep:
 events: []
 status:
   phase: 'Unavailable: quorum'
-  message: Starting PostgreSQL in demo-compute-1 (ready)
+  message: 'Unavailable: 0 of the 4 storage segments that a commit needs'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Starting PostgreSQL in demo-compute-1 (ready)
+      message: 'Unavailable: 0 of the 4 storage segments that a commit needs'
       observedGeneration: 1
       reason: Recovering
       status: "False"
@@ -50,7 +50,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Starting PostgreSQL in demo-compute-1 (ready)
+      message: Waiting for demo-compute-1, which does not answer
       observedGeneration: 1
       reason: Reconciling
       status: "True"
