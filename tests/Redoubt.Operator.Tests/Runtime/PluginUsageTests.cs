@@ -48,6 +48,7 @@ public sealed class PluginUsageTests
     }
 
     [Fact]
+    [Full]
     public async Task A_server_that_refuses_or_is_gone_gets_one_sentence()
     {
         using var plugin = await PluginRunner.OfAsync(null);
