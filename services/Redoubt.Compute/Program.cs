@@ -59,8 +59,9 @@ builder.Logging.AddFilter(Server, LogLevel.Trace);
 builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
 if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT")))
 {
+    builder.Configuration.AddOpenTelemetryVariables();
     builder.Services.AddOpenTelemetry()
-        .ConfigureResource(r => r.AddService("redoubt-compute", serviceInstanceId: options.Name))
+        .ConfigureResource(r => r.AddService("redoubt-compute", serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
         .WithTracing(t => t.AddSource(Tracing.SourceName).AddOtlpExporter());
 }
 

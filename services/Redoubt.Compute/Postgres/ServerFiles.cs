@@ -133,7 +133,7 @@ public sealed class ServerFiles
         _inUse.Write(Encoding.UTF8.GetBytes(_options.DataDir));
         _inUse.Flush();
         NativeFile.CreateZeroed(Locks, LockSlots * 64, _account);
-        Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile);
+        Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile, _options.DiskKeepFreePercent);
         NativeFile.CreateZeroed(CachePage, Cache.CachePage.LengthFor(Budget.Size), _account);
         long length = Cache.ChangedPages.LengthFor(Budget.Size);
         NativeFile.CreateZeroed(ChangedPages, length, _account);
