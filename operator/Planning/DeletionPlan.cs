@@ -55,7 +55,7 @@ internal static class DeletionPlan
         else if (!RetentionPlan.Settle(draft))
         {
             draft.Activities.Add(draft.Spec.DeletionPolicy == "Delete" ? "Deleting: deleting Secrets" : "Deleting: releasing the Secrets that are retained");
-            draft.Problems.AddRange(draft.Snapshot.Refusals.Where(r => r.IsTold).Select(r => r.ToProblem()));
+            draft.Problems.AddRange(draft.Snapshot.Refusals.Where(r => r.IsTold).Select(r => r.ToProblem(draft.Spec)));
         }
         else
         {

@@ -108,8 +108,9 @@ public sealed class PlanDraft
     /// <summary>A compute has been ready on this volume. Opening is not enough: it comes before the import of a new database.</summary>
     public bool HasHadDatabase => HadDatabase(OldStatus);
 
-    /// <summary>The cluster is still being created: its compute opens the volume before it runs initdb.</summary>
-    public bool IsFirstStart => !HasHadDatabase && OldStatus.Conditions?.Any(c => c.Type == ConditionTypes.Ready && c.Status == "False" && c.Reason != "Recovering") == true;
+    /// <summary>The cluster is still being created: its compute opens the volume before it runs initdb, and its pod is ready before its report says so.</summary>
+    public bool IsFirstStart => OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.Ready) is { Status: "False", Reason: var reason }
+        && (reason == "Creating" || (!HasHadDatabase && reason != "Recovering"));
 
     /// <inheritdoc cref="HasHadDatabase"/>
     public static bool HadDatabase(DatabaseClusterStatus? status) => status is { Epoch: > 0, LastGoodComputeImage: not null };

@@ -1,3 +1,5 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -27,7 +29,7 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     private bool PodsNeedIt => Subject == Promotion || (IsAboutPods && Subject != PodsOf(Names.Replica)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
 
     /// <summary>Reason in one word and a sentence that says the way back.</summary>
-    public Problem ToProblem()
+    public Problem ToProblem(DatabaseClusterSpec spec)
     {
         var blocks = PodsNeedIt;
         var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not brought to the pods, because a new one would be refused: {Error.Message}"
@@ -40,8 +42,8 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
                 ? new Problem("NamespaceTerminating", "The namespace is being deleted, so nothing new can be made in it", blocks)
             : Says("exceeded quota") || Says("failed quota")
                 ? new Problem("QuotaExceeded", $"{message}: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources", blocks)
-            : Says("must be less than or equal to") && Says(".resources.requests")
-                ? new Problem("LimitRange", $"{message}: where the spec sets no such limit, it is the default of the namespace's LimitRange (kubectl describe limitrange); "
+            : Says("must be less than or equal to") && Says(".resources.requests") && !RequestsMoreThanItsLimit(spec)
+                ? new Problem("LimitRange", $"{message}: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); "
                     + "write a limit of at least the request into spec.compute.resources and spec.storage.resources", blocks)
             : Says(" usage per ") || Says(" ratio per ")
                 ? new Problem("LimitRange", $"{message}: write requests and limits inside the namespace's LimitRange into spec.compute.resources and spec.storage.resources, or a spec.storage.size inside it", blocks)
@@ -53,4 +55,10 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
             : Error.IsPermanent || Error.IsNotFound ? new Problem("ApplyFailed", message, blocks)
             : new Problem("ServerError", $"The API server answers with an error: {message}", blocks);
     }
+
+    /// <summary>Whether the spec itself has a request above its limit, for which the server has the same words as for a limit that a LimitRange adds.</summary>
+    private static bool RequestsMoreThanItsLimit(DatabaseClusterSpec spec) =>
+        new[] { spec.Compute.PodTemplate, spec.Storage.PodTemplate }.SelectMany(t => (t?.Containers ?? []).Concat(t?.InitContainers ?? [])).Select(c => (V1ResourceRequirements?)c.Resources)
+            .Concat([Builders.PodParts.Resources(spec.Compute.Resources), Builders.PodParts.Resources(spec.Storage.Resources)])
+            .Any(r => r?.Requests?.Any(request => r.Limits?.TryGetValue(request.Key, out var limit) == true && limit.ToDecimal() < request.Value.ToDecimal()) == true);
 }

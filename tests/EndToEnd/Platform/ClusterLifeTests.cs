@@ -32,7 +32,8 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
         await shop.IsWholeAsync();
 
         string[] forward = ["--kubeconfig", Target.Kubeconfig, "-n", shop.Namespace, "port-forward", "service/shop-rw", ":5432"];
-        using var kubectl = Process.Start(new ProcessStartInfo(await Tool.KubectlAsync(), forward) { RedirectStandardOutput = true })!;
+        using var kubectl = Process.Start(
+            new ProcessStartInfo(await Tool.KubectlAsync(), forward) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         try
         {
             string port = Regex.Match(await kubectl.StandardOutput.ReadLineAsync() ?? "", ":([0-9]+) ->").Groups[1].Value;
