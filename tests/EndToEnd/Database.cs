@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
 using Npgsql;
@@ -72,8 +73,9 @@ public sealed class Database(Target target, string ns, string name)
     {
         var cluster = await ReadAsync();
         bool Is(string type) => cluster["status"]?["conditions"]?.AsArray().Any(c => (string?)c!["type"] == type && (string?)c["status"] == "True" && c["observedGeneration"]?.ToString() == cluster["metadata"]!["generation"]!.ToString()) == true;
-        var serving = (await PodsAsync("storage")).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
-        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum") && cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!));
+        var serving = (await PodsAsync()).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
+        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum") && cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!))
+            && serving.Contains((string?)cluster["status"]!["primary"] ?? "");
     }, limit ?? TimeSpan.FromMinutes(3), async () => $"{name} is Ready and whole; now:\n{await StoryAsync()}");
 
     /// <summary>A connection as the application's user, with what the Secret says, encrypted and to a server of the cluster's authority.</summary>
@@ -125,6 +127,10 @@ public sealed class Database(Target target, string ns, string name)
         await using var command = new NpgsqlCommand(sql, connection);
         return await command.ExecuteScalarAsync();
     }
+
+    /// <summary>Waits until <c>kubectl describe</c> shows what matches: events are written after the status.</summary>
+    public Task IsDescribedAsync(string pattern) => Wait.UntilAsync(
+        async () => Regex.IsMatch(await target.KubectlAsync(null, "-n", ns, "describe", "dbc", name), pattern), TimeSpan.FromMinutes(1), async () => $"described as {pattern}; now:\n{await StoryAsync()}");
 
     /// <summary>Deletes its namespace, and does not wait for that.</summary>
     public Task DeleteNamespaceAsync() => target.Client.DeleteNamespaceAsync(ns);

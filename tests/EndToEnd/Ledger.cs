@@ -69,11 +69,10 @@ internal sealed class Ledger : IAsyncDisposable
         var at = _clock.Elapsed;
         await breakIt();
         // Answers on their way when it broke are not the next commit: it is the first after the longest gap since.
-        await Wait.UntilAsync(() =>
-        {
-            var since = _acknowledged.Where(a => a.At > at).Select(a => a.At).ToList();
-            return Task.FromResult(since.Count > 20 && since[^1] - at > TimeSpan.FromMilliseconds(300) && Gap(since, at).Length > TimeSpan.FromMilliseconds(200));
-        }, limit, async () => $"commits go on; now:\n{await _database.StoryAsync()}");
+        await AdvancesAsync(limit);
+        await Wait.UntilAsync(
+            () => Task.FromResult(Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at).Length > TimeSpan.FromMilliseconds(200)),
+            limit, async () => $"commits stop and go on; now:\n{await _database.StoryAsync()}");
         var gap = Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at);
         return gap.End - at;
     }

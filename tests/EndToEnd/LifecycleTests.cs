@@ -41,13 +41,12 @@ public sealed class LifecycleTests(InstalledFixture installed)
         Assert.Matches(@"NAME +STATUS +SEGMENTS +REPLICAS +EPOCH +AGE +PRIMARY +MESSAGE\ndemo +Ready +1/1 +0/0 +\d+ +\S+ +demo-compute-1 +Ready", line);
         var story = await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", "demo");
         Assert.Contains("Write Quorum", story.Replace("WriteQuorum", "Write Quorum"));
-        Assert.Matches(@"Normal +Ready ", story);
+        await database.IsDescribedAsync("Normal +Ready ");
 
         var compute = (await database.PodsAsync("compute")).Single().Name();
         await Target.Client.DeleteNamespacedPodAsync(compute, database.Namespace);
-        await Wait.UntilAsync(async () => (await database.ConditionAsync("Ready")).Status == "False", TimeSpan.FromSeconds(60), database.StoryAsync);
+        await database.IsDescribedAsync("Warning +NotReady ");
         await database.IsWholeAsync();
-        Assert.Matches(@"Warning +NotReady ", await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", "demo"));
         Assert.Equal(10000L, await database.SqlAsync("select count(*) from t where h = md5(i::text)"));
 
         steady.Dispose();
@@ -124,8 +123,8 @@ public sealed class LifecycleTests(InstalledFixture installed)
         await Wait.UntilAsync(async () => await database.ConditionAsync("Degraded") is { Status: "True" } c && (c.Message?.Contains(culprit) == true || name == "nozone"),
             TimeSpan.FromMinutes(2), database.StoryAsync);
         var condition = await database.ConditionAsync("Degraded");
-        await Wait.UntilAsync(async () => (await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", name)).Contains($"Warning  {condition.Reason}"),
-            TimeSpan.FromMinutes(1), database.StoryAsync);
+        await database.IsDescribedAsync($"Warning +{condition.Reason}");
+        steady.Dispose();
         await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", name);
         await Wait.UntilAsync(async () => await RemainsAsync(name) == "", TimeSpan.FromMinutes(2), async () => $"left of {name}: {await RemainsAsync(name)}");
     }

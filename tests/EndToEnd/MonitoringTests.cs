@@ -83,6 +83,8 @@ public sealed class MonitoringTests(InstalledFixture installed)
         var database = await installed.StandardAsync();
         const string Statement = "select 1 /\n\t0 -- two lines";
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => database.SqlAsync(Statement));
+        var primary = (string)(await database.ReadAsync())["status"]!["primary"]!;
+        await Wait.UntilAsync(async () => (await Target.LogAsync(database.Namespace, primary)).Contains("two lines"), TimeSpan.FromMinutes(1), database.StoryAsync);
         using var steady = await Target.KeepOperatorAsync();
         await Target.OperatorIsReadyAsync();
         var pods = (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running").ToList();

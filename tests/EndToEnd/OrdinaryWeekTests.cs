@@ -71,6 +71,7 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     {
         var ns = (await NewNamespaceAsync("uid")).Namespace;
         var image = (await (await installed.StandardAsync()).PodsAsync("compute"))[0].Spec.Containers[0].Image;
+        await Wait.UntilAsync(async () => await Target.Client.ReadNamespacedServiceAccountAsync("default", ns) is not null, TimeSpan.FromMinutes(1), () => Task.FromResult("the namespace has its service account"));
         Assert.Contains("created", await Target.KubectlAsync($$"""
             apiVersion: v1
             kind: Pod
@@ -110,15 +111,17 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
         var database = await installed.StandardAsync();
         await using var ledger = await Ledger.StartAsync(database);
         var pods = string.Join(',', (await database.PodsAsync("compute")).Select(p => p.Uid()));
+        using var steady = await Target.KeepOperatorAsync();
         await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"4XB","max_connections":2}}}""");
         await Wait.UntilAsync(async () => await PhaseAsync(database) is "Degraded: parameters", TimeSpan.FromMinutes(2), database.StoryAsync);
         Assert.Contains("work_mem", (await database.ConditionAsync("ParametersValid")).Message);
-        await Wait.UntilAsync(async () => (await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name)).Contains("ParametersInvalid"), TimeSpan.FromMinutes(1), database.StoryAsync);
+        await database.IsDescribedAsync("ParametersInvalid");
+        steady.Dispose();
         await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(pods, string.Join(',', (await database.PodsAsync("compute")).Select(p => p.Uid())));
 
         await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"19MB","max_connections":200}}}""");
-        await Wait.UntilAsync(async () => (await database.ConditionAsync("ParametersValid")).Status == "True" && await database.SqlAsync("show work_mem") is "19MB", TimeSpan.FromMinutes(2), database.StoryAsync);
+        await Wait.UntilAsync(async () => (await database.ConditionAsync("ParametersValid")).Status == "True" && await database.SqlAsync("select current_setting('work_mem') || ' ' || current_setting('max_connections')") is "19MB 200", TimeSpan.FromMinutes(2), database.StoryAsync);
         await database.IsWholeAsync();
         await ledger.NothingIsLostAsync();
     }

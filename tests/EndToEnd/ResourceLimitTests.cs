@@ -1,12 +1,22 @@
 using k8s;
 using k8s.Models;
-using Npgsql;
 
 namespace Redoubt.EndToEnd;
 
 /// <summary>A compute pod that exceeds its limits is ended by the kernel or by its kubelet, while clients write.</summary>
 public sealed class ResourceLimitTests(InstalledFixture installed)
 {
+    /// <summary>
+    /// Processes of 4 MiB each, until the container ends. On cgroup v1 the kernel kills only the largest process, which must be the agent.
+    /// </summary>
+    private const string ManySmallProcesses = """
+        n=0
+        while [ $((n += 1)) -le 300 ]; do
+          (x=0123456789abcdef; while [ ${#x} -lt 4000000 ]; do x=$x$x; done; sleep 600; :) &
+          sleep 0.02
+        done
+        """;
+
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
     private Target Target => installed.Target;
@@ -18,14 +28,14 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
         var database = new Database(Target, $"{installed.Namespace}-limits", "small");
         await Target.MakeNamespaceAsync(database.Namespace);
         await database.ApplyAsync(OrdinaryWeekTests.Small.Replace(
-            "compute: {resources: {", "compute: {cacheSize: 1Gi, resources: {limits: {memory: 512Mi}, ", StringComparison.Ordinal));
+            "compute: {resources: {", "compute: {cacheSize: 1Gi, resources: {limits: {memory: 384Mi}, ", StringComparison.Ordinal));
         await database.IsWholeAsync();
         await using var ledger = await Ledger.StartAsync(database);
 
         var first = await PrimaryAsync(database);
         using (await Target.KeepOperatorAsync())
         {
-            await Assert.ThrowsAnyAsync<NpgsqlException>(() => database.SqlAsync("select length(repeat(repeat('x', 1000000), 1000))"));
+            await Target.KubectlAsync(null, "-n", database.Namespace, "exec", first.Name(), "--", "sh", "-c", ManySmallProcesses);
             await IsToldAsync(database, "killed for its memory (OOMKilled): raise spec.compute.resources.limits.memory");
         }
 
