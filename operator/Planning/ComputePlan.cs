@@ -22,6 +22,9 @@ internal static class ComputePlan
     private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LongImport = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long a pod whose container has ended is kept for its kubelet to give the reason.</summary>
+    private static readonly TimeSpan LastPhaseDelay = TimeSpan.FromSeconds(30);
+
     private static readonly PlannedEvent Started = new(false, "ComputeStarted", "A compute pod is started");
 
     public static void Plan(PlanDraft draft)
@@ -301,7 +304,15 @@ internal static class ComputePlan
         var ended = draft.ComputePods.Where(p => p.IsTerminal()).ToList();
         foreach (var pod in keepNewest ? ended.SkipLast(1) : ended)
         {
-            draft.DeletePod(pod, "it has ended and a newer one is there");
+            // A kubelet reports the end of the container first, and only with the pod's last phase that it has evicted the pod.
+            if (pod.Status?.Phase == "Running" && pod.Ended()?.FinishedAt + LastPhaseDelay - draft.Snapshot.Now is { Ticks: > 0 } left)
+            {
+                draft.CheckAgain(left);
+                continue;
+            }
+
+            PlannedEvent[] told = Endings.IsByNode(pod) ? [new(true, "ComputeEnded", $"{PlannedEvent.Capital(Endings.Of(pod, null))} and is replaced")] : [];
+            draft.DeletePod(pod, "it has ended and a newer one is there", told);
         }
     }
 

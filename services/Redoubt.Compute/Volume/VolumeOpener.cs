@@ -336,6 +336,13 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
 
         cancellationToken.ThrowIfCancellationRequested();
+
+        // A DNS server that is down makes a lookup outlast the call, which then has no error to tell.
+        if (timeout.IsCancellationRequested && whom.FirstOrDefault(s => s.HostName is not null && !answers.Exists(a => a.Item1 == s)) is { } named)
+        {
+            _silence ??= $"no answer from {named.HostName}; check DNS and network policies";
+        }
+
         return stale is null || IsQuorum(answers, out _) ? answers : throw stale;
     }
 
