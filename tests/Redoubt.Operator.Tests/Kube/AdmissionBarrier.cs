@@ -6,12 +6,12 @@ namespace Redoubt.Operator.Tests.Kube;
 
 /// <summary>
 /// Admission reads quotas and LimitRanges from caches that lag behind. A cache takes changes in order, so it has a test's change once it
-/// has a later change of a marker of the same kind. Each marker has a namespace of its own.
+/// has a later change of a marker of the same kind. The markers are in system namespaces, where nothing makes claims.
 /// </summary>
 internal static class AdmissionBarrier
 {
-    /// <summary>What the names of the markers' namespaces begin with.</summary>
-    public const string Prefix = "admission-barrier-";
+    /// <summary>The name of the markers.</summary>
+    public const string Marker = "admission-barrier";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
     private static int _passes;
@@ -36,13 +36,13 @@ internal static class AdmissionBarrier
         }
 
         // An odd number of bytes is printed as it is written.
-        string ns = Prefix + type.Plural, bytes = $"{1_000_001 + (2 * Interlocked.Increment(ref _passes))}";
+        string ns = isQuota ? "kube-node-lease" : "kube-public";
+        string bytes = $"{1_000_001 + (2 * Interlocked.Increment(ref _passes))}";
         string spec = isQuota
             ? $"hard: {{requests.storage: {bytes}}}"
             : $"limits: [{{type: PersistentVolumeClaim, max: {{storage: {bytes}}}}}]";
         var options = new WriteOptions("test") { Force = true };
-        registry.Apply(BuiltInTypes.Namespaces, "", ns, Yaml.Documents("{apiVersion: v1, kind: Namespace}")[0], "", options);
-        registry.Apply(type, ns, "marker", Yaml.Documents($"{{apiVersion: v1, kind: {type.Kind}, spec: {{{spec}}}}}")[0], "", options);
+        registry.Apply(type, ns, Marker, Yaml.Documents($"{{apiVersion: v1, kind: {type.Kind}, spec: {{{spec}}}}}")[0], "", options);
         string claim = $$"""
             apiVersion: v1
             kind: PersistentVolumeClaim

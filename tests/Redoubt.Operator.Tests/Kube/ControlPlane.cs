@@ -121,7 +121,7 @@ internal sealed class ControlPlane : IDisposable
         await Server.StartControllersAsync(
             "garbage-collector-controller", "resourcequota-controller", "disruption-controller", "serviceaccount-controller",
             "persistentvolumeclaim-protection-controller", "clusterrole-aggregation-controller");
-        string[] namespaces = ["default", OperatorNamespace];
+        string[] namespaces = ["default", "kube-node-lease", "kube-public", OperatorNamespace];
         await Server.UntilAsync(
             () => namespaces.All(ns => Registry.TryGet(BuiltInTypes.ServiceAccounts, ns, "default") is not null), "the controllers run");
     }

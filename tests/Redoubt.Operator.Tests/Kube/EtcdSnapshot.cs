@@ -17,7 +17,7 @@ internal sealed class EtcdSnapshot(Uri etcd) : IDisposable
     /// <summary>Keys with one of these belong to the API server, its controllers or <see cref="AdmissionBarrier"/>.</summary>
     private static readonly string[] Kept =
     [
-        "/kube-", "/registry/ranges/", "/registry/apiregistration.k8s.io/", AdmissionBarrier.Prefix,
+        "/kube-system/", "/registry/ranges/", "/registry/apiregistration.k8s.io/", AdmissionBarrier.Marker,
         "/clusterroles/admin", "/clusterroles/edit", "/clusterroles/view",
     ];
 
