@@ -1,9 +1,7 @@
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Tests.Golden;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Plans;
-#pragma warning restore CA1716
 
 /// <summary>The inputs of the golden cases, for tests that vary one.</summary>
 internal static class Observations
