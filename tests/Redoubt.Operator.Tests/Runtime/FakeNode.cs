@@ -56,6 +56,12 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>More fields of the status of compute pods, by name of the pod; <c>*</c> is every one.</summary>
     public ConcurrentDictionary<string, JsonObject> More { get; } = new();
 
+    /// <summary>Whom every segment names as its writer, and how long it has not heard one; null: storage of release 33c64ee.</summary>
+    public (string Pod, long SilentMs)? Writer { get; set; }
+
+    /// <summary>Decides whether an agent takes an order.</summary>
+    public Func<HttpRequestMessage, HttpStatusCode> Ordered { get; set; } = _ => HttpStatusCode.NotFound;
+
     /// <summary>What every segment reports of its archive; null: nothing.</summary>
     public JsonObject? Archive { get; set; }
 
@@ -161,6 +167,11 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
             await Task.Delay(delay, cancellationToken);
         }
 
+        if (request.Method == HttpMethod.Post && Ordered(request) is var answer and not HttpStatusCode.OK)
+        {
+            return new HttpResponseMessage(answer);
+        }
+
         if (request.RequestUri.AbsolutePath == "/metrics")
         {
             // A thousand acknowledgements between two readings.
@@ -216,6 +227,8 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                     ["vdl"] = "0/2000000",
                     ["state"] = SegmentStates.GetValueOrDefault(pod, "complete"),
                     ["archive"] = Archive?.DeepClone(),
+                    ["writer"] = Writer?.Pod,
+                    ["writerSilentMs"] = Writer?.SilentMs,
                 })]),
             };
         }
