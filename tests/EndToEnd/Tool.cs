@@ -5,10 +5,8 @@ namespace Redoubt.EndToEnd;
 /// <summary>Programs that the suite runs.</summary>
 internal static class Tool
 {
-    private static readonly Lazy<Task<string>> Kubectl = new(() => Given("REDOUBT_KUBECTL")
-        ?? CondaForge.RequireAsync("kubectl", "kubernetes", "kubernetes-server=1.34", "kubernetes-client=1.34", "etcd"));
-
-    private static readonly Lazy<Task<string>> Helm = new(() => Given("REDOUBT_HELM") ?? CondaForge.RequireAsync("helm", "helm", "kubernetes-helm=3"));
+    private static readonly Lazy<Task<string>> Kubectl = new(() => Given("REDOUBT_KUBECTL") ?? KubernetesPrograms.RequireAsync("kubectl"));
+    private static readonly Lazy<Task<string>> Helm = new(() => Given("REDOUBT_HELM") ?? KubernetesPrograms.RequireAsync("helm"));
 
     private static Task<string>? Given(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } program ? Task.FromResult(program) : null;
 

@@ -33,10 +33,10 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL takes all parameters
       observedGeneration: 1
-      reason: NotJudged
-      status: Unknown
+      reason: Accepted
+      status: "True"
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
       message: Every group has a write quorum
@@ -64,7 +64,7 @@ status:
       type: Degraded
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
-  vdl: 0/1F00000
+  vdl: 0/2000000
   primary: demo-compute-2
   computeGeneration: 2
   computeImage: redoubt-compute:1-pg17
