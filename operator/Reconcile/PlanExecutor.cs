@@ -39,7 +39,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         var events = new List<PlannedEvent>();
         var subjects = new HashSet<string>();
         var isPreviousDone = true;
-        foreach (var step in steps)
+        foreach (var (index, step) in steps.Index())
         {
             if (step.IfPreviousDone is { } condition && condition != isPreviousDone)
             {
@@ -55,7 +55,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             var (subject, wish) = Identity(cluster, step);
             subjects.Add(subject);
             isPreviousDone &= step.IfPreviousDone is not null;
-            if (refusals.Stands(key, subject, wish))
+            if (refusals.Stands(key, subject, wish) && !IsFallbackDue(cluster, steps, index))
             {
                 continue;
             }
@@ -80,6 +80,11 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         refusals.Keep(key, subjects);
         return events;
     }
+
+    /// <summary>A refused step is tried once more before its fallback is: the obstacle may have gone for both.</summary>
+    private bool IsFallbackDue(DatabaseCluster cluster, IReadOnlyList<PlanStep> steps, int index) =>
+        steps.Skip(index + 1).TakeWhile(s => s.IfPreviousDone is not null).Where(s => s.IfPreviousDone == false)
+            .Select(s => Identity(cluster, s)).Any(s => !refusals.Stands(ObjectKey.Of(cluster), s.Subject, s.Wish));
 
     /// <summary>What a step is about and what it asks for. The pods of a role are one subject: when one is refused, its likes are not tried.</summary>
     private static (string Subject, string Wish) Identity(DatabaseCluster cluster, PlanStep step)

@@ -89,6 +89,28 @@ public sealed class HandoverTests
         Assert.Equal("3", promoted.Text("metadata", "annotations", Names.TurnAnnotation));
     }
 
+    [Fact]
+    public async Task A_new_pod_is_tried_only_right_after_the_promotion_was_refused_again()
+    {
+        await using var harness = await StartAsync();
+        var tried = new ConcurrentQueue<string>();
+        harness.Webhook.Refuse((operation, value) =>
+        {
+            if (value.Text("kind") != "Pod" || value.Name() == Old || value.Text("metadata", "labels", Names.RoleLabel) != Names.Compute)
+            {
+                return null;
+            }
+
+            tried.Enqueue(operation);
+            return "no primary";
+        });
+        harness.Node.Kill(Old, 137);
+        await harness.UntilAsync(() => tried.Count(o => o == "CREATE") >= 3, () => $"both are tried: {string.Join(' ', tried)}");
+        Assert.StartsWith("UPDATE UPDATE CREATE", string.Join(' ', tried), StringComparison.Ordinal);
+        Assert.DoesNotContain("CREATE CREATE", string.Join(' ', tried), StringComparison.Ordinal);
+        Assert.Equal(2, harness.Cluster()!.Status!.ComputeGeneration);
+    }
+
     private static async Task<OperatorHarness> StartAsync(string? promotion = null)
     {
         var harness = await OperatorHarness.StartAsync();
