@@ -168,7 +168,7 @@ internal static class RestorePlan
         restore.Lsn,
         DateTimeOffset.TryParse(restore.Time, CultureInfo.InvariantCulture, out var time) ? time : null);
 
-    /// <summary>What storage reads (docs/processes.md); null: the source is gone.</summary>
+    /// <summary>What storage reads (docs/reference/configuration.md); null: the source is gone.</summary>
     private static RestoreDocument? FileOf(PlanDraft draft)
     {
         var status = draft.Restore!;

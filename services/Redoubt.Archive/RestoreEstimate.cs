@@ -6,7 +6,7 @@ namespace Redoubt.Archive;
 /// <param name="Latency">Measured time of one request for a small object.</param>
 public sealed record RestoreEstimate(long Objects, long LogBytes, TimeSpan Latency)
 {
-    /// <summary>The rate at which one copy with a CPU of its own applies WAL (docs/benchmarks.md).</summary>
+    /// <summary>The rate at which one copy with a CPU of its own applies WAL (docs/reference/benchmarks.md).</summary>
     private const double LogBytesPerSecond = 100e6;
     private const double CpuSecondsPerObject = 0.0002;
     private const double StartSeconds = 2;

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace Redoubt.Processes;
 
 /// <summary>A process's settings: variables such as <c>REDOUBT_DATA_DIR</c>, or flags such as <c>--data-dir VALUE</c> and <c>--data-dir=VALUE</c>, which win
-/// (docs/processes.md). An empty value is none.</summary>
+/// (docs/reference/configuration.md). An empty value is none.</summary>
 public sealed class Settings
 {
     private const string Prefix = "REDOUBT_";
@@ -23,7 +23,7 @@ public sealed class Settings
             string argument = arguments[i];
             if (!argument.StartsWith("--", StringComparison.Ordinal))
             {
-                throw new ConfigurationException($"'{argument}' is not an option; options are the variables of docs/processes.md, such as --data-dir FOLDER.");
+                throw new ConfigurationException($"'{argument}' is not an option; options are the variables of docs/reference/configuration.md, such as --data-dir FOLDER.");
             }
 
             int equals = argument.IndexOf('=', StringComparison.Ordinal);
@@ -46,7 +46,7 @@ public sealed class Settings
 
     /// <summary>A value that must be set.</summary>
     /// <exception cref="ConfigurationException">It is not.</exception>
-    public string Required(string key) => Optional(key) ?? throw new ConfigurationException($"{key} is not set; see docs/processes.md for what it means.");
+    public string Required(string key) => Optional(key) ?? throw new ConfigurationException($"{key} is not set; see docs/reference/configuration.md for what it means.");
 
     /// <summary>A number; it must be set when there is no fallback.</summary>
     /// <exception cref="ConfigurationException">It is missing, no number, or out of range.</exception>

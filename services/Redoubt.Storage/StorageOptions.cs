@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage;
 
-/// <summary>Configuration of a storage process, checked. See docs/processes.md.</summary>
+/// <summary>Configuration of a storage process, checked. See docs/reference/configuration.md.</summary>
 public sealed record StorageOptions
 {
     public required string Name { get; init; }

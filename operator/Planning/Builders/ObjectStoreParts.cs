@@ -109,7 +109,7 @@ public static class ObjectStoreParts
         }, cluster.Spec.Storage.PodTemplate?.WithoutContainers());
     }
 
-    /// <summary>The file from which storage learns what the volume is made from; see docs/processes.md.</summary>
+    /// <summary>The file from which storage learns what the volume is made from; see docs/reference/configuration.md.</summary>
     public static V1ConfigMap RestoreMap(DatabaseCluster cluster, RestoreDocument document) => new()
     {
         Metadata = Owners.Owned(cluster, Names.RestoreObject(cluster.Metadata.Name, Names.StorageGeneration(cluster))),

@@ -233,7 +233,7 @@ public static class PodParts
 
     public static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..16];
 
-    /// <summary>Shape variables that both processes get; see docs/processes.md.</summary>
+    /// <summary>Shape variables that both processes get; see docs/reference/configuration.md.</summary>
     public static IEnumerable<V1EnvVar> SharedEnv(DatabaseCluster cluster, string volumeId)
     {
         var settings = new VolumeEnvironment

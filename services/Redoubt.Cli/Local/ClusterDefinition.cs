@@ -6,7 +6,7 @@ using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
 
-/// <summary>The processes of a local cluster and their environment, as docs/processes.md defines it.</summary>
+/// <summary>The processes of a local cluster and their environment, as docs/reference/configuration.md defines it.</summary>
 internal static class ClusterDefinition
 {
     private static readonly string[] Zones = ["a", "b", "c"];

@@ -9,7 +9,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Configuration;
 
-/// <summary>The agent's settings, read from <c>REDOUBT_*</c> variables or flags and checked (docs/processes.md).</summary>
+/// <summary>The agent's settings, read from <c>REDOUBT_*</c> variables or flags and checked (docs/reference/configuration.md).</summary>
 public sealed record ComputeOptions
 {
     public required string Name { get; init; }

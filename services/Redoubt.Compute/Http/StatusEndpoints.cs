@@ -9,7 +9,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Http;
 
-/// <summary>/healthz, /readyz, /status (docs/processes.md).</summary>
+/// <summary>/healthz, /readyz, /status (docs/reference/configuration.md).</summary>
 public static class StatusEndpoints
 {
     public static void MapStatus(this IEndpointRouteBuilder routes, string name, AgentStatus status, AgentMetrics metrics)

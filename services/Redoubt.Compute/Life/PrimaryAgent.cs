@@ -21,7 +21,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
     private readonly SubscriptionHold _hold = new(options, account);
     private PrimaryLife? _life;
 
-    /// <summary>Runs until the end; the result is the exit status (docs/processes.md).</summary>
+    /// <summary>Runs until the end; the result is the exit status (docs/reference/configuration.md).</summary>
     public async Task<int> RunAsync(CancellationToken stop)
     {
         KillLeftovers();

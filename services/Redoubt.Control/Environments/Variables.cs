@@ -1,6 +1,6 @@
 namespace Redoubt.Control.Environments;
 
-/// <summary>Names of the variables that the operator and the supervisor set; docs/processes.md describes each.</summary>
+/// <summary>Names of the variables that the operator and the supervisor set; see docs/reference/configuration.md.</summary>
 public static class Variables
 {
     // Both processes

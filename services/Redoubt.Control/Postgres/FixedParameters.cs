@@ -2,7 +2,7 @@ namespace Redoubt.Control.Postgres;
 
 /// <summary>
 /// The parameters that are Redoubt's to set. The command line, the operator and the agent all judge by this list, and tests hold the
-/// rules of the custom resource and docs/parameters.md to it.
+/// rules of the custom resource and docs/reference/parameters.md to it.
 /// </summary>
 public static class FixedParameters
 {

@@ -11,7 +11,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>What people and the operator see over HTTP: docs/processes.md. And drills, when they are allowed.</summary>
+/// <summary>What people and the operator see over HTTP: docs/reference/configuration.md. And drills, when they are allowed.</summary>
 internal static class StatusEndpoints
 {
     public static void Map(WebApplication app, SegmentHost host, StorageMetrics metrics, StorageOptions options, ILogger logger)

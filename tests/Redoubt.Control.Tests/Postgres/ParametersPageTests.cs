@@ -3,7 +3,7 @@ using Redoubt.Control.Postgres;
 
 namespace Redoubt.Control.Tests.Postgres;
 
-/// <summary>docs/parameters.md lists what the code does.</summary>
+/// <summary>docs/reference/parameters.md lists what the code does.</summary>
 public partial class ParametersPageTests
 {
     [Fact]
