@@ -5,7 +5,7 @@ using Redoubt.Archive.Stores;
 
 namespace Redoubt.Archive;
 
-/// <summary>The archive of one volume: a folder of the store that has the volume's id for its name. docs/archive.md says what is in it.</summary>
+/// <summary>The archive of one volume: a folder of the store that has the volume's id for its name. docs/internals/archive.md says what is in it.</summary>
 /// <param name="store">Where.</param>
 /// <param name="seal">How objects are wrapped.</param>
 /// <param name="volume">Volume id.</param>

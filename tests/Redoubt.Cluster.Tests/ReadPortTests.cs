@@ -12,11 +12,11 @@ public sealed class ReadPortTests
     /// <summary>Storage hears what is durable this long after a commit at the latest, when nobody follows its log.</summary>
     private const double HeartbeatMs = 20;
 
-    /// <summary>As docs/replicas.md has it.</summary>
+    /// <summary>As docs/operating/connect.md has it.</summary>
     private const string WaitFunction = """
-        CREATE FUNCTION replayed(token pg_lsn, patience interval DEFAULT '5 s') RETURNS boolean LANGUAGE plpgsql AS $$
+        CREATE FUNCTION replayed(token pg_lsn, timeout interval DEFAULT '5 s') RETURNS boolean LANGUAGE plpgsql AS $$
         BEGIN
-            WHILE pg_last_wal_replay_lsn() < token AND clock_timestamp() < statement_timestamp() + patience LOOP
+            WHILE pg_last_wal_replay_lsn() < token AND clock_timestamp() < statement_timestamp() + timeout LOOP
                 PERFORM pg_sleep(0.001);
             END LOOP;
             RETURN coalesce(pg_last_wal_replay_lsn() >= token, true);
@@ -131,7 +131,7 @@ public sealed class ReadPortTests
         }
     }
 
-    /// <summary>Whether a replica answers libpq, t or f, with the connection string of docs/replicas.md.</summary>
+    /// <summary>Whether a replica answers libpq, t or f, with the connection string of docs/operating/connect.md.</summary>
     private static async Task<string> PsqlAsync(string reads, string writes, string wanted)
     {
         string hosts = $"postgresql://postgres@127.0.0.1:{PortOf(reads)},127.0.0.1:{PortOf(writes)}/postgres?target_session_attrs={wanted}";

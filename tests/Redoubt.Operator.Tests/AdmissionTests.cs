@@ -175,10 +175,10 @@ public sealed partial class AdmissionTests : IAsyncLifetime
             """.ReplaceLineEndings(" "));
     }
 
-    /// <summary>The files of examples/, and the manifests in docs/tasks.</summary>
+    /// <summary>The files of examples/, and the manifests in docs/operating.</summary>
     public static TheoryData<string> Manifests =>
     [
-        .. Directory.GetFiles(Repository.PathOf("examples")).Concat(Directory.GetFiles(Repository.PathOf("docs", "tasks")).Where(f => File.ReadAllText(f).Contains("```yaml", StringComparison.Ordinal)))
+        .. Directory.GetFiles(Repository.PathOf("examples")).Concat(Directory.GetFiles(Repository.PathOf("docs", "operating")).Where(f => File.ReadAllText(f).Contains("```yaml", StringComparison.Ordinal)))
             .Select(f => Path.GetRelativePath(Repository.PathOf(), f)).Order(StringComparer.Ordinal),
     ];
 

@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Tests;
 
-/// <summary>What docs/operations.md names is served.</summary>
+/// <summary>What docs/operating/monitoring.md names is served.</summary>
 public sealed class MetricsTests
 {
     [Theory]

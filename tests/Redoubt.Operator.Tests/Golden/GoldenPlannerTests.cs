@@ -25,7 +25,7 @@ public sealed class GoldenPlannerTests
         Repository.MatchesGolden(YamlText.Write(Show(plan, input.ShowObjects)), Path.Combine(Folder, name + ".expected.yaml"));
     }
 
-    /// <summary>An operator that builds pods differently replaces all of them when it is upgraded. That may have to be, and is then said in docs/tasks/upgrade.md.</summary>
+    /// <summary>An operator that builds pods differently replaces all of them when it is upgraded. That may have to be, and is then said in docs/operating/upgrade.md.</summary>
     [Fact]
     public void Pods_are_built_as_in_the_last_release()
     {
@@ -36,7 +36,7 @@ public sealed class GoldenPlannerTests
             select $"{name} {step.Object.Metadata.Name} {step.Object.Metadata.Annotations[Names.SpecHashAnnotation]}\n");
         Assert.True(
             built == File.ReadAllText(Repository.PathOf("tests", "releases", "pods.txt")),
-            $"an upgrade would replace the pods of every running cluster. Where that has to be, say so in docs/tasks/upgrade.md and write into tests/releases/pods.txt:\n{built}");
+            $"an upgrade would replace the pods of every running cluster. Where that has to be, say so in docs/operating/upgrade.md and write into tests/releases/pods.txt:\n{built}");
     }
 
     [Fact]
