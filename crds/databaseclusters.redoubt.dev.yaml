@@ -49,7 +49,7 @@ spec:
           jsonPath: .status.message
       schema:
         openAPIV3Schema:
-          description: A PostgreSQL database whose redo log and pages live in a quorum of storage segments.
+          description: A PostgreSQL cluster whose WAL and pages are kept by a quorum of storage pods.
           type: object
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40
@@ -72,17 +72,17 @@ spec:
             metadata:
               type: object
             spec:
-              description: What the cluster shall be.
+              description: Desired state of the cluster.
               type: object
               default: {}
               properties:
                 postgres:
-                  description: The PostgreSQL that runs in the compute pod.
+                  description: PostgreSQL's version, image and configuration.
                   type: object
                   default: {}
                   properties:
                     version:
-                      description: Major version of PostgreSQL, 17 or 18. Cannot be changed later.
+                      description: PostgreSQL major version, 17 or 18. Immutable.
                       type: integer
                       format: int32
                       default: 17
@@ -92,13 +92,13 @@ spec:
                         - rule: self == oldSelf
                           message: spec.postgres.version cannot change; make a new cluster of the other version and move the data with pg_dump
                     image:
-                      description: An image with that version of PostgreSQL, for example the official one or one of your own with further extensions. Redoubt's agent comes to it, from spec.images.compute. It needs glibc (Debian, Ubuntu, Red Hat; not Alpine). A change replaces the compute pods.
+                      description: Image with that PostgreSQL version, such as the official one or your own with more extensions. An init container copies the agent into it from spec.images.compute. The image needs glibc (Debian, Ubuntu or Red Hat, not Alpine). A change replaces the compute pods.
                       type: string
                       minLength: 1
                       maxLength: 512
                       pattern: ^\S+$
                     parameters:
-                      description: PostgreSQL parameters by name; text, numbers and booleans. Those that can be reloaded are reloaded; a change of any other replaces the compute pod. What PostgreSQL does not take leaves what was in force and shows in the condition ParametersValid.
+                      description: PostgreSQL parameters, as strings, numbers or booleans. Reloadable parameters are reloaded. A change to any other replaces the compute pods. If PostgreSQL rejects a change, the previous values stay in force and the condition ParametersValid gives the reason.
                       type: object
                       maxProperties: 100
                       x-kubernetes-preserve-unknown-fields: true
@@ -194,7 +194,7 @@ spec:
                         - rule: "!has(self.dynamic_shared_memory_type) || self.dynamic_shared_memory_type in ['posix', 'mmap']"
                           message: dynamic_shared_memory_type must be posix or mmap, because the pod has no System V shared memory of its own; write posix
                     pgHBA:
-                      description: Lines of pg_hba.conf, tried in this order before Redoubt's own, which ask everybody for a password (scram-sha-256).
+                      description: Lines of pg_hba.conf. They come before Redoubt's own lines, which require a password (scram-sha-256).
                       type: array
                       maxItems: 100
                       items:
@@ -204,12 +204,12 @@ spec:
                           - rule: self.matches('^(host|hostssl|hostnossl)[ \\t]+[^ \\t]+[ \\t]+[^ \\t]+[ \\t]+[^ \\t]+[ \\t]+[^\\n\\r]+$')
                             message: a line of spec.postgres.pgHBA is not type, database, user, address and method; write for example hostssl all reporting 10.0.0.0/8 scram-sha-256
                 database:
-                  description: The database that is made for the application when the cluster is new.
+                  description: The application's database, created with the cluster.
                   type: object
                   default: {}
                   properties:
                     name:
-                      description: Name of the application's database. Cannot be changed later.
+                      description: Name of the application's database. Immutable.
                       type: string
                       default: app
                       minLength: 1
@@ -221,7 +221,7 @@ spec:
                         - rule: "!(self in ['postgres', 'template0', 'template1'])"
                           message: spec.database.name is one of PostgreSQL's own databases; write another name, for example app
                     owner:
-                      description: Role that owns the application's database; its password is in the Secret <name>-app. Cannot be changed later.
+                      description: Role that owns the application's database. Its password is in the Secret <name>-app. Immutable.
                       type: string
                       default: app
                       minLength: 1
@@ -233,12 +233,12 @@ spec:
                         - rule: self != 'postgres' && !self.startsWith('pg_')
                           message: spec.database.owner must be a role of the application, neither postgres nor a name that starts with pg_; write for example app
                     extensions:
-                      description: Extensions that the application's database has. What an image lacks is told in the status.
+                      description: Extensions to create in the application's database. The status reports those that the image lacks.
                       type: array
                       maxItems: 50
                       items: {type: string, minLength: 1, maxLength: 63}
                 roles:
-                  description: Roles that there shall be beside the application's. The password of one that may log in is in the Secret <name>-roles under its name. Nothing is dropped that is declared no more.
+                  description: Additional roles. The Secret <name>-roles holds the password of each login role under its name. Removing an entry does not drop the role.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
@@ -248,6 +248,7 @@ spec:
                     required: [name]
                     properties:
                       name:
+                        description: Name of the role.
                         type: string
                         minLength: 1
                         maxLength: 63
@@ -256,15 +257,16 @@ spec:
                           - rule: self != 'postgres' && !self.startsWith('pg_')
                             message: a role in spec.roles is one of PostgreSQL's own; write another name, for example reporting
                       login:
+                        description: Whether the role can log in.
                         type: boolean
                         default: true
                       memberOf:
-                        description: Roles whose rights it has, for example pg_read_all_data.
+                        description: Roles that this role is a member of, such as pg_read_all_data.
                         type: array
                         maxItems: 20
                         items: {type: string, minLength: 1, maxLength: 63}
                 databases:
-                  description: Databases that there shall be beside the application's. Nothing is dropped that is declared no more.
+                  description: Additional databases. Removing an entry does not drop the database.
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: map
@@ -274,6 +276,7 @@ spec:
                     required: [name]
                     properties:
                       name:
+                        description: Name of the database.
                         type: string
                         minLength: 1
                         maxLength: 63
@@ -282,43 +285,46 @@ spec:
                           - rule: "!(self in ['template0', 'template1'])"
                             message: a database in spec.databases is one of PostgreSQL's own; write another name, for example analytics
                       owner:
-                        description: Role that owns it; the superuser when absent.
+                        description: Role that owns the database. Defaults to the superuser.
                         type: string
                         minLength: 1
                         maxLength: 63
                       extensions:
+                        description: Extensions to create in the database.
                         type: array
                         maxItems: 50
                         items: {type: string, minLength: 1, maxLength: 63}
                 compute:
-                  description: The compute pod, which holds no data that storage does not hold.
+                  description: The compute pods, which run PostgreSQL. Their disks are only a cache.
                   type: object
                   default: {}
                   properties:
                     resources:
-                      description: CPU and memory of the container. Memory also sets shared_buffers (a quarter of the limit) unless spec.postgres.parameters does.
+                      description: CPU and memory of the PostgreSQL container. shared_buffers defaults to a quarter of the memory limit.
                       type: object
                       properties:
                         requests:
+                          description: Resource requests of the container.
                           type: object
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         limits:
+                          description: Resource limits of the container.
                           type: object
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     cacheSize:
-                      description: How much of its node's disk a compute uses for its cache. It may change; no pod is replaced for it.
+                      description: Disk space on the node that each compute pod uses as its cache. A change replaces no pod.
                       type: string
                       default: 10Gi
                       maxLength: 24
                       pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     prefetchMemory:
-                      description: Memory that the agent may use for pages fetched ahead.
+                      description: Memory that the agent may use for prefetched pages.
                       type: string
                       default: 64Mi
                       maxLength: 24
@@ -327,11 +333,11 @@ spec:
                         - rule: quantity(self).compareTo(quantity('1Mi')) >= 0
                           message: spec.compute.prefetchMemory is less than one mebibyte; write for example 64Mi
                     podTemplate: &podTemplate
-                      description: What these pods have beside Redoubt's own. Containers without a securityContext get what a restricted namespace demands. A change replaces the pods.
+                      description: Additions to the pods. Containers without a securityContext get one that meets the restricted Pod Security level. A change replaces the pods.
                       type: object
                       properties:
                         containers: &containers
-                          description: Containers beside Redoubt's. They run as long as the pod; one that ends makes it not ready.
+                          description: Additional containers. Under containers, they run as long as the pod, and one that exits makes the pod unready. Under initContainers, they run first.
                           type: array
                           maxItems: 10
                           x-kubernetes-list-type: map
@@ -352,7 +358,7 @@ spec:
                               command: {type: array, items: {type: string}}
                               args: {type: array, items: {type: string}}
                               workingDir: {type: string}
-                              restartPolicy: {description: "Of an init container: Always lets it go on beside the others (a sidecar).", type: string, enum: [Always]}
+                              restartPolicy: {description: Set to Always on an init container to keep it running as a sidecar., type: string, enum: [Always]}
                               env:
                                 type: array
                                 maxItems: 100
@@ -392,6 +398,7 @@ spec:
                                               anyOf: [{type: integer}, {type: string}]
                                               pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                               envFrom: &envFrom
+                                description: Secrets and ConfigMaps that provide environment variables. Directly under podTemplate, they apply to Redoubt's container.
                                 type: array
                                 maxItems: 20
                                 items:
@@ -420,6 +427,7 @@ spec:
                                   requests: {type: object, additionalProperties: *quantity}
                                   limits: {type: object, additionalProperties: *quantity}
                               volumeMounts: &mounts
+                                description: Volumes to mount. Directly under podTemplate, they are mounted in Redoubt's container.
                                 type: array
                                 maxItems: 50
                                 x-kubernetes-list-type: map
@@ -478,7 +486,7 @@ spec:
                                   postStart: *hook
                         initContainers: *containers
                         volumes:
-                          description: Volumes for the containers and for volumeMounts.
+                          description: Additional volumes, for the additional containers and for volumeMounts.
                           type: array
                           maxItems: 30
                           x-kubernetes-list-type: map
@@ -524,7 +532,7 @@ spec:
                                   claimName: {type: string}
                                   readOnly: {type: boolean}
                               image:
-                                description: Files of an image, where the nodes can mount one.
+                                description: The files of an image. The nodes must support image volumes.
                                 type: object
                                 required: [reference]
                                 properties:
@@ -578,7 +586,7 @@ spec:
                                             expirationSeconds: {type: integer, format: int64}
                                             path: {type: string}
                         env:
-                          description: Variables of Redoubt's own container, for example HTTPS_PROXY, or SSL_CERT_FILE for an object store with an authority of its own.
+                          description: Environment variables of Redoubt's container, such as HTTPS_PROXY, or SSL_CERT_FILE for an object store with a private CA. POD_IP and names that start with REDOUBT_ are reserved.
                           type: array
                           maxItems: 100
                           x-kubernetes-list-type: map
@@ -599,7 +607,7 @@ spec:
                         envFrom: *envFrom
                         volumeMounts: *mounts
                 replicas:
-                  description: PostgreSQLs beside the primary that answer reads (Service <name>-ro), with what spec.compute says. One of them takes over when the primary is gone.
+                  description: Number of read replicas, served by the Service <name>-ro and configured by spec.compute. A failover promotes one of them.
                   type: integer
                   format: int32
                   default: 0
@@ -607,12 +615,12 @@ spec:
                     - rule: self in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]
                       message: spec.replicas is not a number from 0 to 15; write for example 2
                 storage:
-                  description: The storage segments, which hold the log and the pages.
+                  description: The storage pods, which hold the WAL and the pages.
                   type: object
                   default: {}
                   properties:
                     copies:
-                      description: Copies of everything. 6 commits on 4 and repairs from 3; 3 commits on 2; 1 is for development. Cannot be changed later.
+                      description: Number of copies of the data. 6 has a write quorum of 4 and a read quorum of 3. 3 has quorums of 2. 1 is for development. Immutable.
                       type: integer
                       format: int32
                       default: 6
@@ -622,14 +630,14 @@ spec:
                         - rule: self == oldSelf
                           message: spec.storage.copies cannot change on a living cluster; make a new cluster with the other number from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     groups:
-                      description: Protection groups over which pages are striped. When it changes, PostgreSQL stops until new storage pods have started; pages are copied behind.
+                      description: Number of protection groups over which pages are striped. A change stops PostgreSQL until new storage pods have started. Pages are then copied in the background.
                       type: integer
                       format: int32
                       default: 1
                       minimum: 1
                       maximum: 64
                     size:
-                      description: Size of the volume of each copy. May grow; never less than what the volumes have (status.storageSize).
+                      description: Size of each copy's persistent volume. May grow, but cannot be less than status.storageSize.
                       type: string
                       default: 10Gi
                       maxLength: 24
@@ -638,7 +646,7 @@ spec:
                         - rule: quantity(self).compareTo(quantity('64Mi')) >= 0
                           message: spec.storage.size is too small for a log and its pages; write at least 64Mi
                     storageClassName:
-                      description: StorageClass of the volumes; the cluster's default class when absent. Cannot be changed later.
+                      description: StorageClass of the persistent volumes. Defaults to the default StorageClass. Immutable.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -646,7 +654,7 @@ spec:
                         - rule: self == oldSelf
                           message: spec.storage.storageClassName cannot change, because volumes cannot move to another class; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     topologyKey:
-                      description: Node label that names the zone of a node.
+                      description: Node label that holds a node's zone. Immutable.
                       type: string
                       default: topology.kubernetes.io/zone
                       minLength: 1
@@ -656,7 +664,7 @@ spec:
                         - rule: self == oldSelf
                           message: spec.storage.topologyKey cannot change, because the copies are placed by it; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     zones:
-                      description: Zones to spread the copies over, in this order; those found on the nodes when absent. Copies that are placed already stay.
+                      description: Zones to spread the copies over, in order. Defaults to the zones of the nodes. A change does not move existing copies.
                       type: array
                       maxItems: 6
                       x-kubernetes-list-type: set
@@ -666,21 +674,23 @@ spec:
                         maxLength: 63
                         pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                     antiAffinity:
-                      description: Whether two copies may share a node when nodes are few (Preferred) or never (Required).
+                      description: Preferred lets copies share a node when there are too few nodes. Required never does.
                       type: string
                       enum: [Preferred, Required]
                       default: Preferred
                     resources:
-                      description: CPU and memory of the container of each copy.
+                      description: CPU and memory of each storage container.
                       type: object
                       properties:
                         requests:
+                          description: Resource requests of the container.
                           type: object
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                         limits:
+                          description: Resource limits of the container.
                           type: object
                           additionalProperties:
                             x-kubernetes-int-or-string: true
@@ -691,31 +701,32 @@ spec:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                       message: spec.storage.storageClassName cannot be added or removed later; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                 bootstrap:
-                  description: How the cluster begins. Cannot be changed once the database was made.
+                  description: Initial contents of the cluster. Immutable once the database exists.
                   type: object
                   default: {}
                   properties:
                     initdb:
-                      description: Encoding and locale of the databases, as initdb takes them.
+                      description: Encoding and locale of a new cluster, as in initdb.
                       type: object
                       default: {}
                       properties:
                         encoding:
+                          description: Encoding of the databases.
                           type: string
                           default: UTF8
                           maxLength: 32
                           pattern: ^[A-Za-z0-9_]+$
                         locale:
-                          description: Locale of the operating system in the compute image; C.UTF-8 when absent.
+                          description: Operating system locale, which must exist in the compute image. Defaults to C.UTF-8.
                           type: string
                           maxLength: 64
                           pattern: ^[-A-Za-z0-9_.@]+$
                         localeProvider:
-                          description: Who sorts text. icu has every language in any image.
+                          description: Locale provider. icu supports every language in any image.
                           type: string
                           enum: [libc, icu, builtin]
                         providerLocale:
-                          description: Locale of the provider, for example de-DE for icu, or C.UTF-8 for builtin.
+                          description: Locale of the provider, such as de-DE for icu or C.UTF-8 for builtin.
                           type: string
                           maxLength: 64
                           pattern: ^[-A-Za-z0-9_.@=;]+$
@@ -723,7 +734,7 @@ spec:
                         - rule: has(self.providerLocale) == (has(self.localeProvider) && self.localeProvider != 'libc')
                           message: spec.bootstrap.initdb.providerLocale goes with localeProvider icu or builtin; write both or remove both
                     snapshot:
-                      description: Begin with a DatabaseSnapshot of another cluster instead of an empty database. That cluster must stay until status.restore.copied is true.
+                      description: Create the cluster from a DatabaseSnapshot of another cluster. That cluster must exist until status.restore.copied is true.
                       type: object
                       required: [name]
                       properties:
@@ -733,43 +744,43 @@ spec:
                           minLength: 1
                           maxLength: 253
                     restore:
-                      description: Begin with a moment of an archive instead of an empty database. Without lsn and time it is the last one. The new cluster gets its own passwords, and writes no archive but that of its own spec.objectStore.
+                      description: Create the cluster by point-in-time recovery (PITR) from an archive. Without lsn or time, the whole archive is restored. The new cluster gets its own passwords and archives only to its own spec.objectStore.
                       type: object
                       required: [objectStore]
                       properties:
                         objectStore:
-                          description: Where the archive is; written as spec.objectStore of the cluster that it is of.
+                          description: Archive to restore from, as in spec.objectStore of the source cluster.
                           type: object
                           required: [url]
                           properties:
                             url:
-                              description: Bucket and prefix, s3://bucket/prefix. The bucket must be there. Several clusters may share it.
+                              description: Bucket and prefix, as s3://bucket/prefix. The bucket must exist. Several clusters can share a URL.
                               type: string
                               maxLength: 512
                               pattern: ^s3://[a-z0-9][-a-z0-9.]{1,61}[a-z0-9](/[-A-Za-z0-9_.=/]*)?$
                             endpoint:
-                              description: URL of the server, where it is not Amazon's, for example https://minio.example:9000.
+                              description: URL of an S3-compatible server other than Amazon S3, such as https://minio.example:9000.
                               type: string
                               maxLength: 512
                               pattern: ^https?://[^ ?#]+$
                             region:
-                              description: For example eu-central-1. Only few servers other than Amazon's need it.
+                              description: Region, such as eu-central-1. Most servers other than Amazon S3 need none.
                               type: string
                               minLength: 1
                               maxLength: 64
                               pattern: ^[-a-z0-9]+$
                             secretName:
-                              description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN. Changed ones are in force within two minutes. When absent the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity, the role of the node).
+                              description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).
                               type: string
                               minLength: 1
                               maxLength: 253
                             encryptionSecretName:
-                              description: Secret whose value "key" (openssl rand -hex 32) encrypts everything before it leaves. Without that key nothing can be restored; keep it elsewhere too.
+                              description: Secret whose entry "key" is the archive's encryption key.
                               type: string
                               minLength: 1
                               maxLength: 253
                             caSecretName:
-                              description: Secret whose ca.crt has the private CA that signed the certificate of the server. A changed one is in force within two minutes.
+                              description: Secret whose ca.crt holds the private CA of the server's certificate. A change takes effect within two minutes.
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -777,22 +788,22 @@ spec:
                             - rule: has(self.endpoint) || has(self.region)
                               message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                         volumeId:
-                          description: Which volume, where the store has several; status.volumeId of the cluster that it was.
+                          description: Volume to restore if the archive holds several. It is status.volumeId of the source cluster.
                           type: string
                           maxLength: 36
                           pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
                         lsn:
-                          description: All that ended at or below this LSN, for example 0/1A2B3C4.
+                          description: Recovery target LSN, such as 0/1A2B3C4. Records that end at or below it are restored.
                           type: string
                           maxLength: 17
                           pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
                         time:
-                          description: All that was committed until then, for example 2026-03-01T14:03:00+01:00.
+                          description: Recovery target time, such as 2026-03-01T14:03:00+01:00. Transactions committed until then are restored.
                           type: string
                           maxLength: 40
                           pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
                         follow:
-                          description: Go on applying what is archived, read-only, until spec.promote. Until then roles and passwords are those of the first cluster. Read through the Service <name>-r.
+                          description: Run as a read-only standby cluster that keeps replaying the archive until spec.promote is set. Until then, it has the source's roles and passwords, and the Service <name>-r serves reads.
                           type: boolean
                       x-kubernetes-validations:
                         - rule: '!(has(self.lsn) && has(self.time))'
@@ -800,16 +811,16 @@ spec:
                         - rule: '!has(self.follow) || !self.follow || !(has(self.lsn) || has(self.time))'
                           message: who follows applies all that is archived; remove lsn and time, or follow
                 promote:
-                  description: Makes a cluster that follows (spec.bootstrap.restore.follow) one of its own, for good. Complete waits until all that is archived is here, Now does not.
+                  description: Promotes a standby cluster (spec.bootstrap.restore.follow). This cannot be undone. Complete first replays everything that is archived. Now does not wait.
                   type: string
                   enum: [Complete, Now]
                 restoreTo:
-                  description: Puts the cluster back to an earlier moment of its own, once for each id. What it was until then is kept as a DatabaseSnapshot (status.restore.before), which is the way back. In the manifest of a cluster that is just made it does nothing.
+                  description: Restores the cluster in place to a snapshot or a point in time, once for each id. The previous state is kept as a DatabaseSnapshot (status.restore.before), so the restore can be undone. It has no effect when a cluster is created.
                   type: object
                   required: [id]
                   properties:
                     id:
-                      description: Names the request, for example 2026-03-01-orders. Another one asks again.
+                      description: Identifies the request, such as 2026-03-01-orders. A new id starts another restore.
                       type: string
                       minLength: 1
                       maxLength: 63
@@ -820,17 +831,17 @@ spec:
                       minLength: 1
                       maxLength: 253
                     lsn:
-                      description: All that ended at or below this LSN, for example 0/1A2B3C4. Needs spec.objectStore.
+                      description: Recovery target LSN, such as 0/1A2B3C4. Records that end at or below it are restored. Requires spec.objectStore.
                       type: string
                       maxLength: 17
                       pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
                     time:
-                      description: All that was committed until then, for example 2026-03-01T14:03:00+01:00. Needs spec.objectStore.
+                      description: Recovery target time, such as 2026-03-01T14:03:00+01:00. Transactions committed until then are restored. Requires spec.objectStore.
                       type: string
                       maxLength: 40
                       pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
                     volumeId:
-                      description: Of which volume the moment is, when the cluster was put back since then; status.restore.volumeId names the one before.
+                      description: Volume that holds the recovery target, if the target precedes an earlier in-place restore. status.restore.volumeId names the previous volume.
                       type: string
                       maxLength: 36
                       pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
@@ -842,50 +853,50 @@ spec:
                     - rule: self.id != oldSelf.id || self == oldSelf
                       message: a request is met once and cannot be changed; write another spec.restoreTo.id together with the other moment
                 objectStore:
-                  description: Where storage archives the cluster all the time, so that any moment can be restored (spec.bootstrap.restore of another cluster) when all volumes are gone.
+                  description: Object store for continuous backup and WAL archiving. It allows point-in-time recovery (spec.bootstrap.restore of a new cluster) even after all volumes are lost.
                   type: object
                   required: [url]
                   properties:
                     url:
-                      description: Bucket and prefix, s3://bucket/prefix. The bucket must be there. Several clusters may share it.
+                      description: Bucket and prefix, as s3://bucket/prefix. The bucket must exist. Several clusters can share a URL.
                       type: string
                       maxLength: 512
                       pattern: ^s3://[a-z0-9][-a-z0-9.]{1,61}[a-z0-9](/[-A-Za-z0-9_.=/]*)?$
                     verify:
-                      description: Cron schedule, in UTC, of test restores, for example "0 3 * * 0" or @daily. Each restores the archive into a scratch cluster <name>-verify with one copy, reports in status.verify, and deletes it.
+                      description: Cron schedule of test restores, in UTC, such as "0 3 * * 0" or @daily. Each restores the archive into a scratch cluster <name>-verify with one copy, reports in status.verify, and deletes that cluster.
                       type: string
                       maxLength: 100
                       x-kubernetes-validations:
                         - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
                           message: spec.objectStore.verify has not the five fields of cron; write for example "0 3 * * 0" for every Sunday at three
                     verifyTimeout:
-                      description: A test restore that takes longer has failed. In minutes, hours or days, for example 90m; 6h when absent.
+                      description: Time after which a test restore fails, in minutes, hours or days, such as 90m. Defaults to 6h.
                       type: string
                       maxLength: 4
                       pattern: ^[1-9][0-9]{0,2}[mhd]$
                     endpoint:
-                      description: URL of the server, where it is not Amazon's, for example https://minio.example:9000.
+                      description: URL of an S3-compatible server other than Amazon S3, such as https://minio.example:9000.
                       type: string
                       maxLength: 512
                       pattern: ^https?://[^ ?#]+$
                     region:
-                      description: For example eu-central-1. Only few servers other than Amazon's need it.
+                      description: Region, such as eu-central-1. Most servers other than Amazon S3 need none.
                       type: string
                       minLength: 1
                       maxLength: 64
                       pattern: ^[-a-z0-9]+$
                     secretName:
-                      description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN. Changed ones are in force within two minutes. When absent the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity, the role of the node).
+                      description: Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).
                       type: string
                       minLength: 1
                       maxLength: 253
                     encryptionSecretName:
-                      description: Secret whose value "key" (openssl rand -hex 32) encrypts everything before it leaves. Without that key nothing can be restored; keep it elsewhere too.
+                      description: Secret whose entry "key" (openssl rand -hex 32) encrypts the archive before upload. Nothing can be restored without this key, so keep a copy elsewhere. Turning encryption on or off requires a new url.
                       type: string
                       minLength: 1
                       maxLength: 253
                     caSecretName:
-                      description: Secret whose ca.crt has the private CA that signed the certificate of the server. A changed one is in force within two minutes.
+                      description: Secret whose ca.crt holds the private CA of the server's certificate. A change takes effect within two minutes.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -897,35 +908,35 @@ spec:
                     - rule: '!has(self.verifyTimeout) || has(self.verify)'
                       message: spec.objectStore.verifyTimeout limits test restores, and none are scheduled; write verify, or remove verifyTimeout
                 retention:
-                  description: So far back any moment can be restored, in days or hours, for example 35d; what only older ones need is deleted from the object store. When absent everything is kept.
+                  description: Length of the point-in-time recovery window, in days or hours, such as 35d. Objects that the window does not need are deleted. By default, everything is kept.
                   type: string
                   maxLength: 6
                   pattern: ^[1-9][0-9]{0,4}[dh]$
                 tls:
-                  description: What PostgreSQL shows its clients. TLS is always on; ca.crt in the Secret <name>-app verifies the cluster's own certificate.
+                  description: TLS for client connections, which is always enabled. By default, the cluster's own CA signs the server certificate, and ca.crt in the Secret <name>-app verifies it.
                   type: object
                   default: {}
                   properties:
                     secretName:
-                      description: Secret with tls.crt, tls.key and perhaps ca.crt, by which client certificates are judged. It is read again when it changes.
+                      description: Secret with the server's tls.crt and tls.key, and optionally a ca.crt that verifies client certificates. It is reloaded when it changes.
                       type: string
                       minLength: 1
                       maxLength: 253
                     issuerRef:
-                      description: Issuer of cert-manager that signs the certificate in place of the cluster's own authority, for the names of its Services and spec.tls.hosts.
+                      description: cert-manager issuer that signs the server certificate instead of the cluster's own CA. The certificate covers the Services and spec.tls.hosts.
                       type: object
                       required: [name]
                       properties:
-                        name: {type: string, minLength: 1, maxLength: 253}
-                        kind: {description: "Issuer (when absent), ClusterIssuer, or that of an issuer from elsewhere.", type: string, minLength: 1, maxLength: 63}
-                        group: {description: "cert-manager.io when absent.", type: string, minLength: 1, maxLength: 253}
+                        name: {description: Name of the issuer., type: string, minLength: 1, maxLength: 253}
+                        kind: {description: "Issuer, ClusterIssuer or the kind of an external issuer. Defaults to Issuer.", type: string, minLength: 1, maxLength: 63}
+                        group: {description: API group of the issuer. Defaults to cert-manager.io., type: string, minLength: 1, maxLength: 253}
                     clientCASecretName:
-                      description: Secret whose ca.crt has the authorities of clients' certificates, for lines of spec.postgres.pgHBA with the method cert. It is read again when it changes.
+                      description: Secret whose ca.crt holds the CAs of client certificates, for lines of spec.postgres.pgHBA with the method cert. It is reloaded when it changes.
                       type: string
                       minLength: 1
                       maxLength: 253
                     hosts:
-                      description: Names and addresses in the certificate beside those of the cluster's Services, for example that of a load balancer.
+                      description: Additional host names and IP addresses in the server certificate, such as a load balancer's.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: set
@@ -937,18 +948,21 @@ spec:
                     - rule: '!(has(self.issuerRef) && has(self.secretName))'
                       message: spec.tls names an issuer and a Secret with a certificate; write issuerRef or secretName, not both
                 scheduling:
-                  description: Where the pods of the cluster may run, beside the zones of the copies.
+                  description: Scheduling constraints for all pods of the cluster, in addition to the zones of the copies.
                   type: object
                   properties:
                     nodeSelector:
+                      description: Labels that a node must have.
                       type: object
                       additionalProperties:
                         type: string
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                     priorityClassName:
+                      description: PriorityClass of the pods.
                       type: string
                     tolerations:
+                      description: Tolerations of the pods.
                       type: array
                       items:
                         type: object
@@ -959,6 +973,7 @@ spec:
                           effect: {type: string, enum: [NoSchedule, PreferNoSchedule, NoExecute]}
                           tolerationSeconds: {type: integer, format: int64}
                     nodeAffinity:
+                      description: Node affinity of the pods.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
@@ -1025,7 +1040,7 @@ spec:
                                           type: array
                                           items: {type: string}
                     podAffinity:
-                      description: Other pods that all pods of the cluster shall be near to.
+                      description: Affinity of the pods to other pods.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
@@ -1134,7 +1149,7 @@ spec:
                                               type: array
                                               items: {type: string}
                     podAntiAffinity:
-                      description: Other pods that they shall be away from, beside each other.
+                      description: Anti-affinity of the pods to other pods, in addition to that among themselves.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
@@ -1243,7 +1258,7 @@ spec:
                                               type: array
                                               items: {type: string}
                     topologySpreadConstraints:
-                      description: How the pods are spread, for example over zones. One without a labelSelector is about this cluster's own pods of the same kind, PostgreSQL or storage, and takes the place of the cluster's own spreading by that topologyKey, which is where that can be; copies of storage that have a zone each already do without.
+                      description: Topology spread constraints of the pods. A constraint without a labelSelector selects this cluster's pods of the same kind, PostgreSQL or storage, and replaces the default best-effort spreading for its topologyKey. Storage copies that already have a zone each do not get it.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: map
@@ -1282,7 +1297,7 @@ spec:
                           - rule: '!has(self.minDomains) || self.whenUnsatisfiable == "DoNotSchedule"'
                             message: "minDomains needs whenUnsatisfiable DoNotSchedule: write that, or remove minDomains"
                 serviceAccountAnnotations:
-                  description: Annotations of the ServiceAccount of the pods, for example eks.amazonaws.com/role-arn for access to S3 without keys. A change replaces the pods one by one.
+                  description: Annotations of the pods' ServiceAccount, such as eks.amazonaws.com/role-arn for S3 access without keys. A change replaces the pods one at a time.
                   type: object
                   maxProperties: 16
                   additionalProperties:
@@ -1292,10 +1307,11 @@ spec:
                     - rule: self.all(k, !k.startsWith('redoubt.dev/'))
                       message: annotations that begin with redoubt.dev/ are Redoubt's own; choose another prefix in spec.serviceAccountAnnotations
                 podMetadata:
-                  description: What all pods carry beside Redoubt's own, for example for a cost report, a log collector or a service mesh. A change restarts nothing; what is taken out here stays on pods until they are replaced.
+                  description: Additional labels and annotations for all pods. A change restarts nothing. A removed entry stays on a pod until the pod is replaced.
                   type: object
                   properties:
                     labels:
+                      description: Additional labels.
                       type: object
                       maxProperties: 32
                       additionalProperties:
@@ -1306,6 +1322,7 @@ spec:
                         - rule: self.all(k, !k.startsWith('redoubt.dev/') && !k.startsWith('app.kubernetes.io/'))
                           message: labels that begin with redoubt.dev/ or app.kubernetes.io/ are Redoubt's own, by which Services find pods; choose another prefix in spec.podMetadata.labels
                     annotations:
+                      description: Additional annotations.
                       type: object
                       maxProperties: 32
                       additionalProperties:
@@ -1315,7 +1332,7 @@ spec:
                         - rule: self.all(k, !k.startsWith('redoubt.dev/'))
                           message: annotations that begin with redoubt.dev/ are Redoubt's own; choose another prefix in spec.podMetadata.annotations
                 images:
-                  description: Images to run instead of the operator's own. A change rolls the pods, storage one at a time, compute last.
+                  description: Images to use instead of the operator's defaults. A change starts a rolling update, with storage first and compute last.
                   type: object
                   default: {}
                   properties:
@@ -1326,17 +1343,18 @@ spec:
                       maxLength: 512
                       pattern: ^\S+$
                     compute:
-                      description: Image of the compute pod; it must hold the PostgreSQL of spec.postgres.version.
+                      description: Image of the compute pods. It must contain the PostgreSQL version of spec.postgres.version.
                       type: string
                       minLength: 1
                       maxLength: 512
                       pattern: ^\S+$
                     pullPolicy:
+                      description: Image pull policy of the pods.
                       type: string
                       enum: [Always, IfNotPresent, Never]
                       default: IfNotPresent
                     pullSecrets:
-                      description: Names of Secrets with credentials of the image registry.
+                      description: Names of Secrets with registry credentials.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: set
@@ -1345,15 +1363,16 @@ spec:
                         minLength: 1
                         maxLength: 253
                 monitoring:
+                  description: Prometheus integration.
                   type: object
                   default: {}
                   properties:
                     podMonitor:
-                      description: Whether a PodMonitor (of the Prometheus operator) is made for the pods.
+                      description: Whether to create a PodMonitor for the pods. Requires the Prometheus operator.
                       type: boolean
                       default: false
                     labels:
-                      description: "Labels of the PodMonitor, by which your Prometheus finds it: release: NAME, where it comes from the chart kube-prometheus-stack."
+                      description: Labels by which Prometheus selects the PodMonitor. The chart kube-prometheus-stack selects by the label release.
                       type: object
                       maxProperties: 32
                       additionalProperties:
@@ -1361,28 +1380,30 @@ spec:
                         maxLength: 63
                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
                 paused:
-                  description: Whether the operator leaves the cluster as it is, whatever happens to it. Its status goes on being told.
+                  description: Suspends reconciliation, including failover and repair. The status is still updated.
                   type: boolean
                   default: false
                 deletionPolicy:
-                  description: What happens to volumes and passwords when the cluster is deleted. Retain keeps them, and a cluster of the same name and shape takes them up again.
+                  description: What happens to persistent volumes and passwords when the cluster is deleted. Retain keeps them, and a new cluster with the same name, copies, groups and PostgreSQL version reuses them.
                   type: string
                   enum: [Retain, Delete]
                   default: Retain
             status:
-              description: What the cluster is, as the operator last saw it.
+              description: State of the cluster, as last observed by the operator.
               type: object
               properties:
                 phase:
-                  description: "The state of the cluster in a few words, for example Ready or Degraded: parameters."
+                  description: Short summary of the state, such as Ready.
                   type: string
                 message:
-                  description: The same as a sentence, which says what to do where something is wrong.
+                  description: The state as a sentence, with the remedy if something is wrong.
                   type: string
                 observedGeneration:
+                  description: The metadata.generation that this status describes.
                   type: integer
                   format: int64
                 conditions:
+                  description: Conditions of the cluster, such as Ready and Degraded.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
@@ -1397,46 +1418,46 @@ spec:
                       reason: {type: string, maxLength: 1024}
                       message: {type: string, maxLength: 32768}
                 volumeId:
-                  description: Id of the volume, a UUID.
+                  description: UUID of the volume.
                   type: string
                 epoch:
-                  description: Epoch of the writer that has the volume open.
+                  description: Epoch of the current writer. It increases each time a primary opens the volume.
                   type: integer
                   format: int64
                 vdl:
-                  description: Volume durable LSN, a few seconds old at most while the cluster is written to.
+                  description: Volume durable LSN. It is refreshed every few seconds while the cluster takes writes.
                   type: string
                 primary:
-                  description: Name of the compute pod.
+                  description: Name of the primary's pod.
                   type: string
                 computeGeneration:
-                  description: Number of the newest compute pod; each replacement gets the next.
+                  description: Number of the newest compute pod. Each new pod gets the next number.
                   type: integer
                   format: int64
                 computeImage:
                   description: Image of the newest compute pod.
                   type: string
                 agentImage:
-                  description: Image that the agent was copied from, where computeImage has none.
+                  description: Image from which the agent was copied, if computeImage contains none.
                   type: string
                 lastGoodComputeImage:
-                  description: Image of the compute pod that last served.
+                  description: Image of the last compute pod that became ready.
                   type: string
                 lastGoodAgentImage:
-                  description: Image that the agent was copied from for that one.
+                  description: Image from which that pod's agent was copied.
                   type: string
                 failedComputeImage:
-                  description: Image that the spec names and that no node could get, or that has no such PostgreSQL; PostgreSQL goes on with the last good one.
+                  description: Image from the spec that could not be pulled or lacks the PostgreSQL version. The cluster keeps using lastGoodComputeImage.
                   type: string
                 lastRestart:
-                  description: What PostgreSQL said when it last ended and was started again inside its pod.
+                  description: PostgreSQL's termination message from its last restart inside its pod.
                   type: string
                 storageSize:
-                  description: Largest size that a volume of the cluster has been asked to have; spec.storage.size may go back to it.
+                  description: Largest size requested for a persistent volume of the cluster. spec.storage.size can be lowered to this value.
                   type: string
                   maxLength: 24
                 verify:
-                  description: The test restores of spec.objectStore.verify.
+                  description: State of the test restores scheduled by spec.objectStore.verify.
                   type: object
                   properties:
                     phase: {description: "Scheduled, Waiting, Starting, Running or Invalid.", type: string}
@@ -1451,13 +1472,13 @@ spec:
                       type: object
                       properties:
                         result: {description: Succeeded or Failed., type: string}
-                        message: {type: string}
-                        completionTime: {type: string, format: date-time}
-                        durationSeconds: {type: integer, format: int64}
+                        message: {description: Details of the result., type: string}
+                        completionTime: {description: When the test restore ended., type: string, format: date-time}
+                        durationSeconds: {description: Duration of the test restore., type: integer, format: int64}
                         lsn: {description: The recovery target., type: string}
-                        time: {description: Commit time of the newest transaction up to it., type: string}
+                        time: {description: Commit time of the last transaction up to the recovery target., type: string}
                 archive:
-                  description: The window that can be restored from the archive. A few seconds old at most while the cluster is written to.
+                  description: The point-in-time recovery window. It is refreshed every few seconds while the cluster takes writes.
                   type: object
                   properties:
                     fromLsn:
@@ -1467,13 +1488,13 @@ spec:
                       description: Earliest time that can be restored.
                       type: string
                     lsn:
-                      description: Everything from fromLsn up to here can be restored; absent when nothing can.
+                      description: Latest LSN that can be restored. Absent if nothing can be restored.
                       type: string
                     time:
-                      description: When the newest transaction in it ended.
+                      description: Commit time of the newest archived transaction.
                       type: string
                     lagSeconds:
-                      description: For how long there has been a commit that is not in it.
+                      description: Age of the oldest commit that is not archived yet.
                       type: integer
                       format: int64
                     estimatedRestoreSeconds:
@@ -1481,142 +1502,143 @@ spec:
                       type: integer
                       format: int64
                 restore:
-                  description: What the cluster was made from, or put back to.
+                  description: Source of the cluster's data, after a restore to a new cluster or in place.
                   type: object
                   properties:
-                    volumeId: {type: string}
-                    lsn: {type: string}
+                    volumeId: {description: UUID of the source volume., type: string}
+                    lsn: {description: Recovery target LSN., type: string}
                     time:
-                      description: When the newest transaction in it ended.
+                      description: Commit time of the last restored transaction.
                       type: string
                     base:
-                      description: LSN of the base in the archive that it begins with.
+                      description: LSN of the base backup from which the restore starts.
                       type: string
                     cluster:
-                      description: The cluster whose snapshot it begins with.
+                      description: Cluster that holds the source snapshot.
                       type: string
                     pin:
-                      description: Id of that snapshot in storage.
+                      description: ID of the source snapshot in storage.
                       type: string
                     follows:
-                      description: Whether the cluster follows the archive that it was made from; false when it did.
+                      description: True while the cluster is a standby cluster, false after its promotion.
                       type: boolean
                     until:
-                      description: Of a cluster that is being promoted, the LSN up to which all has to be here first.
+                      description: LSN that a standby cluster must replay before its promotion completes.
                       type: string
                     id:
-                      description: Of a cluster that was put back, spec.restoreTo.id.
+                      description: The spec.restoreTo.id of the in-place restore.
                       type: string
                     before:
-                      description: Of a cluster that was put back, the DatabaseSnapshot that keeps what it was until then. Naming it in spec.restoreTo.snapshot is the way back, deleting it gives the room back.
+                      description: DatabaseSnapshot of the state before the in-place restore. Name it in spec.restoreTo.snapshot to undo the restore, or delete it to free its space.
                       type: string
                     storageGeneration:
-                      description: Which of the volumes of that cluster the snapshot is of; absent for the first.
+                      description: Storage generation of the source cluster that holds the snapshot. Absent for the first.
                       type: integer
                       format: int32
                     objectStore:
-                      description: Of a cluster that was put back, the archive that has the moment.
+                      description: Archive used by the in-place restore.
                       type: object
                       properties:
-                        url: {type: string}
-                        endpoint: {type: string}
-                        region: {type: string}
-                        secretName: {type: string}
-                        encryptionSecretName: {type: string}
-                        caSecretName: {type: string}
+                        url: {description: "Bucket and prefix, as s3://bucket/prefix. The bucket must exist. Several clusters can share a URL.", type: string}
+                        endpoint: {description: "URL of an S3-compatible server other than Amazon S3, such as https://minio.example:9000.", type: string}
+                        region: {description: "Region, such as eu-central-1. Most servers other than Amazon S3 need none.", type: string}
+                        secretName: {description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).", type: string}
+                        encryptionSecretName: {description: Secret whose entry "key" is the archive's encryption key., type: string}
+                        caSecretName: {description: Secret whose ca.crt holds the private CA of the server's certificate. A change takes effect within two minutes., type: string}
                     groups:
-                      description: Of a cluster whose spec.storage.groups has changed, how many there are from then on.
+                      description: New number of protection groups, after a change of spec.storage.groups.
                       type: integer
                       format: int32
                     copied:
-                      description: Whether all pages are copied; until then the cluster needs what it is made from.
+                      description: Whether all pages have been copied. Until then, the cluster needs its source.
                       type: boolean
                 follow:
-                  description: How far the cluster is behind the archive that it follows; absent when it has a primary.
+                  description: Replication state of a standby cluster. Absent if the cluster has a primary.
                   type: object
                   properties:
                     lagSeconds:
-                      description: All that was archived so long ago is here.
+                      description: Lag behind the archive. Everything archived this long ago has been replayed.
                       type: integer
                       format: int64
                     message:
-                      description: Why it does not get on.
+                      description: Why replay is stalled.
                       type: string
                 restoring:
-                  description: Where the cluster is about to be put back to. Until this is gone nothing has changed.
+                  description: Target of an in-place restore that is being prepared. The cluster's data is unchanged while this field is set.
                   type: object
                   properties:
-                    volumeId: {type: string}
-                    lsn: {type: string}
+                    volumeId: {description: UUID of the source volume., type: string}
+                    lsn: {description: Recovery target LSN., type: string}
                     time:
-                      description: When the newest transaction in it ended.
+                      description: Commit time of the last restored transaction.
                       type: string
                     base:
-                      description: LSN of the base in the archive that it begins with.
+                      description: LSN of the base backup from which the restore starts.
                       type: string
                     cluster:
-                      description: The cluster whose snapshot it begins with.
+                      description: Cluster that holds the source snapshot.
                       type: string
                     pin:
-                      description: Id of that snapshot in storage.
+                      description: ID of the source snapshot in storage.
                       type: string
                     follows:
-                      description: Whether the cluster follows the archive that it was made from; false when it did.
+                      description: True while the cluster is a standby cluster, false after its promotion.
                       type: boolean
                     until:
-                      description: Of a cluster that is being promoted, the LSN up to which all has to be here first.
+                      description: LSN that a standby cluster must replay before its promotion completes.
                       type: string
                     id:
-                      description: Of a cluster that was put back, spec.restoreTo.id.
+                      description: The spec.restoreTo.id of the in-place restore.
                       type: string
                     before:
-                      description: Of a cluster that was put back, the DatabaseSnapshot that keeps what it was until then. Naming it in spec.restoreTo.snapshot is the way back, deleting it gives the room back.
+                      description: DatabaseSnapshot of the state before the in-place restore. Name it in spec.restoreTo.snapshot to undo the restore, or delete it to free its space.
                       type: string
                     storageGeneration:
-                      description: Which of the volumes of that cluster the snapshot is of; absent for the first.
+                      description: Storage generation of the source cluster that holds the snapshot. Absent for the first.
                       type: integer
                       format: int32
                     objectStore:
-                      description: Of a cluster that was put back, the archive that has the moment.
+                      description: Archive used by the in-place restore.
                       type: object
                       properties:
-                        url: {type: string}
-                        endpoint: {type: string}
-                        region: {type: string}
-                        secretName: {type: string}
-                        encryptionSecretName: {type: string}
-                        caSecretName: {type: string}
+                        url: {description: "Bucket and prefix, as s3://bucket/prefix. The bucket must exist. Several clusters can share a URL.", type: string}
+                        endpoint: {description: "URL of an S3-compatible server other than Amazon S3, such as https://minio.example:9000.", type: string}
+                        region: {description: "Region, such as eu-central-1. Most servers other than Amazon S3 need none.", type: string}
+                        secretName: {description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. A change takes effect within two minutes. Without it, the pods use their cloud identity (spec.serviceAccountAnnotations, EKS Pod Identity or the node's role).", type: string}
+                        encryptionSecretName: {description: Secret whose entry "key" is the archive's encryption key., type: string}
+                        caSecretName: {description: Secret whose ca.crt holds the private CA of the server's certificate. A change takes effect within two minutes., type: string}
                     groups:
-                      description: Of a cluster whose spec.storage.groups has changed, how many there are from then on.
+                      description: New number of protection groups, after a change of spec.storage.groups.
                       type: integer
                       format: int32
                     copied:
-                      description: Whether all pages are copied; until then the cluster needs what it is made from.
+                      description: Whether all pages have been copied. Until then, the cluster needs its source.
                       type: boolean
                 copyId:
-                  description: Identifies a cluster that is a copy of another one. Such a cluster disables its subscriptions once, before it first starts.
+                  description: Identifies a cluster that was created from another cluster's data. Such a cluster disables its subscriptions once, before its first start.
                   type: string
                 restoredTo:
-                  description: The last spec.restoreTo.id that was dealt with.
+                  description: The last spec.restoreTo.id that was processed.
                   type: string
                 storageGeneration:
-                  description: How many volumes the cluster has had, with the one that it has; absent when it was never put back.
+                  description: Number of volumes that the cluster has had, including the current one. Absent while it has its first.
                   type: integer
                   format: int32
                 service:
-                  description: Service to connect to for reading and writing.
+                  description: Service for read-write connections.
                   type: string
                 replicas:
-                  description: Replicas that there are.
+                  description: Current number of replicas.
                   type: integer
                   format: int32
                 selector:
-                  description: Labels of the replicas' pods.
+                  description: Label selector of the replica pods.
                   type: string
                 replicasReady:
-                  description: Replicas that answer reads of those that are wanted, for example 2/2.
+                  description: Ready and desired replicas, such as 2/2.
                   type: string
                 replicaPods:
+                  description: State of each replica.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -1624,16 +1646,17 @@ spec:
                     type: object
                     required: [name, state]
                     properties:
-                      name: {type: string}
-                      node: {type: string}
-                      state: {type: string}
-                      replayLsn: {type: string}
-                      lagBytes: {type: integer, format: int64}
-                      lagMs: {type: integer, format: int64}
+                      name: {description: Name of the pod., type: string}
+                      node: {description: Node of the pod., type: string}
+                      state: {description: "State of the replica, such as ready, lagging or unreachable.", type: string}
+                      replayLsn: {description: LSN up to which the replica has replayed WAL., type: string}
+                      lagBytes: {description: "Durable WAL that the replica has not replayed, in bytes.", type: integer, format: int64}
+                      lagMs: {description: Replication lag in milliseconds., type: integer, format: int64}
                 segmentsReady:
-                  description: Complete segments of all, for example 6/6.
+                  description: Complete and total segments, such as 6/6.
                   type: string
                 segments:
+                  description: State of each segment, which is one protection group on one copy.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name, group]
@@ -1641,11 +1664,11 @@ spec:
                     type: object
                     required: [name, group, state]
                     properties:
-                      name: {type: string}
-                      group: {type: integer, format: int32}
-                      zone: {type: string}
-                      node: {type: string}
-                      state: {type: string}
-                      scl: {type: string}
-                      appliedLsn: {type: string}
-                      message: {type: string}
+                      name: {description: Name of the storage pod., type: string}
+                      group: {description: Protection group., type: integer, format: int32}
+                      zone: {description: Zone of the copy., type: string}
+                      node: {description: Node of the storage pod., type: string}
+                      state: {description: "State of the segment, such as complete, behind, repairing or failed.", type: string}
+                      scl: {description: "Segment complete LSN, up to which the segment has the WAL without gaps.", type: string}
+                      appliedLsn: {description: LSN up to which the segment has applied WAL to pages., type: string}
+                      message: {description: Why the segment is not complete., type: string}

@@ -37,7 +37,7 @@ spec:
           jsonPath: .status.message
       schema:
         openAPIV3Schema:
-          description: A moment of a DatabaseCluster that its storage keeps, made in milliseconds. Deleting it gives the room back.
+          description: A point-in-time snapshot of a DatabaseCluster, kept in that cluster's storage. Deleting it frees its space.
           type: object
           required: [spec]
           properties:
@@ -48,12 +48,12 @@ spec:
             metadata:
               type: object
             spec:
-              description: What the snapshot is of.
+              description: Source of the snapshot.
               type: object
               required: [cluster]
               properties:
                 cluster:
-                  description: Name of the DatabaseCluster, in the same namespace.
+                  description: Name of the DatabaseCluster, in the same namespace. Immutable.
                   type: string
                   minLength: 1
                   maxLength: 40
@@ -61,28 +61,29 @@ spec:
                     - rule: self == oldSelf
                       message: spec.cluster cannot change, because the snapshot is in that cluster's storage; make another snapshot
             status:
-              description: What the snapshot is, as the operator last saw it.
+              description: State of the snapshot, as last observed by the operator.
               type: object
               properties:
                 phase:
                   description: Waiting, Ready or Gone.
                   type: string
                 message:
-                  description: The same as a sentence, which says what to do where something is wrong.
+                  description: The state as a sentence, with the remedy if something is wrong.
                   type: string
                 lsn:
-                  description: Everything that ended at or below it is in the snapshot. spec.bootstrap.restore.lsn of a new cluster takes it, as long as the archive goes back so far.
+                  description: LSN of the snapshot, which contains all records that end at or below it. It is a valid spec.bootstrap.restore.lsn while the archive covers it.
                   type: string
                 time:
-                  description: When it was made.
+                  description: When the snapshot was taken.
                   type: string
                 volumeId:
-                  description: The volume that keeps it.
+                  description: UUID of the volume that holds the snapshot.
                   type: string
                 pin:
-                  description: Its id there.
+                  description: ID of the snapshot in storage.
                   type: string
                 conditions:
+                  description: Conditions of the snapshot.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -37,7 +37,7 @@ spec:
           jsonPath: .status.message
       schema:
         openAPIV3Schema:
-          description: Makes a DatabaseSnapshot at each of its times, and deletes old ones of its own. Deleting it leaves its snapshots.
+          description: Takes DatabaseSnapshots on a cron schedule and deletes its own old ones. Deleting the schedule keeps its snapshots.
           type: object
           required: [spec]
           x-kubernetes-validations:
@@ -51,7 +51,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: When snapshots are made, and how many stay.
+              description: Schedule and retention.
               type: object
               required: [cluster, schedule]
               properties:
@@ -61,33 +61,33 @@ spec:
                   minLength: 1
                   maxLength: 40
                 schedule:
-                  description: Minute, hour, day of the month, month and day of the week, as cron has them, in UTC; or @hourly, @daily, @weekly, @monthly.
+                  description: Cron expression with five fields, in UTC, or one of @hourly, @daily, @weekly and @monthly.
                   type: string
                   maxLength: 100
                   x-kubernetes-validations:
                     - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
                       message: spec.schedule has not the five fields of cron; write for example "0 3 * * *" for every night at three
                 keep:
-                  description: So many of its snapshots stay, the newest. Each takes room for what has changed since.
+                  description: Number of snapshots to keep. Each uses space for the pages changed since it was taken.
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 500
                   default: 7
                 paused:
-                  description: Whether none is made for now.
+                  description: Suspends the schedule.
                   type: boolean
                   default: false
             status:
-              description: What the schedule has done.
+              description: State of the schedule.
               type: object
               properties:
                 lastTime:
-                  description: The newest time at which a snapshot was due.
+                  description: When a snapshot was last due.
                   type: string
                 nextTime:
-                  description: The next such time.
+                  description: When the next snapshot is due.
                   type: string
                 message:
-                  description: What is wrong with it, or Active.
+                  description: Active, or the reason why the schedule does not run.
                   type: string

@@ -1,5 +1,6 @@
-# The shop of scheduled-snapshots.yaml in another region, with nothing but its archive between the two. It goes on applying what the first one archives, and answers reads through
-# the Service shop-elsewhere-r with the roles and passwords of the first. When that one is lost: kubectl redoubt promote shop-elsewhere
+# A standby cluster for disaster recovery, in another region than the cluster shop of scheduled-snapshots.yaml. It needs only that cluster's
+# archive, which it replays continuously. The Service shop-elsewhere-r serves reads, with the source's roles and passwords.
+# If the source is lost: kubectl redoubt promote shop-elsewhere
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:

@@ -1,5 +1,5 @@
-# In a company with an authority of its own: cert-manager's issuer signs what PostgreSQL shows its clients, and storage trusts the object store that the same authority has signed.
-# Before: a ClusterIssuer named corporate, a ConfigMap corporate-ca with ca.crt, and the Secret backups as in scheduled-snapshots.yaml.
+# A private CA: cert-manager issues PostgreSQL's server certificate, and storage trusts an object store signed by the same CA.
+# Requires a ClusterIssuer named corporate, a ConfigMap corporate-ca with ca.crt, and the Secret backups of scheduled-snapshots.yaml.
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:

@@ -1,5 +1,5 @@
-# Two replicas beside the primary, each in another zone where there are three. Write through the Service shop-rw, read through shop-ro.
-# When the primary is gone, a replica takes over and another one is made. More or fewer: kubectl scale dbc shop --replicas 3
+# High availability with two read replicas, spread over the zones. Write through the Service shop-rw and read through shop-ro.
+# If the primary fails, a replica is promoted and a new replica starts. To scale: kubectl scale dbc shop --replicas 3
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:

@@ -1,5 +1,6 @@
-# The shop of scheduled-snapshots.yaml as it was at a moment, as a cluster of its own, from the object store alone. It is usable as soon as it is Ready, and copies its pages
-# meanwhile. Without time it is the last moment that is archived. To archive the new cluster too, give it an objectStore of its own.
+# Point-in-time recovery (PITR) of the cluster shop of scheduled-snapshots.yaml into a new cluster, from the object store alone.
+# The cluster is usable once it is Ready and copies its pages in the background. Without time, the whole archive is restored.
+# To archive the new cluster too, give it its own objectStore.
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:

@@ -1,7 +1,7 @@
-# Backed up in two ways: every change goes to S3 within seconds, so that any moment of the last 35 days can be restored when all volumes are gone; and a snapshot a day stays
-# in the cluster. The bucket must be there. Before:
+# Two kinds of backup. WAL is archived to S3 within seconds, which allows point-in-time recovery for 35 days even if all volumes are lost.
+# A daily snapshot stays in the cluster's storage. Create the bucket and these Secrets first:
 #   kubectl create secret generic backups --from-literal=AWS_ACCESS_KEY_ID=… --from-literal=AWS_SECRET_ACCESS_KEY=…
-#   kubectl create secret generic backups-key --from-literal=key=$(openssl rand -hex 32)    # and keep that key elsewhere too
+#   kubectl create secret generic backups-key --from-literal=key=$(openssl rand -hex 32)    # keep a copy of this key elsewhere
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:

@@ -1,4 +1,4 @@
-# Six copies over three zones: commits survive the loss of a zone and reads the loss of a zone and one more copy.
+# Six copies in three zones. Commits continue after the loss of a zone. No data is lost with a zone and one more copy.
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:
@@ -14,7 +14,7 @@ spec:
     name: orders
     owner: orders
     extensions: [pg_trgm]
-  databases: # from here metrics have the costliest statements of all databases
+  databases: # enables the metrics of the top statements of all databases
     - name: postgres
       extensions: [pg_stat_statements]
   roles:

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: redoubt
-description: The Redoubt operator, which runs stock PostgreSQL over a quorum of storage segments.
+description: The Redoubt operator, which runs stock PostgreSQL on quorum-replicated storage.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,81 +1,98 @@
-# Put before every image name, for example registry.example.com/redoubt/
+# Prefix of every image name, such as registry.example.com/redoubt/
 imagePrefix: ""
 
 image:
-  # Operator and storage share one image.
+  # Image of the operator and the storage pods.
   name: redoubt
-  # Empty: the version of the chart's application.
+  # Tag of that image. Defaults to the chart's appVersion.
   tag: ""
+  # Pull policy of the operator's pods: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
 computeImage:
-  # -pg17 or -pg18 is added to the tag.
+  # Image of the compute pods.
   name: redoubt-compute
+  # Tag of that image, to which -pg17 or -pg18 is appended. Defaults to the chart's appVersion.
   tag: ""
 
+# Registry credentials of the operator's pods, as a list of {name: SECRET}. Clusters use spec.images.pullSecrets.
 imagePullSecrets: []
 
-# One leads, the others wait to take over.
+# Number of operator pods, from 1 to 5. One is the leader and the others stand by.
 replicas: 2
 
-# The only namespace whose clusters are looked after; all when empty.
+# Manage only clusters in this namespace. Empty means all namespaces.
 watchNamespace: ""
 
-# Namespaces whose clusters are left alone, for example because another operator looks after them.
+# Namespaces to ignore, such as those that another operator manages.
 excludeNamespaces: []
 
-# Only clusters with these labels are looked after, for example shard=a; all when empty. So several operators can share many clusters.
+# Manage only clusters that match this label selector, such as shard=a. Empty means all clusters.
 clusterSelector: ""
 
-# User and group id of the operator and of the clusters' pods. null leaves them out, for clusters that choose ids themselves (OpenShift).
+# User and group ID of the operator and of the clusters' pods. null lets the platform assign them, as OpenShift does.
 runAsUser: 10001
 
-# Whether uninstalling takes the operator's finalizer off all clusters. They go on running, nobody looks after them, and deleting one ends at
-# once and leaves its volumes. Without it the chart is not uninstalled while there are clusters. Set it with helm upgrade --reuse-values first.
+# Allow uninstalling while clusters exist, and remove the operator's finalizer from them. They keep running unmanaged, and deleting one
+# leaves its volumes. Set it with helm upgrade --reuse-values before uninstalling.
 force: false
 
 serviceAccount:
-  # Empty: the name of the release.
+  # Name of the operator's ServiceAccount. Defaults to the name of its Deployment.
   name: ""
+  # Annotations of the operator's ServiceAccount.
   annotations: {}
 
+# CPU and memory of the operator's container.
 resources:
   requests: {cpu: 50m, memory: 128Mi}
   limits: {memory: 256Mi}
 
+# Annotations of the operator's pods.
 podAnnotations: {}
+# Node selector of the operator's pods.
 nodeSelector: {}
+# Tolerations of the operator's pods.
 tolerations: []
+# Affinity of the operator's pods.
 affinity: {}
+# PriorityClass of the operator's pods.
 priorityClassName: ""
 
-# text or json.
+# Format of the operator's log: text or json.
 logFormat: json
 
-# Where traces go (OTLP), for example http://collector.monitoring:4317; none when empty.
+# OTLP endpoint for traces, such as http://collector.monitoring:4317. Empty disables tracing.
 otlpEndpoint: ""
 
 monitoring:
-  # At most one of the two; both need the Prometheus operator.
   serviceMonitor:
+    # Create a ServiceMonitor for the operator. Requires the Prometheus operator. Enable this or podMonitor, not both.
     enabled: false
+    # Scrape interval.
     interval: 30s
+    # Labels by which Prometheus selects the ServiceMonitor.
     labels: {}
   podMonitor:
+    # Create a PodMonitor for the operator. Requires the Prometheus operator.
     enabled: false
+    # Scrape interval.
     interval: 30s
+    # Labels by which Prometheus selects the PodMonitor.
     labels: {}
-  # Alerts for clusters and the operator; needs the Prometheus operator.
   rules:
+    # Create a PrometheusRule with alerts for the clusters and the operator. Requires the Prometheus operator.
     enabled: false
+    # Labels by which Prometheus selects the PrometheusRule.
     labels: {}
-    # Where the pages of docs/runbooks are published; ends with a slash.
+    # URL at which the pages of docs/runbooks are published, with a trailing slash.
     runbooks: docs/runbooks/
-  # Grafana dashboards as ConfigMaps, which Grafana's sidecar finds by their label.
   dashboards:
+    # Create the Grafana dashboards as ConfigMaps.
     enabled: false
+    # Labels by which Grafana's sidecar selects the ConfigMaps.
     labels: {grafana_dashboard: "1"}
 
-# Lets nobody reach the operator but the kubelet and scrapers of metrics.
 networkPolicy:
+  # Create a NetworkPolicy that denies ingress to the operator. The metrics port stays open if serviceMonitor or podMonitor is enabled.
   enabled: false

@@ -12,12 +12,12 @@ public sealed class OperatorMetrics
         Reconciles = factory.CreateCounter("redoubt_operator_reconciles_total", "Reconciliations by result.", "result");
         ReconcileSeconds = factory.CreateHistogram("redoubt_operator_reconcile_seconds", "Duration of a reconciliation in seconds.",
             new HistogramConfiguration { Buckets = Histogram.ExponentialBuckets(0.001, 2, 14) });
-        QueueLength = factory.CreateGauge("redoubt_operator_queue_length", "Clusters that wait to be reconciled.");
-        Relists = factory.CreateCounter("redoubt_operator_relists_total", "Full lists that informers made, by kind.", "kind");
-        Clusters = factory.CreateGauge("redoubt_operator_clusters", "DatabaseClusters that the operator knows.");
+        QueueLength = factory.CreateGauge("redoubt_operator_queue_length", "Clusters waiting to be reconciled.");
+        Relists = factory.CreateCounter("redoubt_operator_relists_total", "Full list requests by informers, by kind.", "kind");
+        Clusters = factory.CreateGauge("redoubt_operator_clusters", "DatabaseClusters that the operator manages.");
         ClusterReady = factory.CreateGauge("redoubt_cluster_ready", "1 when the condition Ready is True.", "namespace", "name");
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
-        Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process leads.");
+        Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
     }
 

@@ -7,28 +7,28 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.name }} does not take connections"
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} is not accepting connections"
           runbook_url: RUNBOOKS/RedoubtNotReady.md
       - alert: RedoubtCommitsWait
         expr: redoubt_quorum_wait_seconds > 5
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Commits of {{ $labels.namespace }}/{{ $labels.cluster }} have been waiting for a write quorum for {{ $value | humanizeDuration }}"
+          summary: "Commits in {{ $labels.namespace }}/{{ $labels.cluster }} have been waiting for a write quorum for {{ $value | humanizeDuration }}"
           runbook_url: RUNBOOKS/RedoubtCommitsWait.md
       - alert: RedoubtNoLeader
         expr: (sum(redoubt_operator_leader) or vector(0)) < 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: No operator leads, so nothing that fails is replaced
+          summary: "No operator is the leader, so failed pods are not replaced"
           runbook_url: RUNBOOKS/RedoubtNoLeader.md
       - alert: RedoubtSegmentsIncomplete
         expr: sum by (namespace, name) (redoubt_cluster_segments{state!="complete"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} segments of {{ $labels.namespace }}/{{ $labels.name }} have been incomplete for a quarter of an hour"
+          summary: "{{ $value }} segments of {{ $labels.namespace }}/{{ $labels.name }} have been incomplete for 15 minutes"
           runbook_url: RUNBOOKS/RedoubtSegmentsIncomplete.md
       - alert: RedoubtVolumeNearlyFull
         expr: redoubt_storage_disk_state >= 1
@@ -41,7 +41,7 @@ groups:
         expr: redoubt_storage_quarantined == 1
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.namespace }}/{{ $labels.pod }} gives back other bytes than were written, and its copy has taken itself out"
+          summary: "The disk of {{ $labels.namespace }}/{{ $labels.pod }} repeatedly corrupts data, and its copy is quarantined"
           runbook_url: RUNBOOKS/RedoubtDiskLies.md
       - alert: RedoubtCopySlow
         expr: |
@@ -52,28 +52,28 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The copy {{ $labels.namespace }}/{{ $labels.pod }} takes {{ $value | humanizeDuration }} to make log durable, five times as long as the others or more"
+          summary: "Storage pod {{ $labels.namespace }}/{{ $labels.pod }} takes {{ $value | humanizeDuration }} to acknowledge WAL, more than five times the median"
           runbook_url: RUNBOOKS/RedoubtCopySlow.md
       - alert: RedoubtReplicaLags
         expr: redoubt_replica_lag_seconds > 10
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.cluster }} shows the past of {{ $value | humanizeDuration }} ago"
+          summary: "Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind the primary"
           runbook_url: RUNBOOKS/RedoubtReplicaLags.md
       - alert: RedoubtConnectionsRunOut
         expr: sum by (namespace, cluster, pod) (pg_stat_activity_count) / on (namespace, cluster, pod) pg_settings_max_connections > 0.85
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of max_connections of {{ $labels.namespace }}/{{ $labels.cluster }} are taken"
+          summary: "{{ $labels.namespace }}/{{ $labels.cluster }} uses {{ $value | humanizePercentage }} of max_connections"
           runbook_url: RUNBOOKS/RedoubtConnectionsRunOut.md
       - alert: RedoubtTransactionIdsRunOut
         expr: pg_database_xid_age > 1e9
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster }} has not been frozen for {{ $value | humanize }} transactions"
+          summary: "Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster }} has a transaction ID age of {{ $value | humanize }} and risks wraparound"
           runbook_url: RUNBOOKS/RedoubtTransactionIdsRunOut.md
       - alert: RedoubtLongTransaction
         expr: max by (namespace, cluster, datname) (pg_stat_activity_max_tx_duration) > 3600
@@ -94,21 +94,21 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.namespace }}/{{ $labels.pod }} ends in {{ $value | humanizeDuration }} and was not renewed"
+          summary: "The certificate of {{ $labels.namespace }}/{{ $labels.pod }} expires in {{ $value | humanizeDuration }} and has not been renewed"
           runbook_url: RUNBOOKS/RedoubtCertificateExpires.md
       - alert: RedoubtArchiveBehind
         expr: min by (namespace, cluster, group) (redoubt_storage_archive_lag_seconds) > 300
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "What was committed in {{ $labels.namespace }}/{{ $labels.cluster }} in the last {{ $value | humanizeDuration }} is not in its archive"
+          summary: "WAL archiving of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind"
           runbook_url: RUNBOOKS/RedoubtArchiveBehind.md
       - alert: RedoubtArchiveNotRestorable
         expr: max by (namespace, cluster, group) (redoubt_storage_archive_restorable) == 0
         for: 30m
         labels: {severity: critical}
         annotations:
-          summary: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} cannot be relied on to restore its newest commits"
+          summary: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} may be unable to restore the newest commits"
           runbook_url: RUNBOOKS/RedoubtArchiveNotRestorable.md
       - alert: RedoubtArchiveLosesObjects
         expr: sum by (namespace, cluster) (increase(redoubt_storage_archive_losses_total[6h])) > 0
@@ -121,5 +121,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.cluster }}, which follows an archive, lacks the last {{ $value | humanizeDuration }} of it"
+          summary: "Standby cluster {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind the archive that it follows"
           runbook_url: RUNBOOKS/RedoubtFollowBehind.md

@@ -15,7 +15,7 @@ internal static class ArchiveCommand
 {
     private static readonly TimeSpan LineEvery = TimeSpan.FromSeconds(5);
 
-    public static Command Create() => new("archive", "The archive that ./redoubt up --archive URL writes all the time.\n\nExample: ./redoubt archive status") { Status(), Check() };
+    public static Command Create() => new("archive", "Inspect the backup and WAL archive that ./redoubt up --archive URL writes.\n\nExample: ./redoubt archive status") { Status(), Check() };
 
     /// <summary>What an archive holds, as JSON says it.</summary>
     /// <param name="LagMs">Since when there is log that is not in it; null: the cluster does not run.</param>
@@ -35,7 +35,7 @@ internal static class ArchiveCommand
     private static Command Status()
     {
         var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
-        var command = new Command("status", "Says to which moments a cluster can be restored, and how far behind the archive is.\n\nExample: ./redoubt archive status -o json") { name, dir, to, key, output };
+        var command = new Command("status", "Show the point-in-time recovery window and the archive lag.\n\nExample: ./redoubt archive status -o json") { name, dir, to, key, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = Paths(parsed, name, dir, to);
@@ -106,8 +106,8 @@ internal static class ArchiveCommand
     private static Command Check()
     {
         var (name, dir, to, key, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), To(), ArchiveOptions.Key(), ClusterOptions.Output());
-        var restore = new Option<bool>("--restore") { Description = "If nothing is wrong, also restore it into a scratch cluster, start PostgreSQL, copy all pages, and remove that cluster." };
-        var command = new Command("check", "Reads all of an archive and proves that it can be restored.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, restore, output };
+        var restore = new Option<bool>("--restore") { Description = "If the check passes, also restore into a scratch cluster, start PostgreSQL, copy all pages, and remove that cluster." };
+        var command = new Command("check", "Read the whole archive and verify that it can be restored.\n\nExample: ./redoubt archive check --to s3://backups/demo") { name, dir, to, key, restore, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = Paths(parsed, name, dir, to);
@@ -144,7 +144,7 @@ internal static class ArchiveCommand
         return ClusterOptions.Paths(parsed, name, dir);
     }
 
-    private static Option<string?> To() => new("--to", "--archive") { Description = "The archive (default: the cluster's own)." };
+    private static Option<string?> To() => new("--to", "--archive") { Description = "Archive URL (default: the cluster's archive)." };
 
     /// <param name="problem">Why the cluster does not get on with its archive; null: it does.</param>
     private static Task<ArchiveLocator> OpenAsync(

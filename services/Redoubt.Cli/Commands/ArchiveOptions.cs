@@ -6,7 +6,7 @@ namespace Redoubt.Cli.Commands;
 /// <summary>Options that say how an archive is read.</summary>
 internal static class ArchiveOptions
 {
-    public static Option<string?> Key() => new("--archive-key") { Description = "File with the key that the archive is encrypted with: 64 hexadecimal digits (default: it is not encrypted)." };
+    public static Option<string?> Key() => new("--archive-key") { Description = "File with the archive's encryption key, as 64 hexadecimal digits (default: no encryption)." };
 
     /// <summary>In hours.</summary>
     public static Option<int?> Retention()
@@ -14,7 +14,7 @@ internal static class ArchiveOptions
         const int MostDays = 3650;
         return new Option<int?>("--archive-retention")
         {
-            Description = "How far back any moment can be restored, such as 35d, 12h or '2 weeks'; 0: everything is kept (default).",
+            Description = "Point-in-time recovery window, such as 35d, 12h or '2 weeks'. The default, 0, keeps everything.",
             CustomParser = result =>
             {
                 string text = result.Tokens[0].Value;

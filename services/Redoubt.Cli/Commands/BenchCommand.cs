@@ -15,7 +15,7 @@ internal static class BenchCommand
     /// <summary>One benchmark: what every one takes is added here.</summary>
     private delegate Task<BenchReport> Run(BenchOptions options, ParseResult parsed, CancellationToken cancellation);
 
-    public static Command Create() => new("bench", "Measures Redoubt beside stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
+    public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Repair(), Snapshot(), Archive(), Replica(),
     };
@@ -23,35 +23,35 @@ internal static class BenchCommand
     private static Command Traffic()
     {
         var (seconds, scale) = (Seconds(30), Scale(20));
-        return Make("traffic", "Bytes a transaction sends, beside what a stock server writes to its volume.", "traffic --seconds 30", [seconds, scale], (options, parsed, cancellation) =>
+        return Make("traffic", "Measure the bytes sent per transaction, against what stock PostgreSQL writes to its disk.", "traffic --seconds 30", [seconds, scale], (options, parsed, cancellation) =>
             TrafficBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale) }, cancellation));
     }
 
     private static Command Commit()
     {
         var (seconds, scale) = (Seconds(20), Scale(100));
-        var clients = NumbersOption.Create("--clients", "Numbers of clients.", MostClients, 1, 4, 16, 64);
-        const string does = "Commits per second, beside a stock primary with as many durable copies; what a transaction costs each process; what bounds each row.";
+        var clients = NumbersOption.Create("--clients", "Client counts to measure.", MostClients, 1, 4, 16, 64);
+        const string does = "Measure commit throughput and CPU time per transaction, against a stock primary with as many durable copies.";
         return Make("commit", does, "commit --seconds 20", [seconds, scale, clients], (options, parsed, cancellation) =>
             CommitBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = parsed.GetValue(clients)!.Values }, cancellation));
     }
 
     private static Command Load()
     {
-        var mib = new Option<int>("--mb") { Description = "MiB of data.", DefaultValueFactory = _ => 2048 };
+        var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 2048 };
         mib.Within(1, MostMiB);
-        const string does = "COPY and CREATE INDEX, beside a stock primary with as many durable copies; memory, and what other sessions wait meanwhile.";
+        const string does = "Measure COPY, CREATE INDEX, memory and concurrent read latency, against a stock primary with as many durable copies.";
         return Make("load", does, "load --mb 2048", [mib], (options, parsed, cancellation) => LoadBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation));
     }
 
     private static Command Recovery()
     {
-        var mib = NumbersOption.Create("--mb", "MiB of log since the last checkpoint.", MostMiB, 64, 256, 1024, 4096);
-        var underLoad = new Option<bool>("--under-load") { Description = "The writers come back at once, and go on while the first commit is waited for." };
-        var log = new Option<int>("--log") { Description = "Instead of --mb: a sixteenth, a quarter and all of so many MiB." };
+        var mib = NumbersOption.Create("--mb", "Amounts of WAL since the last checkpoint, in MiB.", MostMiB, 64, 256, 1024, 4096);
+        var underLoad = new Option<bool>("--under-load") { Description = "Let the writers reconnect at once and compete with the first commit." };
+        var log = new Option<int>("--log") { Description = "Instead of --mb: measure N/16, N/4 and N MiB of WAL." };
         log.Within(1, MostMiB);
-        var scale = new Option<int>("--scale") { Description = "Has no effect: this benchmark writes a table of its own." };
-        const string does = "From SIGKILL to the first commit, beside stock crash recovery.";
+        var scale = new Option<int>("--scale") { Description = "Has no effect: this benchmark writes its own table." };
+        const string does = "Measure crash recovery, failover and switchover times, against stock PostgreSQL.";
         return Make("recovery", does, "recovery --mb 64,256", [mib, log, scale, underLoad], (options, parsed, cancellation) =>
         {
             int most = parsed.GetValue(log);
@@ -69,10 +69,10 @@ internal static class BenchCommand
     private static Command Pages()
     {
         var seconds = Seconds(5);
-        var mib = new Option<int>("--mb") { Description = "MiB of data that the pages are of.", DefaultValueFactory = _ => 128 };
+        var mib = new Option<int>("--mb") { Description = "Size of the table in MiB.", DefaultValueFactory = _ => 128 };
         mib.Within(1, MostMiB);
-        var clients = NumbersOption.Create("--clients", "Numbers of clients.", MostClients, 1, 16, 64);
-        const string does = "Pages from one storage process, warm, cold and beside a bulk load; beside pread of the same pages behind the same socket.";
+        var clients = NumbersOption.Create("--clients", "Client counts to measure.", MostClients, 1, 16, 64);
+        const string does = "Measure page reads from one storage process (warm, cold and during a bulk load), against pread behind the same socket.";
         return Make("pages", does, "pages --seconds 5", [seconds, mib, clients], (options, parsed, cancellation) =>
             PagesBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)], Clients = parsed.GetValue(clients)!.Values }, cancellation));
     }
@@ -80,25 +80,25 @@ internal static class BenchCommand
     private static Command Cache()
     {
         var seconds = Seconds(10);
-        var mib = new Option<int>("--mb") { Description = "MiB of the compute's disk.", DefaultValueFactory = _ => 256 };
+        var mib = new Option<int>("--mb") { Description = "Size of the compute's cache in MiB.", DefaultValueFactory = _ => 256 };
         mib.Within(1, MostMiB);
-        const string does = "Reads of half, twice and ten times what the compute's disk holds: hit ratio and throughput, beside a stock server with all on its disk.";
+        const string does = "Measure throughput and cache hit ratio on half, twice and ten times the cache size, against stock PostgreSQL with all data on disk.";
         return Make("cache", does, "cache --mb 256 --copies 3", [seconds, mib], (options, parsed, cancellation) =>
             CacheBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, cancellation));
     }
 
     private static Command Repair()
     {
-        var mib = new Option<int>("--mb") { Description = "MiB of data.", DefaultValueFactory = _ => 1024 };
+        var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 1024 };
         mib.Within(1, MostMiB);
-        const string does = "One copy's disk is wiped: time until it is whole again, beside what the disk and the loopback give.";
+        const string does = "Measure the time to rebuild a wiped copy, against the speed of the disk and the loopback network.";
         return Make("repair", does, "repair --mb 1024 --copies 3", [mib], (options, parsed, cancellation) => RepairBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation));
     }
 
     private static Command Snapshot()
     {
         var (seconds, scale) = (Seconds(20), Scale(50));
-        const string does = "What twenty snapshots made meanwhile cost the clients, beside the same cluster without; how long making one takes.";
+        const string does = "Measure how long a snapshot takes and how it affects throughput.";
         return Make("snapshot", does, "snapshot --seconds 20", [seconds, scale], (options, parsed, cancellation) =>
             SnapshotBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale) }, cancellation));
     }
@@ -106,18 +106,18 @@ internal static class BenchCommand
     private static Command Archive()
     {
         var (seconds, scale) = (Seconds(30), Scale(50));
-        var mib = new Option<int>("--mb") { Description = "MiB that the restored cluster has, at least.", DefaultValueFactory = _ => 1024 };
+        var mib = new Option<int>("--mb") { Description = "Minimum size of the restored cluster in MiB.", DefaultValueFactory = _ => 1024 };
         mib.Within(1, MostMiB);
         var part = new Option<string?>("--part")
         {
-            Description = "Only one part. cost: throughput, lag, and a restore right after a base backup; commits: a restore after many small commits; "
-                + "load: a restore soon after a bulk load of --mb; requests: requests a month.",
+            Description = "Run one part. cost: throughput, lag, and a restore right after a base backup; commits: a restore after many small commits; "
+                + "load: a restore soon after a bulk load of --mb; requests: object store requests per month.",
         };
         part.AcceptOnlyFromAmong(ArchiveBenchOptions.Parts);
-        var objects = new Option<int>("--objects") { Description = "Small commits after the base backup, a log object each.", DefaultValueFactory = _ => 86_400 }.Within(1, 500_000);
-        var latency = new Option<int>("--latency-ms") { Description = "Of each request to the store, in the parts commits and requests.", DefaultValueFactory = _ => 30 }.Within(0, 2000);
+        var objects = new Option<int>("--objects") { Description = "Number of small commits after the base backup, each in its own WAL object.", DefaultValueFactory = _ => 86_400 }.Within(1, 500_000);
+        var latency = new Option<int>("--latency-ms") { Description = "Latency of each object store request, in the parts commits and requests.", DefaultValueFactory = _ => 30 }.Within(0, 2000);
         var rest = new Option<int>("--after-load") { Description = "Seconds from the end of the bulk load to the restore.", DefaultValueFactory = _ => 60 }.Within(0, 3600);
-        const string does = "What the archive costs the clients and in requests, how far it is behind, and how long a restore takes.";
+        const string does = "Measure archiving overhead, archive lag, object store requests and restore time.";
         return Make("archive", does, "archive --seconds 30 --copies 3", [seconds, scale, mib, part, objects, latency, rest], (options, parsed, cancellation) => ArchiveBench.RunAsync(
             options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), MiB = [parsed.GetValue(mib)] },
             new ArchiveBenchOptions(parsed.GetValue(part), parsed.GetValue(objects), TimeSpan.FromMilliseconds(parsed.GetValue(latency)), TimeSpan.FromSeconds(parsed.GetValue(rest))),
@@ -127,32 +127,32 @@ internal static class BenchCommand
     private static Command Replica()
     {
         var seconds = Seconds(10);
-        var scales = NumbersOption.Create("--scale", "pgbench's scales at which a replica is added.", 10_000, 1, 30, 100);
-        var rates = NumbersOption.Create("--rate", "Writes a second at which the lag is measured.", 100_000, 1000, 2000);
-        const string does = "How long adding a replica takes by size; how far it is behind, beside a stock streaming standby; what it costs the primary.";
+        var scales = NumbersOption.Create("--scale", "pgbench scale factors at which a replica is added.", 10_000, 1, 30, 100);
+        var rates = NumbersOption.Create("--rate", "Write rates, per second, at which the lag is measured.", 100_000, 1000, 2000);
+        const string does = "Measure a replica's start time, its lag and its cost to the primary, against a stock streaming standby.";
         return Make("replica", does, "replica --seconds 10", [seconds, scales, rates], (options, parsed, cancellation) =>
             ReplicaBench.RunAsync(options with { Seconds = parsed.GetValue(seconds) }, parsed.GetValue(scales)!.Values, parsed.GetValue(rates)!.Values, cancellation));
     }
 
     private static Option<int> Seconds(int usual)
     {
-        var seconds = new Option<int>("--seconds") { Description = "How long each measurement lasts.", DefaultValueFactory = _ => usual };
+        var seconds = new Option<int>("--seconds") { Description = "Duration of each measurement.", DefaultValueFactory = _ => usual };
         seconds.Within(1, 3600);
         return seconds;
     }
 
     private static Option<int> Scale(int usual)
     {
-        var scale = new Option<int>("--scale") { Description = "pgbench's: 100,000 accounts each.", DefaultValueFactory = _ => usual };
+        var scale = new Option<int>("--scale") { Description = "pgbench scale factor (100,000 accounts each).", DefaultValueFactory = _ => usual };
         scale.Within(1, 100_000);
         return scale;
     }
 
     private static Command Make(string name, string does, string example, IReadOnlyList<Option> own, Run run)
     {
-        var postgres = new Option<int>("--postgres") { Description = "Major version of both sides.", DefaultValueFactory = _ => 17 };
-        var copies = new Option<int>("--copies") { Description = "Copies: 6, 3 or 1.", DefaultValueFactory = _ => 6 };
-        var groups = new Option<int>("--groups") { Description = "Protection groups.", DefaultValueFactory = _ => 1 };
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17 or 18.", DefaultValueFactory = _ => 17 };
+        var copies = new Option<int>("--copies") { Description = "Number of storage copies: 6, 3 or 1.", DefaultValueFactory = _ => 6 };
+        var groups = new Option<int>("--groups") { Description = "Number of protection groups.", DefaultValueFactory = _ => 1 };
         var tls = ClusterOptions.Tls();
         var output = ClusterOptions.Output();
         var command = new Command(name, $"{does}\n\nExample: ./redoubt bench {example}");

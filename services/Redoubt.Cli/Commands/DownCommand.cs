@@ -15,9 +15,9 @@ internal static class DownCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var destroy = new Option<bool>("--destroy") { Description = "Also delete all of its data." };
-        var force = new Option<bool>("--force") { Description = "Destroy it although another cluster still copies from it, which is then incomplete, or although its cluster.json cannot be read." };
-        var command = new Command("down", "Stops a cluster cleanly.\n\nExample: ./redoubt down --name demo --destroy") { name, dir, destroy, force };
+        var destroy = new Option<bool>("--destroy") { Description = "Also delete all of the cluster's data." };
+        var force = new Option<bool>("--force") { Description = "Destroy the cluster even if its cluster.json is unreadable, or if another cluster is still copying from it. That cluster stays incomplete." };
+        var command = new Command("down", "Stop a cluster cleanly.\n\nExample: ./redoubt down --name demo --destroy") { name, dir, destroy, force };
         command.SetAction((parsed, cancellation) =>
         {
             if (!parsed.GetValue(destroy))

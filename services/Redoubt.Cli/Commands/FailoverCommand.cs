@@ -10,7 +10,7 @@ internal static class FailoverCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var to = new Option<string?>("--to") { Description = "The replica that becomes the primary (default: the one that is least behind)." };
+        var to = new Option<string?>("--to") { Description = "Replica to promote (default: the one with the least lag)." };
         var command = new Command(verb, $"{does}\n\nExample: ./redoubt {verb} --to replica-0") { to, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {

@@ -18,8 +18,8 @@ internal static class PromoteCommand
     public static Command Create()
     {
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
-        var force = new Option<bool>("--force") { Description = "With what is here, though the archive cannot be read, or its cluster was restored in place." };
-        var command = new Command("promote", "Makes a cluster that follows an archive (restore --follow) one of its own, with all that is archived.\n\nExample: ./redoubt promote --name elsewhere") { name, dir, force };
+        var force = new Option<bool>("--force") { Description = "Promote with the WAL replayed so far, even if the archive is unreadable or its cluster was restored in place." };
+        var command = new Command("promote", "Promote a standby cluster (restore --follow) after it has replayed the whole archive.\n\nExample: ./redoubt promote --name elsewhere") { name, dir, force };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

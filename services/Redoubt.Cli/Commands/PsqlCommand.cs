@@ -12,8 +12,8 @@ internal static class PsqlCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var replica = UriCommand.Replica();
-        var arguments = new Argument<string[]>("ARGS") { Description = "Arguments of psql, after --.", Arity = ArgumentArity.ZeroOrMore };
-        var command = new Command("psql", "Opens psql on a cluster.\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, arguments };
+        var arguments = new Argument<string[]>("ARGS") { Description = "Arguments for psql, after --.", Arity = ArgumentArity.ZeroOrMore };
+        var command = new Command("psql", "Connect to a cluster with psql.\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, arguments };
         command.SetAction(async (parsed, cancellation) =>
         {
             var uri = new Uri(await UriCommand.FindAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), cancellation));

@@ -11,7 +11,7 @@ namespace Redoubt.Cli.Commands;
 /// <summary><c>./redoubt replica</c>: read-only PostgreSQLs on the same storage.</summary>
 internal static class ReplicaCommand
 {
-    public static Command Create() => new("replica", "Adds, removes and lists replicas, which answer reads.\n\nExample: ./redoubt replica add")
+    public static Command Create() => new("replica", "Manage read replicas.\n\nExample: ./redoubt replica add")
     {
         Add(),
         Remove(),
@@ -22,8 +22,8 @@ internal static class ReplicaCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var asOf = new Option<string?>("--as-of") { Description = "Show this point in time and stay there: a snapshot's name, an LSN, or a time such as '10 seconds ago' or '2026-01-31 12:00 CET' (without a zone: UTC)." };
-        var command = new Command("add", "Starts one more replica and returns when it answers. Nothing is copied.\n\nExample: ./redoubt replica add") { asOf, name, dir };
+        var asOf = new Option<string?>("--as-of") { Description = "Start a point-in-time replica at a snapshot's name, an LSN, or a time such as '10 seconds ago' or '2026-01-31 12:00 CET' (UTC without a zone)." };
+        var command = new Command("add", "Start a replica and wait until it answers queries. No data is copied.\n\nExample: ./redoubt replica add") { asOf, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
@@ -69,8 +69,8 @@ internal static class ReplicaCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var which = new Argument<string>("NAME") { Description = "Such as replica-0." };
-        var command = new Command("remove", "Stops a replica and deletes its files.\n\nExample: ./redoubt replica remove replica-0") { which, name, dir };
+        var which = new Argument<string>("NAME") { Description = "Replica name, such as replica-0." };
+        var command = new Command("remove", "Stop a replica and delete its files.\n\nExample: ./redoubt replica remove replica-0") { which, name, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var request = new ControlRequest("replica remove", parsed.GetValue(which));
@@ -85,7 +85,7 @@ internal static class ReplicaCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var output = ClusterOptions.Output();
-        var command = new Command("list", "Shows the replicas and how far they are behind.\n\nExample: ./redoubt replica list") { name, dir, output };
+        var command = new Command("list", "List the replicas with their lag.\n\nExample: ./redoubt replica list") { name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             var status = await ControlClient.StatusAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);

@@ -15,21 +15,21 @@ internal static class RestoreCommand
 {
     public static Command Create()
     {
-        var from = new Option<string?>("--from", "--archive") { Description = "The archive: s3://bucket/prefix or file:///folder; with a volume's id behind it to choose one (with --in-place: the cluster's own)." };
+        var from = new Option<string?>("--from", "--archive") { Description = "Archive URL: s3://bucket/prefix or file:///folder. Append a volume ID to select one volume. --in-place defaults to the cluster's archive." };
         var key = ArchiveOptions.Key();
-        var lsn = new Option<string?>("--to-lsn") { Description = "All up to this LSN, such as 0/1A2B3C4." };
-        var time = new Option<string?>("--to-time") { Description = "All that was committed until then, such as '2026-03-01 12:30:00+01', '2026-03-01 12:30 Europe/Berlin' or '10 minutes ago' (without a zone: UTC). Without either: all that is archived." };
+        var lsn = new Option<string?>("--to-lsn") { Description = "Recovery target LSN, such as 0/1A2B3C4." };
+        var time = new Option<string?>("--to-time") { Description = "Recovery target time, such as '2026-03-01 12:30:00+01', '2026-03-01 12:30 Europe/Berlin' or '10 minutes ago' (UTC without a zone). Without a target, the whole archive is restored." };
         var restored = new Option<string?>("--as") { Description = "Name of the new cluster." };
-        var restoredDir = new Option<string?>("--as-dir") { Description = "Its folder (default: .redoubt/NEW)." };
-        var inPlace = new Option<bool>("--in-place") { Description = "Put the cluster --name back instead; what it is now is kept beside it." };
-        var follow = new Option<bool>("--follow") { Description = "Go on applying what is archived, read-only, until ./redoubt promote: a copy elsewhere, with nothing but the archive between." };
-        var file = new Option<string?>("--file", "-f") { Description = "A DatabaseCluster manifest for the new cluster; without --from, its spec.bootstrap.restore names the archive. - reads standard input." };
-        var restoreKey = new Option<string?>("--restore-key") { Description = "With --file: the key of the archive that is restored, or none, where --archive-key is the new cluster's own (default: --archive-key)." };
+        var restoredDir = new Option<string?>("--as-dir") { Description = "Directory of the new cluster (default: .redoubt/NEW)." };
+        var inPlace = new Option<bool>("--in-place") { Description = "Restore the cluster --name in place. Its current state is kept beside it." };
+        var follow = new Option<bool>("--follow") { Description = "Run as a read-only standby cluster that keeps replaying the archive until ./redoubt promote." };
+        var file = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest for the new cluster, or - for standard input. Without --from, its spec.bootstrap.restore names the archive." };
+        var restoreKey = new Option<string?>("--restore-key") { Description = "With --file: key file of the source archive, or none, if --archive-key is for the new cluster's archive (default: --archive-key)." };
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
-        var port = new Option<int?>("--port") { Description = "Where its PostgreSQL listens; the next free port when it is in use (default: 5432, or as before)." };
-        var detach = new Option<bool>("--detach") { Description = "Leave it running in the background." };
+        var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432, or the previous port)." };
+        var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command(
-            "restore", "Makes a cluster as it was at any moment, from its archive alone.\n\nExample: ./redoubt restore --from s3://backups/demo --to-time '2026-03-01 12:30:00' --as rescued --detach")
+            "restore", "Restore a cluster from its archive to a point in time (PITR).\n\nExample: ./redoubt restore --from s3://backups/demo --to-time '2026-03-01 12:30:00' --as rescued --detach")
         {
             from, key, lsn, time, restored, restoredDir, inPlace, follow, file, restoreKey, name, dir, port, detach,
         };

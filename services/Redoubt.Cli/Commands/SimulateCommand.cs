@@ -11,9 +11,9 @@ internal static class SimulateCommand
 {
     public static Command Create()
     {
-        var seed = new Option<int?>("--seed") { Description = "Of the first schedule; by chance when not given." };
-        var schedules = new Option<int?>("--schedules") { Description = "How many, with consecutive seeds; 1 with --seed, else 500." };
-        var trace = new Option<bool>("--trace") { Description = "Prints what happens in one schedule, line by line." };
+        var seed = new Option<int?>("--seed") { Description = "Seed of the first schedule (default: random)." };
+        var schedules = new Option<int?>("--schedules") { Description = "Number of schedules, with consecutive seeds (default: 1 with --seed, otherwise 500)." };
+        var trace = new Option<bool>("--trace") { Description = "Print every event of one schedule." };
         var profile = new Option<string>("--profile")
         {
             Description = "full: long histories with trimming and the archive. light: short ones with many recoveries.",
@@ -21,7 +21,7 @@ internal static class SimulateCommand
         };
         profile.AcceptOnlyFromAmong("full", "light");
         var command = new Command(
-            "simulate", "Runs the storage protocol under the deterministic simulator; prints the seed of what fails.\n\nExample: ./redoubt simulate --seed 42 --trace")
+            "simulate", "Run the storage protocol in the deterministic simulator. A failure prints its seed.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {
             seed, schedules.Within(1, int.MaxValue), profile, trace,
         };

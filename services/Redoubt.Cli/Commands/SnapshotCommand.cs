@@ -13,7 +13,7 @@ namespace Redoubt.Cli.Commands;
 internal static class SnapshotCommand
 {
     public static Command Create() => new(
-        "snapshot", "Snapshots: an LSN whose pages stay. Storage makes them, the compute does not notice.\n\nExample: ./redoubt snapshot create before-upgrade")
+        "snapshot", "Manage snapshots. Storage takes them without involving PostgreSQL.\n\nExample: ./redoubt snapshot create before-upgrade")
     {
         Make(), List(), Delete(), SnapshotRestoreCommand.Create(),
     };
@@ -27,8 +27,8 @@ internal static class SnapshotCommand
     private static Command Make()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var snapshot = new Argument<string?>("NAME") { Description = "Its name; small letters, digits and '-' (default: the time).", Arity = ArgumentArity.ZeroOrOne };
-        var command = new Command("create", "Makes a snapshot of everything committed until now.\n\nExample: ./redoubt snapshot create before-upgrade") { snapshot, name, dir, output };
+        var snapshot = new Argument<string?>("NAME") { Description = "Snapshot name, of lower-case letters, digits and '-' (default: the current time).", Arity = ArgumentArity.ZeroOrOne };
+        var command = new Command("create", "Take a snapshot of everything committed so far.\n\nExample: ./redoubt snapshot create before-upgrade") { snapshot, name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             string wanted = parsed.GetValue(snapshot) ?? DateTime.UtcNow.ToString("'snapshot-'yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
@@ -45,7 +45,7 @@ internal static class SnapshotCommand
     private static Command List()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var command = new Command("list", "Says which snapshots there are.\n\nExample: ./redoubt snapshot list -o json") { name, dir, output };
+        var command = new Command("list", "List the snapshots.\n\nExample: ./redoubt snapshot list -o json") { name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             using var client = await SnapshotClient.OpenAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);
@@ -65,8 +65,8 @@ internal static class SnapshotCommand
     private static Command Delete()
     {
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
-        var snapshot = new Argument<string>("NAME") { Description = "Its name." };
-        var command = new Command("delete", "Deletes a snapshot; what only it needs is freed.\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, output };
+        var snapshot = new Argument<string>("NAME") { Description = "Snapshot name." };
+        var command = new Command("delete", "Delete a snapshot and free its space.\n\nExample: ./redoubt snapshot delete before-upgrade") { snapshot, name, dir, output };
         command.SetAction(async (parsed, cancellation) =>
         {
             using var client = await SnapshotClient.OpenAsync(ClusterOptions.Paths(parsed, name, dir), cancellation);

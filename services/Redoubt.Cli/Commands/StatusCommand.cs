@@ -15,8 +15,8 @@ internal static class StatusCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var output = ClusterOptions.Output();
-        var watch = new Option<bool>("--watch") { Description = "Print it again every second until Ctrl-C; with -o json, a document each time." };
-        var command = new Command("status", "Says how a cluster is.\n\nExample: ./redoubt status -o json") { name, dir, output, watch };
+        var watch = new Option<bool>("--watch") { Description = "Refresh every second until Ctrl-C. With -o json, each refresh is one document." };
+        var command = new Command("status", "Show cluster status.\n\nExample: ./redoubt status -o json") { name, dir, output, watch };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);

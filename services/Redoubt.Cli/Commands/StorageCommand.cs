@@ -10,10 +10,10 @@ internal static class StorageCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var target = new Argument<string>("TARGET") { Description = "storage-N." };
+        var target = new Argument<string>("TARGET") { Description = "Storage process to replace: storage-N." };
         var replace = new Command(
             "replace",
-            "Puts a new process, at another address and with an empty disk, in the place of a storage process. The old one serves until the new one has copied everything; reads and writes go on.\n\nExample: ./redoubt storage replace storage-2")
+            "Replace a storage process with one on a new address and an empty disk. The old one serves until the new one has caught up, so reads and writes continue.\n\nExample: ./redoubt storage replace storage-2")
         {
             target, name, dir,
         };
@@ -23,6 +23,6 @@ internal static class StorageCommand
             Console.WriteLine((await ControlClient.AskAsync(ClusterOptions.Paths(parsed, name, dir), request, cancellation)).Done);
             return 0;
         });
-        return new Command("storage", "Changes which processes hold the copies.\n\nExample: ./redoubt storage replace storage-2") { replace };
+        return new Command("storage", "Manage the storage processes.\n\nExample: ./redoubt storage replace storage-2") { replace };
     }
 }

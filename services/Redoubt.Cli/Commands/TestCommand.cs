@@ -10,10 +10,10 @@ internal static class TestCommand
 {
     public static Command Create()
     {
-        var filter = new Option<string?>("--filter") { Description = "Only tests whose full name contains this, from the quick and the full tier." };
-        var full = new Option<bool>("--full") { Description = "All tests but the soaks, on the release build." };
-        var soak = new Option<bool>("--soak") { Description = "The full tier and the soaks, which take hours." };
-        var command = new Command("test", "Runs the quick tier of the test suite.\n\nExample: ./redoubt test --filter Redoubt.Wal") { filter, full, soak };
+        var filter = new Option<string?>("--filter") { Description = "Run only tests whose full name contains this text, from the quick and full tiers." };
+        var full = new Option<bool>("--full") { Description = "Run all tests except the soak tests, on the release build." };
+        var soak = new Option<bool>("--soak") { Description = "Run the full tier and the soak tests, which take hours." };
+        var command = new Command("test", "Run the quick tier of the test suite.\n\nExample: ./redoubt test --filter Redoubt.Wal") { filter, full, soak };
         command.SetAction((parsed, cancellation) =>
         {
             string? name = parsed.GetValue(filter);

@@ -11,21 +11,21 @@ internal static class UpCommand
 {
     public static Command Create()
     {
-        var name = new Option<string?>("--name") { Description = "Which cluster (default: demo, or the manifest's)." };
+        var name = new Option<string?>("--name") { Description = "Cluster name (default: demo, or the name in the manifest)." };
         var dir = ClusterOptions.Dir();
-        var postgres = new Option<int?>("--postgres") { Description = "Major version of PostgreSQL, 17 or 18 (default: 17)." };
-        var copies = new Option<int?>("--copies") { Description = "Copies of everything: 6, 3 or 1 (default: 6)." };
-        var groups = new Option<int?>("--groups") { Description = "Protection groups that pages are striped over (default: 1)." };
-        var port = new Option<int?>("--port") { Description = "Where PostgreSQL listens; the next free port when it is in use (default: 5432)." };
-        var replicas = new Option<int?>("--replicas") { Description = "Replicas that answer reads (default: 0, or as many as there are)." };
-        var manifest = new Option<string?>("--file", "-f") { Description = "A DatabaseCluster manifest, as for kubectl apply; - reads standard input. Options count before it." };
-        var archive = new Option<string?>("--archive") { Description = "Archive everything there all the time: s3://bucket/prefix (endpoint and keys by the usual AWS variables) or file:///folder; none: no more." };
+        var postgres = new Option<int?>("--postgres") { Description = "PostgreSQL major version: 17 or 18 (default: 17)." };
+        var copies = new Option<int?>("--copies") { Description = "Number of storage copies: 6, 3 or 1 (default: 6)." };
+        var groups = new Option<int?>("--groups") { Description = "Number of protection groups over which pages are striped (default: 1)." };
+        var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432)." };
+        var replicas = new Option<int?>("--replicas") { Description = "Number of read replicas (default: 0, or the current number)." };
+        var manifest = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest, as for kubectl apply, or - for standard input. Options override it." };
+        var archive = new Option<string?>("--archive") { Description = "Archive continuously to s3://bucket/prefix or file:///folder. The usual AWS variables give the endpoint and credentials. none turns archiving off." };
         var key = ArchiveOptions.Key();
-        var restoreKey = new Option<string?>("--restore-key") { Description = "File with the key of the archive in the manifest's spec.bootstrap.restore (default: --archive-key)." };
+        var restoreKey = new Option<string?>("--restore-key") { Description = "Key file for the archive in the manifest's spec.bootstrap.restore (default: --archive-key)." };
         var retention = ArchiveOptions.Retention();
         var tls = ClusterOptions.Tls();
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
-        var command = new Command("up", "Starts a cluster, made when it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
+        var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
         {
             name, dir, postgres, copies, groups, replicas, port, manifest, archive, key, restoreKey, retention, tls, detach,
         };

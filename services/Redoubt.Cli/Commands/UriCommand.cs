@@ -10,7 +10,7 @@ internal static class UriCommand
     public static Command Create()
     {
         var (name, dir, replica) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica());
-        var command = new Command("uri", "Prints a cluster's connection URI and nothing else.\n\nExample: ./redoubt uri --replica 0")
+        var command = new Command("uri", "Print a cluster's connection URI and nothing else.\n\nExample: ./redoubt uri --replica 0")
         {
             name, dir, replica,
         };
@@ -20,7 +20,7 @@ internal static class UriCommand
     }
 
     public static Option<int?> Replica() =>
-        new("--replica") { Description = "A replica instead of the primary: 0 is replica-0, or else the first in the list." };
+        new("--replica") { Description = "Use a replica instead of the primary. 0 is replica-0, or else the first in the list." };
 
     /// <summary>The URI of the application's database if the cluster has one, on the primary or on a replica.</summary>
     /// <exception cref="CliException">The cluster does not run, or has no such replica.</exception>

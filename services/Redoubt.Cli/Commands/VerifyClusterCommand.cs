@@ -14,7 +14,7 @@ internal static class VerifyClusterCommand
         var dir = ClusterOptions.Dir();
         var output = ClusterOptions.Output();
         var command = new Command(
-            "cluster", "Compares all copies at one LSN, storage with the disks of the primary and the replicas, and runs amcheck on everything.\n\nExample: ./redoubt verify cluster -o json")
+            "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and run amcheck.\n\nExample: ./redoubt verify cluster -o json")
         {
             name, dir, output,
         };

@@ -15,15 +15,15 @@ internal static class VerifyRedoCommand
 {
     public static Command Create()
     {
-        var postgres = new Option<int>("--postgres") { Description = "Major version: 17 or 18.", DefaultValueFactory = _ => 17 };
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version: 17 or 18.", DefaultValueFactory = _ => 17 };
         var workload = new Option<FileInfo[]>("--workload")
         {
-            Description = "SQL file for psql, run in the database verify; may be given again: the files run in order. Without it: the built-in workloads.",
+            Description = "SQL file to run with psql in the database verify. Repeat the option to run several in order (default: the built-in workloads).",
         };
-        var dump = new Option<DirectoryInfo?>("--dump") { Description = "Folder that gets the pages of mismatches: before, as redone, as PostgreSQL has them." };
+        var dump = new Option<DirectoryInfo?>("--dump") { Description = "Directory for mismatched pages: before redo, after redo, and PostgreSQL's version." };
         var output = ClusterOptions.Output();
         var command = new Command(
-            "redo", "Redoes a stock PostgreSQL's log and compares every page with PostgreSQL's own.\n\nExample: ./redoubt verify redo --postgres 18 --workload my.sql")
+            "redo", "Replay the WAL of a stock PostgreSQL and compare every page with PostgreSQL's own.\n\nExample: ./redoubt verify redo --postgres 18 --workload my.sql")
         {
             postgres, workload, dump, output,
         };

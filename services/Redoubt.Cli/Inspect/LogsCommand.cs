@@ -15,12 +15,12 @@ internal static class LogsCommand
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var process = new Argument<string?>("PROCESS")
         {
-            Description = "compute, replica-N, storage-N or supervisor (default: all, in order of time).",
+            Description = "compute, replica-N, storage-N or supervisor (default: all, in time order).",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Go on printing new lines until Ctrl-C." };
-        var tail = new Option<int?>("--tail", "-n") { Description = "Begin with the last so many lines (default: all)." };
-        var command = new Command("logs", "Prints the logs of a cluster's processes.\n\nExample: ./redoubt logs compute -f")
+        var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new lines until Ctrl-C." };
+        var tail = new Option<int?>("--tail", "-n") { Description = "Start with the last N lines (default: all)." };
+        var command = new Command("logs", "Print the logs of a cluster's processes.\n\nExample: ./redoubt logs compute -f")
         {
             process, follow, tail.Within(0, int.MaxValue), name, dir,
         };

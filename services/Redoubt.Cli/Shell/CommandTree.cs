@@ -25,8 +25,8 @@ internal static class CommandTree
             PsqlCommand.Create(),
             DrillCommand.Create(),
             ReplicaCommand.Create(),
-            FailoverCommand.Create("failover", "Kills the primary and makes a replica the primary, at the same port."),
-            FailoverCommand.Create("switchover", "Stops the primary in order and makes a replica the primary, at the same port."),
+            FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),
+            FailoverCommand.Create("switchover", "Shut the primary down cleanly and promote a replica on the same port."),
             SnapshotCommand.Create(),
             ArchiveCommand.Create(),
             RestoreCommand.Create(),
@@ -34,7 +34,7 @@ internal static class CommandTree
             StorageCommand.Create(),
             TestCommand.Create(),
             SimulateCommand.Create(),
-            new Command("verify", "Checks that what is stored is right.\n\nExample: ./redoubt verify cluster")
+            new Command("verify", "Verify stored data and the redo engine.\n\nExample: ./redoubt verify cluster")
             {
                 VerifyClusterCommand.Create(),
                 VerifyRedoCommand.Create(),

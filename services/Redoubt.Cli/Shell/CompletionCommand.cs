@@ -14,11 +14,11 @@ internal static class CompletionCommand
 
     public static Command Create()
     {
-        var shell = new Argument<string>("SHELL") { Description = "The shell to complete in." };
+        var shell = new Argument<string>("SHELL") { Description = "Shell to generate the script for." };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
         var command = new Command(
             "completion",
-            "Prints a script that completes commands, options and cluster names.\n\n"
+            "Print a shell completion script for commands, options and cluster names.\n\n"
             + "Example: ./redoubt completion bash > ~/.local/share/bash-completion/completions/redoubt")
         {
             shell,

@@ -43,27 +43,27 @@ public sealed class AgentMetrics
         var postgres = new PostgresMetrics(factory);
         Commit = new CommitTimings(factory);
         Pages = new PageMetrics(factory);
-        Lives = factory.CreateCounter("redoubt_postgres_starts_total", "Times PostgreSQL was started from storage.");
+        Lives = factory.CreateCounter("redoubt_postgres_starts_total", "PostgreSQL starts by this agent.");
         _epoch = factory.CreateGauge("redoubt_epoch", "Epoch of this writer.");
         _vdl = factory.CreateGauge("redoubt_vdl_bytes", "Volume durable LSN, as a byte position.");
-        _kept = factory.CreateGauge("redoubt_log_window_bytes", "Log in memory that some segment has not acknowledged.");
+        _kept = factory.CreateGauge("redoubt_log_window_bytes", "WAL held in memory until all segments have acknowledged it.");
         _ready = factory.CreateGauge("redoubt_ready", "1 when PostgreSQL accepts connections and commits can reach a write quorum.");
-        _replicaLag = factory.CreateGauge("redoubt_replica_lag_seconds", "Of a replica: age of the oldest commit that it has not replayed. 0 on a primary.");
-        _replicaLagBytes = factory.CreateGauge("redoubt_replica_lag_bytes", "Of a replica: durable log that it has not replayed. 0 on a primary.");
-        _followLag = factory.CreateGauge("redoubt_follow_lag_seconds", "Of a volume that follows an archive: all that was in it so long ago is here. 0 on others.");
-        _sent = factory.CreateGauge("redoubt_log_bytes_sent", "Bytes of log handed to segments, all copies together.");
-        _waiting = factory.CreateGauge("redoubt_commits_waiting", "Commits in PostgreSQL's log that are not on a write quorum yet.");
-        _waitingSeconds = factory.CreateGauge("redoubt_quorum_wait_seconds", "How long the oldest log that is not on a write quorum has been waiting for it.");
-        _notKept = factory.CreateGauge("redoubt_pages_not_kept", "Pages that this PostgreSQL fetched and could not keep: each costs its way again when it is read again.");
-        _reads = factory.CreateGauge("redoubt_cache_reads", "Pages that this PostgreSQL has read from its files, local or not.");
-        _evicted = factory.CreateGauge("redoubt_cache_evicted", "Pages that were evicted from the local disk in this life of PostgreSQL.");
-        _cacheUsed = factory.CreateGauge("redoubt_cache_disk_used_bytes", "What the compute's folder takes of its disk: pages, log, temporary and other files.");
-        _spilled = factory.CreateGauge("redoubt_cache_spilled_bytes", "What storage keeps of temporary files for which this disk has no room.");
-        _cacheLimit = factory.CreateGauge("redoubt_cache_disk_size_bytes", "What it may take.");
-        _connected = factory.CreateGauge("redoubt_segment_connected", "1 while the log's stream to the segment is up.", "segment", "group");
-        _lag = factory.CreateGauge("redoubt_segment_lag_bytes", "How far a segment's complete log is behind the VDL.", "segment", "group");
-        _diskSize = factory.CreateGauge("redoubt_cache_disk_bytes", "Size of the file system with the cache of relation files.");
-        _diskFree = factory.CreateGauge("redoubt_cache_disk_free_bytes", "What is free on it.");
+        _replicaLag = factory.CreateGauge("redoubt_replica_lag_seconds", "Age of the oldest commit that this replica has not replayed. 0 on a primary.");
+        _replicaLagBytes = factory.CreateGauge("redoubt_replica_lag_bytes", "Durable WAL that this replica has not replayed. 0 on a primary.");
+        _followLag = factory.CreateGauge("redoubt_follow_lag_seconds", "Lag of a standby cluster behind the archive that it follows. 0 in other clusters.");
+        _sent = factory.CreateGauge("redoubt_log_bytes_sent", "Bytes of WAL sent to storage, summed over all copies.");
+        _waiting = factory.CreateGauge("redoubt_commits_waiting", "Commits waiting for a write quorum.");
+        _waitingSeconds = factory.CreateGauge("redoubt_quorum_wait_seconds", "How long the oldest WAL has been waiting for a write quorum.");
+        _notKept = factory.CreateGauge("redoubt_pages_not_kept", "Pages fetched from storage that could not be cached, since PostgreSQL started.");
+        _reads = factory.CreateGauge("redoubt_cache_reads", "Pages read from relation files, cached or not, since PostgreSQL started.");
+        _evicted = factory.CreateGauge("redoubt_cache_evicted", "Pages evicted from the disk cache since PostgreSQL started.");
+        _cacheUsed = factory.CreateGauge("redoubt_cache_disk_used_bytes", "Disk space used by the compute: cached pages, WAL, temporary and other files.");
+        _spilled = factory.CreateGauge("redoubt_cache_spilled_bytes", "Temporary file data spilled to storage.");
+        _cacheLimit = factory.CreateGauge("redoubt_cache_disk_size_bytes", "Disk space that the compute may use.");
+        _connected = factory.CreateGauge("redoubt_segment_connected", "1 while the WAL stream to the segment is connected.", "segment", "group");
+        _lag = factory.CreateGauge("redoubt_segment_lag_bytes", "WAL between the segment complete LSN and the volume durable LSN.", "segment", "group");
+        _diskSize = factory.CreateGauge("redoubt_cache_disk_bytes", "Size of the file system that holds the disk cache.");
+        _diskFree = factory.CreateGauge("redoubt_cache_disk_free_bytes", "Free space on the file system that holds the disk cache.");
         Registry.AddBeforeCollectCallback(() => Collect(status));
         Registry.AddBeforeCollectCallback(cancel => postgres.CollectAsync(status.Login, cancel));
     }
@@ -72,7 +72,7 @@ public sealed class AgentMetrics
     public void Certificate(TlsIdentity identity)
     {
         var expires = Prometheus.Metrics.WithCustomRegistry(Registry)
-            .CreateGauge("redoubt_tls_certificate_expires_timestamp_seconds", "When the certificate that this process shows ends (Unix time).");
+            .CreateGauge("redoubt_tls_certificate_expires_timestamp_seconds", "Expiry of this process's mutual TLS certificate (Unix time).");
         Registry.AddBeforeCollectCallback(() => expires.Set(identity.Current.NotAfter.ToUnixTimeSeconds()));
     }
 

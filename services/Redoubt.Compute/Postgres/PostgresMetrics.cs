@@ -37,10 +37,10 @@ public sealed class PostgresMetrics
         ("tup_updated", "Rows updated"),
         ("tup_deleted", "Rows deleted"),
         ("conflicts", "Queries cancelled by conflicts with recovery"),
-        ("temp_files", "Temporary files made"),
+        ("temp_files", "Temporary files created"),
         ("temp_bytes", "Bytes written to temporary files"),
         ("deadlocks", "Deadlocks"),
-        ("sessions", "Sessions begun"),
+        ("sessions", "Sessions established"),
     ];
 
     private static readonly string Questions = $"""
@@ -110,30 +110,30 @@ public sealed class PostgresMetrics
 
     public PostgresMetrics(IMetricFactory factory)
     {
-        _up = factory.CreateGauge("pg_up", "1 when PostgreSQL has answered the last look at its metrics.");
-        _maxConnections = factory.CreateGauge("pg_settings_max_connections", "The parameter max_connections.");
-        _started = factory.CreateGauge("pg_postmaster_start_time_seconds", "When PostgreSQL was started (Unix time).");
+        _up = factory.CreateGauge("pg_up", "1 if PostgreSQL answered the last metrics query.");
+        _maxConnections = factory.CreateGauge("pg_settings_max_connections", "Value of max_connections.");
+        _started = factory.CreateGauge("pg_postmaster_start_time_seconds", "Start time of PostgreSQL (Unix time).");
         _size = new Family(factory, "pg_database_size_bytes", "Size of the database.", "datname");
-        _xidAge = new Family(factory, "pg_database_xid_age", "Transactions since the oldest that is not frozen; PostgreSQL stops writing near 2 ^ 31.", "datname");
-        _multixactAge = new Family(factory, "pg_database_multixact_age", "Multixacts since the oldest that is not frozen.", "datname");
+        _xidAge = new Family(factory, "pg_database_xid_age", "Age of the oldest unfrozen transaction ID. PostgreSQL stops accepting writes near 2^31.", "datname");
+        _multixactAge = new Family(factory, "pg_database_multixact_age", "Age of the oldest unfrozen multixact ID.", "datname");
         _databases = [.. DatabaseCounters.Select(c => new Family(factory, "pg_stat_database_" + c.Name, c.Help + " since the statistics were reset.", "datname"))];
-        _sessions = new Family(factory, "pg_stat_activity_count", "Sessions of clients.", "datname", "state");
-        _longest = new Family(factory, "pg_stat_activity_max_tx_duration", "How long the oldest transaction of these sessions has been open (seconds).", "datname", "state");
-        _locks = new Family(factory, "pg_locks_count", "Locks held or waited for.", "datname", "mode");
-        _waiting = new Family(factory, "pg_locks_waiting", "Locks waited for.", "datname", "mode");
+        _sessions = new Family(factory, "pg_stat_activity_count", "Client sessions.", "datname", "state");
+        _longest = new Family(factory, "pg_stat_activity_max_tx_duration", "Age of the oldest open transaction, in seconds.", "datname", "state");
+        _locks = new Family(factory, "pg_locks_count", "Locks held or awaited.", "datname", "mode");
+        _waiting = new Family(factory, "pg_locks_waiting", "Locks awaited.", "datname", "mode");
         _statements =
         [
             .. new[]
             {
-                ("calls", "Times the statement was executed, of those that took the most time."),
-                ("seconds", "Time in which the statement was executed."),
+                ("calls", "Executions of the statement. Only the 20 statements with the highest total time are exported."),
+                ("seconds", "Total execution time of the statement."),
                 ("rows", "Rows that the statement returned or changed."),
             }.Select(m => new Family(factory, $"pg_stat_statements_{m.Item1}_total", m.Item2, "user", "datname", "queryid")),
         ];
         _tables =
         [
-            new Family(factory, "pg_stat_user_tables_n_dead_tup", "Dead rows of the tables that have the most, as PostgreSQL estimates them.", "datname", "schemaname", "relname"),
-            new Family(factory, "pg_stat_user_tables_n_live_tup", "Live rows of the same tables.", "datname", "schemaname", "relname"),
+            new Family(factory, "pg_stat_user_tables_n_dead_tup", "Estimated dead rows. Only the 10 tables with the most are exported.", "datname", "schemaname", "relname"),
+            new Family(factory, "pg_stat_user_tables_n_live_tup", "Estimated live rows of the 10 tables with the most dead rows.", "datname", "schemaname", "relname"),
         ];
     }
 

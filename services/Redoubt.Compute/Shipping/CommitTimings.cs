@@ -19,7 +19,7 @@ public sealed class CommitTimings
     {
         var stages = metrics.CreateHistogram(
             "redoubt_commit_stage_seconds",
-            "Time of a shipment of log in each stage: framed (noticed in PostgreSQL's log to framed), sent (framed to handed to all streams), quorum (sent to durable on a write quorum), woken (letting the flushes that waited for it go on), total (noticed to durable).",
+            "Duration of each stage of a WAL shipment: framed (read and framed), sent (handed to the streams), quorum (durable on a write quorum), woken (waiting flushes released), total (from read to durable).",
             new HistogramConfiguration { LabelNames = ["stage"], Buckets = Buckets });
         _framed = stages.WithLabels("framed");
         _sent = stages.WithLabels("sent");
@@ -27,7 +27,7 @@ public sealed class CommitTimings
         _woken = stages.WithLabels("woken");
         _total = stages.WithLabels("total");
         _bytes = metrics.CreateHistogram(
-            "redoubt_shipment_bytes", "Size of shipments.", new HistogramConfiguration { Buckets = Histogram.ExponentialBuckets(256, 2, 16) });
+            "redoubt_shipment_bytes", "Size of WAL shipments.", new HistogramConfiguration { Buckets = Histogram.ExponentialBuckets(256, 2, 16) });
     }
 
     public void Framed(Shipment shipment)
