@@ -6,11 +6,7 @@ using Redoubt.Kubectl.Verbs;
 // kubectl redoubt. Resources are read and written with KubernetesClient; what kubectl prints or streams (get, describe, logs,
 // port-forward) is left to kubectl.
 using var signals = new Signals();
-var grammar = new Grammar(
-[
-    new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new BenchVerb(),
-    new LogsVerb(), new ReportVerb(),
-]);
+var grammar = new Grammar(AllVerbs.Create());
 
 try
 {

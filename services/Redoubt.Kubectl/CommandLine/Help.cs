@@ -24,7 +24,6 @@ internal static class Help
 
     public static string Of(Verb verb)
     {
-        string syntax = $"[NAME]{(verb.SecondWord is { } word ? $" [{word}]" : "")} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
         string timeout = $" Default: {(int)verb.DefaultTimeout.TotalMinutes}m.";
         var options = verb.OwnOptions.Concat(Options.Common).Select(o => Row(o, o == Options.Timeout ? timeout : ""));
         return $"""
@@ -32,7 +31,7 @@ internal static class Help
 
             {verb.Details}
 
-            Usage: kubectl redoubt {verb.Name} {syntax}
+            Usage: {Usage(verb)}
 
             Options:
             {Table.Format([.. options], "  ")}
@@ -40,6 +39,12 @@ internal static class Help
             {string.Join('\n', verb.Examples.Select(e => $"Example: kubectl redoubt {e}"))}
 
             """;
+    }
+
+    public static string Usage(Verb verb)
+    {
+        string syntax = $"[NAME]{(verb.SecondWord is { } word ? $" [{word}]" : "")} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
+        return $"kubectl redoubt {verb.Name} {syntax}";
     }
 
     private static string[] Row(Option option, string remark) =>

@@ -19,7 +19,7 @@ public partial class ParametersPageTests
     [Fact]
     public void The_parameters_with_a_warning_are_listed() => Assert.Equal(
         ParameterWarnings.Names.Order(StringComparer.Ordinal),
-        Rows("Taken with a warning").Select(r => r.Name).Order(StringComparer.Ordinal));
+        Rows("Accepted with a warning").Select(r => r.Name).Order(StringComparer.Ordinal));
 
     /// <summary>Each name in the first column of a section's table, with the code words of the second.</summary>
     private static IEnumerable<(string Name, IEnumerable<string> Values)> Rows(string heading) =>

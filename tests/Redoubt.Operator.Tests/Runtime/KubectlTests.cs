@@ -104,7 +104,7 @@ public sealed class KubectlTests
         Assert.Equal(phases.Count + 1, table.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         Assert.All(table.Split('\n'), l => Assert.InRange(l.TrimEnd().Length, 0, 120));
         Assert.All(phases, p => Assert.Contains(p, table, StringComparison.Ordinal));
-        var documented = await File.ReadAllTextAsync(Repository.PathOf("docs", "internals", "operator.md"));
+        var documented = await File.ReadAllTextAsync(Repository.PathOf("docs", "reference", "conditions.md"));
         Assert.All(Phases.AllWords, w => Assert.Contains(w, documented, StringComparison.Ordinal));
     }
 

@@ -1,0 +1,13 @@
+using Redoubt.Kubectl.CommandLine;
+
+namespace Redoubt.Kubectl.Verbs;
+
+/// <summary>The verbs of the plugin, in the order of its help.</summary>
+internal static class AllVerbs
+{
+    public static IReadOnlyList<Verb> Create() =>
+    [
+        new StatusVerb(), new PsqlVerb(), new SwitchoverVerb(), new PromoteVerb(), new SnapshotVerb(), new RestoreVerb(), new BenchVerb(),
+        new LogsVerb(), new ReportVerb(),
+    ];
+}
