@@ -22,6 +22,7 @@ public sealed class FreeSpaceTests
         await cluster.ExecuteAsync("CREATE TABLE full_up (i int, pad text) WITH (autovacuum_enabled = off)");
         await cluster.ExecuteAsync($"INSERT INTO full_up SELECT i, repeat('x', 150) FROM generate_series(1, {Rows / 4}) i");
         await cluster.ExecuteAsync("DELETE FROM t WHERE i % 2 = 0");
+        await cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
         await cluster.ExecuteAsync("VACUUM t, full_up");
 
         // VACUUM has no transaction id and waits for no log: a commit behind it does.
@@ -52,6 +53,7 @@ public sealed class FreeSpaceTests
         await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('x', 150) FROM generate_series(1, {Rows}) i; INSERT INTO full_up VALUES (1)");
         await cluster.DrillAsync("wipe", "replica-0"); // begins with the maps as holes, and notes in them what it replays
         await cluster.ExecuteAsync("DELETE FROM t WHERE i % 2 = 0");
+        await cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
         await cluster.ExecuteAsync("VACUUM t, full_up");
         await cluster.ExecuteAsync("CREATE TABLE durable ()");
         long blocks = await BlocksAsync(cluster);

@@ -17,6 +17,7 @@ internal sealed record SqlFeature(string Name, string[] Before, (string Query, s
                 "CREATE TABLE bt (i int PRIMARY KEY, s text UNIQUE)",
                 "INSERT INTO bt SELECT i, md5(i::text) FROM generate_series(1, 30000) i",
                 "DELETE FROM bt WHERE i % 3 = 0",
+                TestCluster.AwaitOlderSnapshots,
                 "VACUUM bt",
                 "INSERT INTO bt SELECT i, md5(i::text) FROM generate_series(30001, 40000) i",
             ],
@@ -61,15 +62,15 @@ internal sealed record SqlFeature(string Name, string[] Before, (string Query, s
             }),
         new(
             "VACUUM, FULL and FREEZE",
-            ["CREATE TABLE vac AS SELECT i, repeat('v', 200) p FROM generate_series(1, 20000) i", "CREATE INDEX ON vac (i)", "DELETE FROM vac WHERE i % 2 = 0", "VACUUM (FREEZE, ANALYZE) vac",
-             "CREATE TABLE vacfull AS SELECT i FROM generate_series(1, 20000) i", "DELETE FROM vacfull WHERE i > 100", "VACUUM FULL vacfull"],
+            ["CREATE TABLE vac AS SELECT i, repeat('v', 200) p FROM generate_series(1, 20000) i", "CREATE INDEX ON vac (i)", "DELETE FROM vac WHERE i % 2 = 0", TestCluster.AwaitOlderSnapshots, "VACUUM (FREEZE, ANALYZE) vac",
+             "CREATE TABLE vacfull AS SELECT i FROM generate_series(1, 20000) i", "DELETE FROM vacfull WHERE i > 100", TestCluster.AwaitOlderSnapshots, "VACUUM FULL vacfull"],
             [("SELECT count(*) FROM vac", "10000"), ("SET enable_seqscan = off; SELECT count(*) FROM vac WHERE i < 101", "50"), ("SELECT count(*) FROM vacfull", "100"),
              ("SELECT pg_relation_size('vacfull')", "8192"), ("SELECT all_visible > 0 FROM pg_visibility_map_summary('vac')", "True"),
              ("SELECT count(*) FROM pg_check_visible('vac')", "0"), ("SELECT count(*) FROM pg_check_frozen('vac')", "0")]),
         new(
             "TRUNCATE",
             ["CREATE TABLE trunc (i int)", "INSERT INTO trunc SELECT generate_series(1, 50000)", "TRUNCATE trunc", "INSERT INTO trunc VALUES (42)",
-             "CREATE TABLE shrunk AS SELECT i, repeat('s', 500) p FROM generate_series(1, 5000) i", "DELETE FROM shrunk WHERE i > 100", "VACUUM (TRUNCATE) shrunk"],
+             "CREATE TABLE shrunk AS SELECT i, repeat('s', 500) p FROM generate_series(1, 5000) i", "DELETE FROM shrunk WHERE i > 100", TestCluster.AwaitOlderSnapshots, "VACUUM (TRUNCATE) shrunk"],
             [("SELECT string_agg(i::text, ',') FROM trunc", "42"), ("SELECT count(*) FROM shrunk", "100"), ("INSERT INTO shrunk SELECT i, repeat('n', 500) FROM generate_series(101, 3000) i; SELECT count(*) FROM shrunk", "3000")]),
         new(
             "CREATE and DROP DATABASE, both strategies",

@@ -13,6 +13,22 @@ internal sealed class TestCluster : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
+    /// <summary>
+    /// A statement that ends when no other backend sees what was deleted before it. Until then VACUUM keeps those rows, and autovacuum's
+    /// ANALYZE of any table can take a snapshot at any time.
+    /// </summary>
+    public const string AwaitOlderSnapshots = """
+        DO $$
+        DECLARE horizon xid := pg_snapshot_xmax(pg_current_snapshot())::xid;
+        BEGIN
+            WHILE EXISTS (
+                SELECT FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND greatest(age(backend_xmin), age(backend_xid)) > age(horizon))
+            LOOP
+                PERFORM pg_sleep(0.02), pg_stat_clear_snapshot();
+            END LOOP;
+        END $$
+        """;
+
     /// <summary>No test needs a cluster for longer, the long ones excepted. Then it ends, and with it what the test waits for.</summary>
     private static readonly TimeSpan Lifetime = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 } ? Timeout.InfiniteTimeSpan : TimeSpan.FromMinutes(10);
     private readonly ClusterSpec _spec;
