@@ -121,7 +121,10 @@ public sealed class ParameterEffectsTests
         volume.WriteFile("parameters", "work_mem = 6MB\nmax_files_per_process = 64\n");
         await agent.WhenAsync("the reload", s => s.GetProperty("pendingRestart").GetArrayLength() > 0);
         agent.Kill();
-        agent = await volume.StartAgentAsync("compute", settings);
+
+        // PostgreSQL counts inherited descriptors against that limit. With none it starts; with several the agent's trial fails as well.
+        const string InheritOneDescriptor = "for fd in {3..99}; do exec {fd}<&-; done; exec 3</dev/null";
+        agent = await volume.StartAgentAsync("compute", settings, prelude: InheritOneDescriptor);
         Assert.Equal("5MB", await agent.QueryAsync("SHOW work_mem"));
         Assert.Contains("file descriptors", (await agent.StatusAsync()).GetProperty("message").GetString(), StringComparison.Ordinal);
     }

@@ -75,7 +75,9 @@ internal sealed class RealVolume : IAsyncDisposable
     /// <param name="name">Its name; an agent that was killed is started again under the same.</param>
     /// <param name="settings">Further variables.</param>
     /// <param name="untilReady">False: returns at once.</param>
-    public async Task<RealAgent> StartAgentAsync(string name, IReadOnlyDictionary<string, string>? settings = null, bool untilReady = true)
+    /// <param name="prelude">Commands of bash that run in the agent's process before it starts.</param>
+    public async Task<RealAgent> StartAgentAsync(
+        string name, IReadOnlyDictionary<string, string>? settings = null, bool untilReady = true, string? prelude = null)
     {
         int[] ports = FreePorts.Take(2);
         var environment = new Dictionary<string, string>
@@ -92,7 +94,7 @@ internal sealed class RealVolume : IAsyncDisposable
             environment[key] = value;
         }
 
-        var process = Launch("Redoubt.Compute", name, environment);
+        var process = Launch("Redoubt.Compute", name, environment, prelude);
         var agent = new RealAgent(process, Path.Combine(_folder, name), ports[0], ports[1]);
         _agents.Add(agent);
         if (untilReady)
@@ -247,9 +249,11 @@ internal sealed class RealVolume : IAsyncDisposable
         ["REDOUBT_TLS_DIR"] = _paths.TlsOf(ClusterPaths.StorageRole),
     });
 
-    private Process Launch(string program, string name, Dictionary<string, string> environment)
+    private Process Launch(string program, string name, Dictionary<string, string> environment, string? prelude = null)
     {
-        var start = new ProcessStartInfo(RepositoryLayout.Service(program))
+        string path = RepositoryLayout.Service(program);
+        string[] command = prelude is null ? [path] : ["bash", "-c", $"{prelude}; exec \"$0\"", path];
+        var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
             RedirectStandardError = true,
             WorkingDirectory = "/",
