@@ -50,6 +50,9 @@ internal static partial class Log
     [LoggerMessage(14, LogLevel.Warning, "group {Group}: rebuilding from {Peer}: no peer's log reaches back to {Scl}, where this copy ends, or its page store is damaged")]
     public static partial void RebuildBegun(this ILogger log, int group, string peer, Lsn scl);
 
+    [LoggerMessage(121, LogLevel.Warning, "group {Group}: no space to catch up from {Applied}: discarding the page store of {Bytes} bytes to copy a peer's of {PeerBytes} bytes")]
+    public static partial void StoreDiscarded(this ILogger log, int group, Lsn applied, long bytes, long peerBytes);
+
     [LoggerMessage(15, LogLevel.Information, "group {Group}: rebuilt at {At} from {Peer}, {Bytes} bytes")]
     public static partial void Rebuilt(this ILogger log, int group, Lsn at, string peer, long bytes);
 

@@ -51,7 +51,17 @@ internal static class RepairBench
 
     /// <summary>Bytes of the page stores below a folder.</summary>
     public static long PagesIn(string folder) =>
-        Directory.EnumerateDirectories(folder, "pages-*", SearchOption.AllDirectories).Sum(BytesIn);
+        Directory.EnumerateDirectories(folder, "pages-*", SearchOption.AllDirectories).Sum(store =>
+        {
+            try
+            {
+                return BytesIn(store);
+            }
+            catch (DirectoryNotFoundException)
+            {
+                return 0; // replaced since it was listed
+            }
+        });
 
     /// <summary>Bytes of all files below a folder.</summary>
     public static long BytesIn(string folder)

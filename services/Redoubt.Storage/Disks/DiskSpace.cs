@@ -103,6 +103,11 @@ public sealed class DiskSpace
     /// <summary>A page store writes files, or has failed to: it gets the ballast if less than the ballast's size is free.</summary>
     internal void ReleaseForStore() => Ballast?.ReleaseForStore(BallastSize(Room.Total));
 
+    /// <summary>Free bytes below which the volume is full.</summary>
+    internal long FloorBytes => Floor(Room.Total);
+
+    private long Floor(long total) => Math.Max(_logFile + BesideLogFile, BallastSize(total) / 2);
+
     private void MeasureWith(long ballast)
     {
         _room = _measure() is var (total, free)
@@ -138,7 +143,7 @@ public sealed class DiskSpace
         long reserve = Reserve(total);
         long low = Math.Max(Math.Min(total / 10, 2 * LargestReserve), reserve * 3 / 2);
         var was = _room.State;
-        return free < With(Math.Max(_logFile + BesideLogFile, BallastSize(total) / 2), was >= DiskState.Full) ? DiskState.Full
+        return free < With(Floor(total), was >= DiskState.Full) ? DiskState.Full
             : free < With(reserve, was >= DiskState.Tight) ? DiskState.Tight
             : free < With(low, was >= DiskState.Low) ? DiskState.Low
             : DiskState.Ample;

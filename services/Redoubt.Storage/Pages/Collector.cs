@@ -20,6 +20,9 @@ internal sealed class Collector
     /// <summary>True between two walks.</summary>
     public bool IsAtEnd => _cursor.Length == 0;
 
+    /// <summary>Truncations and drops whose pages have all been removed so far.</summary>
+    public long CutsRemoved { get; private set; }
+
     /// <summary>Looks at so many rows; removes what may go below <paramref name="horizon"/>.</summary>
     /// <param name="store">The store; another one needs another collector.</param>
     /// <param name="version">Of the pages.</param>
@@ -296,6 +299,7 @@ internal sealed class Collector
         var gone = _cuts;
         store.Change(cuts => gone.Aggregate(cuts, (left, cut) => left.Without(cut.Rel, cut.Cut)));
         long removed = gone.Count;
+        CutsRemoved += removed;
         _cuts = [];
         return removed;
     }

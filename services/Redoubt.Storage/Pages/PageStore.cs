@@ -216,6 +216,9 @@ internal sealed class PageStore : IDisposable
     /// <inheritdoc cref="RocksDb.FitMerges"/>
     public void FitMerges(long freeBytes) => Files.FitMerges(freeBytes);
 
+    /// <inheritdoc cref="RocksDb.MergeNewTables"/>
+    public void MergeNewTables() => Files.MergeNewTables();
+
     /// <inheritdoc cref="RocksDb.CollectBlobs"/>
     public void CollectBlobs(long freeBytes) => Files.CollectBlobs(freeBytes);
 

@@ -34,6 +34,7 @@ internal sealed unsafe class RocksDb : IRowStore
     private nint _handle;
     private volatile bool _hasTakenFiles;
     private bool _collectsBlobs;
+    private bool _mergesAtOnce;
     private double _blobShare = 1;
     private int _newTables = MostNewTables;
 
@@ -186,13 +187,17 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <exception cref="RocksDbException">The change is refused.</exception>
     public void FitMerges(long freeBytes)
     {
-        int tables = (int)Math.Clamp(freeBytes / RoomForTable, 2, MostNewTables);
+        _mergesAtOnce = _mergesAtOnce && GetNumber("rocksdb.num-files-at-level0") > 0;
+        int tables = _mergesAtOnce ? 1 : (int)Math.Clamp(freeBytes / RoomForTable, 2, MostNewTables);
         if (tables != _newTables)
         {
             _newTables = tables;
             SetOption("level0_file_num_compaction_trigger", tables.ToString(CultureInfo.InvariantCulture));
         }
     }
+
+    /// <summary>From the next <see cref="FitMerges"/> on, the new tables that are there now wait for no other.</summary>
+    public void MergeNewTables() => _mergesAtOnce = true;
 
     /// <summary>Takes over a file of rows as it is: they are durable then. They stand below all that the database has, so that nothing needs to be merged with them; above it,
     /// where a file of the same keys was taken before.</summary>

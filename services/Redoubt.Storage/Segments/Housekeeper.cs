@@ -27,6 +27,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private long _collectRows;
     private long _rowsSeen;
     private long _removed;
+    private bool _hasRemovedCut;
     private long _lastFlush = context.Time.GetTimestamp();
 
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
@@ -165,6 +166,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         _collectRows = Math.Min(low ? MaxCollectRowsWhenLow : MaxCollectRows, _collectRows + Math.Max(slices * CollectSliceRows, 2 * (rowsWritten - _rowsSeen)));
         _rowsSeen = rowsWritten;
         var damaged = new List<PageKey>();
+        long cuts = _collector.CutsRemoved;
         do
         {
             long removed = _collector.Slice(lease.Store, context.Options.PgVersion, horizon, ledger.RetainedBelow(horizon), CollectSliceRows, damaged);
@@ -173,6 +175,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             _collectRows -= CollectSliceRows;
         }
         while (_collectRows > 0 && !_collector.IsAtEnd && !context.Takeover.IsUnderWay);
+        _hasRemovedCut |= _collector.CutsRemoved > cuts;
         reads.Repair(damaged);
 
         if (_collector.IsAtEnd && _removed > (context.Time.GetElapsedTime(_lastFlush) > FlushEvery ? 0 : low ? ManyRemovedWhenLow : ManyRemoved))
@@ -186,7 +189,13 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         context.Space.ReleaseForStore();
         store.Flush();
         applier.StoreWorks();
-        (_lastFlush, _removed) = (context.Time.GetTimestamp(), 0);
+        if (_hasRemovedCut && context.Space.Room.State >= DiskState.Low)
+        {
+            // The deletions of a small table start no merge by themselves, and on a full volume no further table may come.
+            store.MergeNewTables();
+        }
+
+        (_lastFlush, _removed, _hasRemovedCut) = (context.Time.GetTimestamp(), 0, false);
     }
 
     /// <summary><see cref="Upkeep"/>, with failures logged: they are tried again a second later.</summary>

@@ -289,6 +289,12 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             new FetchLogRequest { Segment = peers.Id(context.Group), Epoch = ledger.Epoch, From = ledger.Scl }, cancellationToken: cancellation);
         await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
         {
+            if (count > 0 && ledger.Need() == PeerNeed.Pages)
+            {
+                // Nothing applies this log, and it would take the space of the pages that must come first.
+                break;
+            }
+
             if (chunk.Truncations.Count > 0)
             {
                 ledger.Learn(chunk.Truncations, peer.Name);

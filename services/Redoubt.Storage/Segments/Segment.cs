@@ -10,6 +10,7 @@ using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments.FullDisk;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -46,6 +47,7 @@ internal sealed partial class Segment : IDisposable
     private readonly StoreForPeers _storeForPeers;
     private readonly Joining _joining;
     private readonly PeerSync _peerSync;
+    private readonly StoreDiscarder _discarder;
     private readonly PinSync _pinSync;
     private readonly PinnedPages _pinned;
     private readonly Housekeeper _housekeeper;
@@ -95,7 +97,9 @@ internal sealed partial class Segment : IDisposable
         _pinned = new PinnedPages(_context, _ledger, _reads);
         _storeForPeers = new StoreForPeers(_context, _slot, retention);
         _joining = new Joining(_context, _ledger, peers);
-        _peerSync = new PeerSync(_context, _ledger, peers, _joining, new StoreRebuild(_context, _ledger, _slot, peers));
+        var rebuild = new StoreRebuild(_context, _ledger, _slot, peers);
+        _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
+        _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);
         _pinSync = new PinSync(_context, _ledger, peers);
         _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
         _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
@@ -270,7 +274,7 @@ internal sealed partial class Segment : IDisposable
     public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) => _storeForPeers.Read(held);
 
     /// <inheritdoc cref="PeerSync.RunAsync"/>
-    public Task RunGossipAsync(CancellationToken cancellation) => _peerSync.RunAsync(cancellation);
+    public Task RunGossipAsync(CancellationToken cancellation) => Task.WhenAll(_peerSync.RunAsync(cancellation), _discarder.RunAsync(cancellation));
 
     /// <inheritdoc cref="Applier.ApplySome"/>
     public bool ApplySome(bool inBackground = false) => _applier.ApplySome(inBackground);

@@ -178,9 +178,36 @@ internal sealed partial class SegmentLedger
         using var change = _changes.EnterScope();
         lock (_gate)
         {
-            Persist(_file with { StoreGeneration = StoreFolders.NextGeneration(_context.Disk, _context.Folder, _file.StoreGeneration) });
-            _applied = _applyPosition = 0;
+            // First: a read takes the store and then asks what is applied, both without the lock.
+            ulong applied = Interlocked.Exchange(ref _applied, 0);
+            try
+            {
+                Persist(_file with { StoreGeneration = StoreFolders.NextGeneration(_context.Disk, _context.Folder, _file.StoreGeneration) });
+                applied = _applyPosition = 0;
+            }
+            finally
+            {
+                _applied = applied;
+            }
         }
+    }
+
+    /// <summary>An empty store counts until a peer's is copied. False: the store of this generation has been replaced meanwhile.</summary>
+    public bool TryDiscardStore(int generation)
+    {
+        using (_changes.EnterScope())
+        {
+            if (_file.StoreGeneration != generation)
+            {
+                return false;
+            }
+
+            BeginNewStore();
+        }
+
+        SuspectStore();
+        _kick();
+        return true;
     }
 
     /// <summary>A store that was copied from a peer counts from now on, with the log behind it.</summary>

@@ -20,12 +20,19 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
 {
     private const int ConnectMs = 5_000;
 
+    /// <summary>ENOSPC (errno.h), which .NET passes on as the HResult.</summary>
+    private const int NoSpace = 28;
+
     /// <summary>A rebuild is so much ahead of its rate before it pauses, and makes up for no longer a delay.</summary>
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(20);
     private readonly string _folder = StoreFolders.Rebuild(context.Folder);
+    private volatile Shortage? _shortage;
 
     /// <summary>Holds the index of the copy that the files beside it come from.</summary>
     private string SourceFile => Path.Combine(_folder, "source");
+
+    /// <summary>The free bytes with which the last attempt began, if it ran out of space and nothing was applied since; else 0.</summary>
+    public long InsufficientBytes => _shortage is { } shortage && shortage.Applied == ledger.Applied ? shortage.Free : 0;
 
     public int BegunFrom() => File.Exists(SourceFile) && int.TryParse(File.ReadAllText(SourceFile), CultureInfo.InvariantCulture, out int index) ? index : -1;
 
@@ -35,6 +42,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     {
         ledger.Repairing = $"rebuilding from {source.Name}";
         context.Logger.RebuildBegun(context.Group, source.Name, new Lsn(ledger.Scl));
+        long free = context.Space.Room.Free;
         try
         {
             long bytes = await Task.Factory.StartNew(() => Copy(source, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
@@ -45,6 +53,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             await learn().ConfigureAwait(false);
             File.Delete(SourceFile);
             ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], slotsNeed < at ? peersLogFrom : at);
+            _shortage = null;
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
         }
@@ -62,6 +71,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         {
             // Also of a disk that is full: files that the source has merged away since would keep it so.
             StoreFolders.Remove(_folder);
+            _shortage = e is IOException { HResult: NoSpace } or RocksDbException { IsNoSpace: true } ? new Shortage(ledger.Applied, free) : null;
             string failure = $"rebuilding from {source.Name} failed and begins anew: {e.Message}";
             ledger.Repairing = failure;
             throw new StoreCorruptException(failure);
@@ -95,6 +105,12 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             cancellation.ThrowIfCancellationRequested();
             var data = chunk.Length <= buffer.Length ? buffer.AsSpan(0, (int)chunk.Length) : throw new IOException($"a chunk of {chunk.Length} bytes is not legal");
             channel.ReceiveExactly(data);
+            if (ledger.Applied == 0)
+            {
+                // No store of its own needs the ballast.
+                context.Space.ReleaseForStore();
+            }
+
             incoming.Add(chunk.File, data);
             bytes += data.Length;
             context.Metrics.Gossiped(data.Length);
@@ -126,4 +142,6 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         store.VerifyTables();
         return (store.ReadApplied(), SlotRetention.NeededFrom(store, peersLogFrom));
     }
+
+    private sealed record Shortage(ulong Applied, long Free);
 }
