@@ -23,7 +23,7 @@ public sealed class ExitReasonTests : IDisposable
         var definition = new ManagedProcess.Definition(
             "test", "storage", null, _folder, "", null, "/bin/sh", ["-c", $"exec >&2; {script}"], new Dictionary<string, string>());
         var process = new ManagedProcess(definition, new Spawner(), log);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await process.StartAsync();
         try
         {

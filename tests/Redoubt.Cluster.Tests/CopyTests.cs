@@ -35,6 +35,9 @@ public sealed class CopyTests : IAsyncDisposable
         // The original has missed nothing, and is still the subscriber after an in-place restore.
         await publisher.ExecuteAsync("INSERT INTO t SELECT generate_series(1, 100)");
         await _clusters.UntilAsync("source", Rows, "100");
+
+        // A subscription commits asynchronously: its rows are visible before their WAL is flushed.
+        await _clusters.SqlAsync("source", "CHECKPOINT");
         await _clusters.ArchivedAsync();
         var output = await _clusters.OnAsync("source", "restore", "--in-place", "--detach");
         Assert.DoesNotContain("held back", output, StringComparison.Ordinal);

@@ -29,7 +29,8 @@ public sealed class TestRestoreTests : IDisposable
             written = Lsn.Parse((string)(await ExecuteAsync(uri, "SELECT pg_current_wal_flush_lsn()::text"))!);
             await TestCluster.UntilAsync(
                 async () => await RunAsync("archive", "status", "--dir", dir, "-o", "json") is { ExitCode: 0 } run
-                    && JsonDocument.Parse(run.Output).RootElement.TryGetProperty("to", out var to) && Lsn.Parse(to.GetString()!) >= written,
+                    && JsonDocument.Parse(run.Output).RootElement.TryGetProperty("to", out var to)
+                    && Lsn.TryParse(to.GetString(), out var archived) && archived >= written,
                 "everything to be archived");
         }
         finally

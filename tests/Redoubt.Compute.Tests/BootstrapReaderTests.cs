@@ -9,7 +9,7 @@ namespace Redoubt.Compute.Tests;
 /// <summary>Every start reads the catalog of files from one copy, and that may be any.</summary>
 public sealed class BootstrapReaderTests
 {
-    [Fact]
+    [Fact, Exclusive]
     public async Task A_copy_that_takes_the_question_and_says_nothing_does_not_hold_up_a_start()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));

@@ -13,7 +13,7 @@ namespace Redoubt.Compute.Tests;
 /// <summary>Page reads while segments are silent, refuse, or are on machines that have gone.</summary>
 public sealed class PageSourceTests
 {
-    [Theory]
+    [Theory, Exclusive]
     [InlineData(false)]
     [InlineData(true)]
     public void Two_segments_that_died_together_cost_a_read_seconds_at_most(bool gone)
@@ -26,7 +26,7 @@ public sealed class PageSourceTests
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 5);
     }
 
-    [Fact]
+    [Fact, Exclusive]
     public void One_segment_whose_machine_has_gone_costs_a_read_no_second()
     {
         using var gone = new FakeSegment(hasGone: true);
@@ -37,7 +37,7 @@ public sealed class PageSourceTests
     }
 
     /// <summary>After a handshake the server sends session tickets: they make the socket readable and are no answer.</summary>
-    [Fact]
+    [Fact, Exclusive]
     public void One_segment_that_is_silent_after_the_handshake_costs_a_read_no_second()
     {
         using var silent = new FakeSegment(tls: true);
@@ -62,7 +62,7 @@ public sealed class PageSourceTests
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 1, 10);
     }
 
-    [Fact]
+    [Fact, Exclusive]
     public void A_dial_tries_the_next_address_and_gives_up_in_time()
     {
         using var well = new FakeSegment(isWell: true);

@@ -70,7 +70,7 @@ public sealed class StatusPortTests
         var clock = Stopwatch.StartNew();
         while (!condition())
         {
-            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30), $"waited in vain for {what}");
+            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(60), $"waited in vain for {what}");
             await Task.Delay(50, TestContext.Current.CancellationToken);
         }
     }

@@ -44,7 +44,7 @@ public class VolumeOpenerTests
         Assert.Equal(Durable, (await opening).End.Vdl);
     }
 
-    [Fact]
+    [Fact, Exclusive]
     public async Task Log_that_one_copy_alone_had_is_soon_done_without_when_that_copy_dies()
     {
         const ulong Unacknowledged = VdlRecovery.FirstRecord + 100;

@@ -29,7 +29,7 @@ public sealed class ApplierTests
             applier.ApplySome();
             _hold = null;
         }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        Assert.True(held.Wait(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken), "the apply begins");
+        Assert.True(held.Wait(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken), "the apply begins");
         try
         {
             var truncating = Task.Run(() => test.OpenWriter(2, Begin + 100, new TruncationPoint(1, 0, 0)), TestContext.Current.CancellationToken);

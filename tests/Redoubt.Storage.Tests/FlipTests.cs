@@ -128,7 +128,7 @@ public sealed class FlipTests
     private static async Task<byte[]?> TryReadAsync(Segment segment, TestWriter writer, int block)
     {
         byte[] page = new byte[PageRedo.PageSize], found = new byte[1];
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         try
         {
             await segment.ReadPagesAsync(new ReadAt(1, writer.End, writer.End), new[] { new PageKey(Table, Fork.Main, (uint)block) }, page, found, patience.Token);

@@ -343,6 +343,7 @@ public sealed partial class PageTests
         await using var writer = await OpenAsync(volume, All);
         await AppendAsync(writer, All, TestRecords.FullPage(Key(0), TestRecords.Page(42)));
         byte[] good = (await ReadAsync(volume, 0, writer, writer.End, Key(0)))!;
+        Assert.Equal(good, await ReadAsync(volume, 1, writer, writer.End, Key(0))); // applied there: after its start it needs no gossip
         await volume.StopAsync(1);
         await volume.StopAsync(2);
         volume.Server(0).Host.Segments[0].SpoilRow(Key(0), writer.End);

@@ -34,7 +34,6 @@ public sealed class RestoreTimeTests : IDisposable
         var archive = Open(volume);
         await CommitAsync(volume, writer, 30);
         await TestVolume.Until(async () => await archive.LogAsync(0, 0, default).CountAsync() < 18, "small objects are merged");
-        Assert.Empty((await new ArchiveCheck(archive, (_, _) => { }).RunAsync(default)).Problems);
 
         var http = volume.Server(0).HttpEndpoint;
         var report = await _http.GetFromJsonAsync(new Uri(http, "status"), StatusJson.Storage);
@@ -42,6 +41,9 @@ public sealed class RestoreTimeTests : IDisposable
         string metrics = await _http.GetStringAsync(new Uri(http, "metrics"));
         Assert.Contains("redoubt_storage_archive_restore_estimate_seconds{", metrics, StringComparison.Ordinal);
 
+        // Without a grace period, a listing that meets a merge may see neither the small objects nor the merged one.
+        await volume.StopAsync(0);
+        Assert.Empty((await new ArchiveCheck(archive, (_, _) => { }).RunAsync(default)).Problems);
         var point = await new RestorePlanner(archive).EndAsync(default);
         await RestoredHasAsync(RestoreFile(archive, point.Base.At, point.At), point.At, 30);
     }

@@ -13,7 +13,7 @@ public sealed class StoreFailureTests
 {
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 
-    [Fact]
+    [Fact, Exclusive]
     public async Task A_store_whose_flush_failed_is_opened_again_and_has_everything()
     {
         Assert.SkipUnless(Environment.UserName == "root" && CanForbid(Path.GetTempPath()), "making a folder immutable needs root and a file system that can");

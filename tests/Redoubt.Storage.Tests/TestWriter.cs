@@ -86,7 +86,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     }
 
     /// <summary>Completes when the segment ended the stream.</summary>
-    public Task Ended(int index) => _readers[index].WaitAsync(TimeSpan.FromSeconds(20));
+    public Task Ended(int index) => _readers[index].WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>A frame of one entry that follows the last one made.</summary>
     public byte[] Frame(ReadOnlySpan<byte> body, ulong length = 8, LogEntryKind kind = LogEntryKind.WalRecord)

@@ -23,10 +23,16 @@ public sealed class ManifestOracleTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    /// <summary>The same manifests in every run, so that a failure belongs to the change that is tested.</summary>
     [Fact]
-    public async Task Up_and_the_operator_refuse_the_same_manifests_and_read_the_others_alike()
+    public Task Up_and_the_operator_refuse_the_same_manifests_and_read_the_others_alike() => CompareAsync(seed: 1);
+
+    [Fact, Soak]
+    public Task So_they_do_with_new_manifests() => CompareAsync((ulong)Random.Shared.NextInt64());
+
+    private async Task CompareAsync(ulong seed)
     {
-        var texts = ManifestGenerator.Spec.Array[Manifests].Single().Index().ToDictionary(
+        var texts = ManifestGenerator.Spec.Array[Manifests].Generate(new PCG(1, seed), null, out _).Index().ToDictionary(
             spec => $"m{spec.Index}", spec => $"{ManifestReaderTests.Head($"m{spec.Index}")}spec: {spec.Item}\n");
         var stored = await StoreAsync(texts);
         int taken = 0;

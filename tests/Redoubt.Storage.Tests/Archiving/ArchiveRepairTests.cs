@@ -50,7 +50,11 @@ public sealed class ArchiveRepairTests
 
         foreach (var victim in (Index[])[^2, ^1])
         {
+            int losses = await MetricAsync(volume, "losses_total");
             File.Delete(volume.Files("log/")[victim]);
+
+            // An audit counts a loss when it ends. One that met the next loss after its repair would ask for a base backup.
+            await TestVolume.Until(async () => await MetricAsync(volume, "losses_total") > losses, "the loss to be counted");
             await volume.UntilRestorableAsync();
             var report = await new ArchiveCheck(volume.Archive, (_, _) => { }).RunAsync(default);
             Assert.Empty(report.Problems);
