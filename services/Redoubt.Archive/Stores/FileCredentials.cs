@@ -1,15 +1,30 @@
+using System.Diagnostics;
 using Amazon.Runtime;
 
 namespace Redoubt.Archive.Stores;
 
-/// <summary>Keys of S3 in a folder, a file each with the name of its AWS variable, as a mounted Secret has them. They are read for every request: what changes is in force
-/// at once.</summary>
+/// <summary>Keys of S3 in a folder, a file each with the name of its AWS variable, as a mounted Secret has them. What changes is in force
+/// within a second.</summary>
 /// <param name="folder">With <c>AWS_ACCESS_KEY_ID</c>, <c>AWS_SECRET_ACCESS_KEY</c> and perhaps <c>AWS_SESSION_TOKEN</c>.</param>
 internal sealed class FileCredentials(string folder) : AWSCredentials
 {
+    /// <summary>A restore makes thousands of requests a second, and reading the files is a third of the cost of one.</summary>
+    private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(1);
+    private volatile Reading? _last;
+
     /// <inheritdoc/>
     /// <exception cref="AmazonClientException">A file is missing or empty.</exception>
-    public override ImmutableCredentials GetCredentials() => new(Required("AWS_ACCESS_KEY_ID"), Required("AWS_SECRET_ACCESS_KEY"), Read("AWS_SESSION_TOKEN"));
+    public override ImmutableCredentials GetCredentials()
+    {
+        if (_last is { } last && Stopwatch.GetElapsedTime(last.At) < KeptFor)
+        {
+            return last.Keys;
+        }
+
+        var keys = new ImmutableCredentials(Required("AWS_ACCESS_KEY_ID"), Required("AWS_SECRET_ACCESS_KEY"), Read("AWS_SESSION_TOKEN"));
+        _last = new Reading(keys, Stopwatch.GetTimestamp());
+        return keys;
+    }
 
     private string Required(string name) => Read(name) ?? throw new AmazonClientException($"there are no credentials: {name} is missing or empty");
 
@@ -24,4 +39,6 @@ internal sealed class FileCredentials(string folder) : AWSCredentials
             return null;
         }
     }
+
+    private sealed record Reading(ImmutableCredentials Keys, long At);
 }

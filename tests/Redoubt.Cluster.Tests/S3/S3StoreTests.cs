@@ -56,6 +56,23 @@ public sealed class S3StoreTests : IDisposable
     }
 
     [Fact, Quick]
+    public async Task Keys_that_change_in_their_files_sign_later_requests()
+    {
+        using var server = new ScriptedServer((_, stream) => ScriptedServer.WriteAsync(stream, ""));
+        using var store = Open(server);
+        await store.PutAsync("a", "abc"u8.ToArray(), None);
+        Assert.Contains("Credential=key/", server.Requests.Last(), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(_folder, "AWS_ACCESS_KEY_ID"), "rotated");
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                await store.PutAsync("a", "abc"u8.ToArray(), None);
+                return server.Requests.Last().Contains("Credential=rotated/", StringComparison.Ordinal);
+            },
+            "a request with the new key");
+    }
+
+    [Fact, Quick]
     public async Task A_body_that_stalls_fails()
     {
         using var server = new ScriptedServer(async (_, stream) =>
