@@ -17,6 +17,9 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
     private const int ChunkBytes = 512 << 10;
     private const int PagesPerChunk = 64;
 
+    /// <summary>Chunks that are read concurrently while no writer needs the disk and the CPUs. A single reader mostly waits for the disk.</summary>
+    private const int ChunksAheadAtRest = 6;
+
     /// <summary>Keys that are looked at before the store is let go again: pages that are newer than the snapshot may be many.</summary>
     private const int MostLooked = 4096;
     private static readonly byte[] Kinds = [StoreKeys.ForkSize, StoreKeys.SmallFile, StoreKeys.Database, StoreKeys.Tablespace, StoreKeys.Prepared, StoreKeys.Origin, StoreKeys.Undecided];
@@ -147,6 +150,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         }
 
         var pin = ledger.BeginPinnedRead(request.Pin);
+        var started = new Queue<Task<PinnedPagesChunk>>();
         try
         {
             PageKey? after = request.After.Length == PageKey.EncodedLength ? PageKey.Read(request.After.Span) : null;
@@ -163,14 +167,20 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
                 cancellation.ThrowIfCancellationRequested();
                 (var keys, after) = NextKeys(pin, after, slru: false, isWanted);
                 last = after is null;
-                var pages = new byte[keys.Count * PageRedo.PageSize];
-                var found = new byte[keys.Count];
-                await reads.ReadPinnedAsync(pin, keys.ToArray(), pages, found, cancellation).ConfigureAwait(false);
-                yield return Chunk(keys, pages, found, last);
+                bool isLast = last, isBusy = context.Load.Slowdown > 1;
+
+                // The caller's thread has the priority of background work; the pool's threads do not.
+                started.Enqueue(isBusy ? ReadAsync(pin, keys, isLast, cancellation) : Task.Run(() => ReadAsync(pin, keys, isLast, cancellation), cancellation));
+                while (started.Count > (last || isBusy ? 0 : ChunksAheadAtRest))
+                {
+                    yield return await started.Dequeue().ConfigureAwait(false);
+                }
             }
         }
         finally
         {
+            // No read may outlast the hold on the snapshot's versions.
+            await ((Task)Task.WhenAll(started)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ledger.EndPinnedRead(pin.At);
         }
     }
@@ -193,6 +203,14 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
 
         PageStore.Check(iterator);
         return at;
+    }
+
+    private async Task<PinnedPagesChunk> ReadAsync(SnapshotPin pin, List<PageKey> keys, bool last, CancellationToken cancellation)
+    {
+        var pages = new byte[keys.Count * PageRedo.PageSize];
+        var found = new byte[keys.Count];
+        await reads.ReadPinnedAsync(pin, keys.ToArray(), pages, found, cancellation).ConfigureAwait(false);
+        return Chunk(keys, pages, found, last);
     }
 
     /// <summary>Keys of some pages that the snapshot may have, from the one after a key on.</summary>
