@@ -15,12 +15,17 @@ public sealed record RestoreEstimate(long Objects, long LogBytes, TimeSpan Laten
     private const int SerialRequests = 50;
     private const int Samples = 3;
 
+    /// <summary>Copies that restore on this machine and so share its CPUs. 1: each copy has a machine of its own.</summary>
+    public int LocalCopies { get; init; } = 1;
+
     /// <summary>The estimate.</summary>
-    public double Seconds => StartSeconds + (SerialRequests * Latency.TotalSeconds) + (LogBytes / LogBytesPerSecond)
-        + (Objects * (CpuSecondsPerObject + (Latency.TotalSeconds / ReadAhead.Default.Requests)));
+    public double Seconds => StartSeconds + ((SerialRequests + ((double)Objects / ReadAhead.Default.Requests)) * Latency.TotalSeconds)
+        + (((LogBytes / LogBytesPerSecond) + (Objects * CpuSecondsPerObject)) * CopiesPerCpu);
 
     /// <summary>The estimate as status shows it, rounded up.</summary>
     public long WholeSeconds => (long)Math.Ceiling(Seconds);
+
+    private double CopiesPerCpu => Math.Max(1, (double)LocalCopies / Environment.ProcessorCount);
 
     /// <summary>Lists one group's log after a base backup and times a few reads. The other groups are taken to be like it.</summary>
     /// <exception cref="Stores.ObjectStoreException">The store fails.</exception>

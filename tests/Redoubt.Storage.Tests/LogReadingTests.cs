@@ -63,6 +63,17 @@ public sealed class LogReadingTests : IDisposable
     }
 
     [Fact]
+    public void Copies_that_share_a_CPU_take_longer_to_apply_WAL_and_no_longer_to_wait_for_the_store()
+    {
+        var idle = new RestoreEstimate(0, 0, TimeSpan.FromMilliseconds(30));
+        var loaded = idle with { LogBytes = 1L << 30 };
+        int cpus = Environment.ProcessorCount;
+        Assert.Equal(loaded.Seconds, (loaded with { LocalCopies = cpus }).Seconds);
+        Assert.Equal(idle.Seconds, (idle with { LocalCopies = 3 * cpus }).Seconds);
+        Assert.Equal(3 * (loaded.Seconds - idle.Seconds), (loaded with { LocalCopies = 3 * cpus }).Seconds - idle.Seconds, precision: 6);
+    }
+
+    [Fact]
     public async Task Merged_objects_replace_small_ones_at_once_for_readers_and_in_the_store_after_the_grace_period()
     {
         await _archive.PutBaseAsync(Base(), default);

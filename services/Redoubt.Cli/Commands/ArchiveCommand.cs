@@ -53,7 +53,8 @@ internal static class ArchiveCommand
                     live.Count == 0 ? null : string.Join(", ", live.Where(s => s.Archive!.IsWriter).Select(s => s.Name).Distinct()),
                     problem)
                 {
-                    EstimatedRestoreSeconds = end is null || audit.Window is { IsOpen: false } ? null : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation)).WholeSeconds,
+                    EstimatedRestoreSeconds = end is null || audit.Window is { IsOpen: false } ? null
+                        : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation) with { LocalCopies = end.Base.Copies }).WholeSeconds,
                     FromTime = audit.Window is null or { FromTime: 0 } ? null : RestoreCommand.Show(audit.Window.FromTime),
                     RestoreProblem = audit.Problem ?? live.Select(s => s.Archive!.Window?.Problem).FirstOrDefault(p => p is not null),
                 };

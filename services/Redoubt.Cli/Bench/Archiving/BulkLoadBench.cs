@@ -28,7 +28,7 @@ internal static class BulkLoadBench
             var clock = Stopwatch.StartNew();
             await using var restored = await BenchCluster.RestoreAsync(options, url, cancellation, point);
             await BenchSql.ExecuteAsync(restored.ConnectionString, "SELECT * FROM load LIMIT 1", cancellation);
-            var estimate = new RestoreEstimate(0, (long)(point.At - point.Base.At), TimeSpan.Zero);
+            var estimate = new RestoreEstimate(0, (long)(point.At - point.Base.At), TimeSpan.Zero) { LocalCopies = options.Copies };
             report.Add(
                 $"restore {own.AfterLoad.TotalSeconds:0} s after a load of {options.MiB[0]} MiB",
                 "s",

@@ -33,7 +33,7 @@ internal static class SmallCommitsBench
         async Task RestoreAsync(string how)
         {
             var estimate = await RestoreEstimate.MeasureAsync(archive, start, TimeProvider.System, cancellation);
-            estimate = estimate with { Latency = own.Latency };
+            estimate = estimate with { Latency = own.Latency, LocalCopies = options.Copies };
             options.Say($"restoring from {estimate.Objects} log objects, {how}");
             var clock = Stopwatch.StartNew();
             await using var restored = await BenchCluster.RestoreAsync(options, store.UrlFor(how), cancellation);
