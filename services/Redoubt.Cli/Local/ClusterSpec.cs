@@ -129,6 +129,17 @@ public sealed record ClusterSpec
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
+    /// <summary>This spec with the members that the supervisor changes while the cluster runs taken from another.</summary>
+    public ClusterSpec WithRuntimeStateOf(ClusterSpec other) => this with
+    {
+        Primary = other.Primary,
+        Replicas = other.Replicas,
+        ReadPort = other.ReadPort,
+        Follows = other.Follows,
+        Folders = other.Folders,
+        Replacing = other.Replacing,
+    };
+
     /// <summary>Reads cluster.json; null when there is none. A member that it lacks gets its default.</summary>
     /// <exception cref="CliException">It is damaged, or has a newer format.</exception>
     public static ClusterSpec? Load(string file)

@@ -99,7 +99,6 @@ internal sealed partial class Supervisor
     private void Change(ClusterSpec spec)
     {
         _spec = spec;
-        ((ClusterSpec.Load(_paths.Spec) ?? spec) with { Replicas = spec.Replicas, Primary = spec.Primary, ReadPort = spec.ReadPort, Follows = spec.Follows, Folders = spec.Folders, Replacing = spec.Replacing })
-            .Save(_paths.Spec);
+        (ClusterSpec.Load(_paths.Spec) ?? spec).WithRuntimeStateOf(spec).Save(_paths.Spec);
     }
 }

@@ -17,18 +17,8 @@ internal static class RunningCluster
         bool reloads = spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
         if (reloads || spec with { Parameters = before.Parameters, Replicas = before.Replicas } != before)
         {
-            // These are the supervisor's to change.
             var now = ClusterSpec.Load(paths.Spec)!;
-            (spec with
-            {
-                Primary = now.Primary,
-                Replicas = now.Replicas,
-                ReadPort = now.ReadPort,
-                Follows = now.Follows,
-                Folders = now.Folders,
-                Replacing = now.Replacing,
-                RestoredFrom = now.RestoredFrom,
-            }).Save(paths.Spec);
+            (spec.WithRuntimeStateOf(now) with { RestoredFrom = now.RestoredFrom }).Save(paths.Spec);
         }
 
         string hash = ClusterFiles.WriteConfiguration(spec, paths);
