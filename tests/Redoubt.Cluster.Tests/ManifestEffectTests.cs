@@ -8,6 +8,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary><c>up -f</c> does what the manifest says, as PostgreSQL and the object store see it.</summary>
 public sealed class ManifestEffectTests : IAsyncDisposable
 {
+    private const string RowsAndWorkMem = "SELECT count(*) || ' ' || current_setting('work_mem') FROM t";
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-home-").FullName;
 
     public ManifestEffectTests() => File.SetUnixFileMode(_home, (UnixFileMode)0b111_101_101);
@@ -63,13 +64,25 @@ public sealed class ManifestEffectTests : IAsyncDisposable
         Assert.False(Directory.Exists(Path.Combine(_home, "none")));
 
         _ = await RunAsync("down", "--dir", Path.Combine(_home, "trial"), "--destroy");
+        string tuned = Path.Combine(_home, "tuned");
+        _ = await RunWithManifestAsync(
+            "tuned",
+            "postgres: {parameters: {work_mem: 6MB}}",
+            ["snapshot", "restore", "one-row", "--dir", dir, "--as", "tuned", "--as-dir", tuned]);
+        Assert.Equal("1 6MB", await ExecuteAsync(await UriAsync(tuned), RowsAndWorkMem));
+        _ = await SucceedAsync("down", "--dir", tuned, "--destroy");
         _ = await SucceedAsync("down", "--dir", dir);
         string restore =
             $"storage: {{copies: 3}}\npostgres: {{parameters: {{work_mem: 7MB}}}}\nbootstrap: {{restore: {{objectStore: {store}}}}}";
         _ = await UpAsync("rescued", restore);
         Assert.Contains("running already", (await UpAsync("rescued", restore)).Output, StringComparison.Ordinal);
         string rescued = await UriAsync(Path.Combine(_home, "rescued"));
-        Assert.Equal("2 7MB", await ExecuteAsync(rescued, "SELECT count(*) || ' ' || current_setting('work_mem') FROM t"));
+        Assert.Equal("2 7MB", await ExecuteAsync(rescued, RowsAndWorkMem));
+        _ = await SucceedAsync("down", "--dir", Path.Combine(_home, "rescued"), "--destroy");
+
+        string again = Path.Combine(_home, "again");
+        _ = await RunWithManifestAsync("again", restore.Replace("copies: 3", "copies: 1"), ["restore", "--as-dir", again]);
+        Assert.Equal("2 7MB", await ExecuteAsync(await UriAsync(again), RowsAndWorkMem));
 
         async Task LogInAsync()
         {
@@ -78,8 +91,11 @@ public sealed class ManifestEffectTests : IAsyncDisposable
         }
     }
 
+    private Task<ToolResult> UpAsync(string name, string spec, int exitCode = 0) =>
+        RunWithManifestAsync(name, spec, ["up", "--dir", Path.Combine(_home, name)], exitCode);
+
     /// <summary>With the manifest on standard input.</summary>
-    private async Task<ToolResult> UpAsync(string name, string spec, int exitCode = 0)
+    private static async Task<ToolResult> RunWithManifestAsync(string name, string spec, string[] command, int exitCode = 0)
     {
         string manifest = $"apiVersion: redoubt.dev/v1alpha1\nkind: DatabaseCluster\nmetadata: {{name: {name}}}\n"
             + $"spec:\n{spec}".ReplaceLineEndings("\n  ");
@@ -87,7 +103,7 @@ public sealed class ManifestEffectTests : IAsyncDisposable
             "sh",
             [
                 "-c", "printf %s \"$0\" | \"$@\"", manifest, RepositoryLayout.DotnetHost, RepositoryLayout.Service("Redoubt.Cli") + ".dll",
-                "up", "-f", "-", "--dir", Path.Combine(_home, name), "--port", FreePort(), "--detach",
+                .. command, "-f", "-", "--port", FreePort(), "--detach",
             ],
             environment: new Dictionary<string, string>
             {
