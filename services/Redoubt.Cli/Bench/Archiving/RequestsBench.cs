@@ -32,8 +32,8 @@ internal static class RequestsBench
         options.Say("waiting until the follower has slowed down");
         await Task.Delay(LastRecordAfter + ListingPace.IdleAfter, cancellation);
         await CountAsync("idle", () => Task.CompletedTask);
-        report.Notes.Add($"Requests were counted for {options.Seconds} s each; busy is ten commits a second. Merging comes every "
-            + $"{LogMerger.DefaultRunLength} s and adds a GET and a DELETE for each PUT of a small object; a shorter count misses it.");
+        report.Notes.Add($"Requests were counted for {options.Seconds} s each; busy is ten commits a second. Merging begins after "
+            + $"{2 * LogMerger.DefaultRunLength} objects and adds a GET and a DELETE for each small one; a shorter count misses it.");
 
         async Task CountAsync(string state, Func<Task> work)
         {
