@@ -87,5 +87,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: "n", cluster: eu, redoubt_cluster: bad, group: "0"}
             exp_annotations:
-              summary: What was committed in n/bad in the last 6m 40s is not in its archive
+              summary: WAL archiving of n/bad is 6m 40s behind
               runbook_url: RUNBOOKS/RedoubtArchiveBehind.md
