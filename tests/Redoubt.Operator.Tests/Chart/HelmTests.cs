@@ -51,7 +51,7 @@ public sealed class HelmTests
             }
 
             // What the notes tell to do is done as it stands there.
-            var first = installed[installed.IndexOf("kubectl apply", StringComparison.Ordinal)..installed.IndexOf("\n\nAsk it", StringComparison.Ordinal)];
+            var first = installed[installed.IndexOf("kubectl apply", StringComparison.Ordinal)..installed.IndexOf("\n\nRun a query", StringComparison.Ordinal)];
             var (made, words, errors) = await Tools.RunAsync("bash", folder.FullName, null, "-c", $"kubectl() {{ {await Tools.KubectlAsync()} --kubeconfig {kubeconfig} --cache-dir {folder.FullName} \"$@\"; }}\n{first}");
             Assert.Equal((0, "databasecluster.redoubt.dev/demo created\n", ""), (made, words, errors));
             harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());
