@@ -165,13 +165,13 @@ internal sealed class PageStore : IDisposable
         }
     }
 
-    /// <summary>Reads from the disk what the open store has in memory only: which files there are, and what is in them where.</summary>
+    /// <summary>Reads from the disk what the open store has in memory only: which files there are, what is in them where, and the rows that are no pages.</summary>
     /// <exception cref="StoreCorruptException">It would not open again.</exception>
     public void CheckFiles()
     {
         try
         {
-            Files.CheckFiles(CheckCacheBytes);
+            Files.CheckFiles(CheckCacheBytes, rowsExcept: StoreKeys.Page);
         }
         catch (RocksDbException e)
         {

@@ -261,15 +261,17 @@ internal sealed unsafe class RocksDb : IRowStore
 
     /// <summary>Opens the files a second time, to read only, and closes them again: everything that an open database keeps in memory, as what files there are
     /// and their indexes, is read from the disk. Meanwhile no file is removed, so that one that is missing is damage.</summary>
-    /// <exception cref="RocksDbException">They would not open.</exception>
-    public void CheckFiles(long cacheBytes)
+    /// <param name="cacheBytes">Of the second opening.</param>
+    /// <param name="rowsExcept">Also reads all rows whose key does not begin with this byte, past the open database's cache; null: no rows.</param>
+    /// <exception cref="RocksDbException">They would not open, or a block fails its checksum.</exception>
+    public void CheckFiles(long cacheBytes, byte? rowsExcept = null)
     {
         byte* error = null;
         RocksNative.rocksdb_disable_file_deletions(Handle, &error);
         RocksNative.Check(error);
         try
         {
-            OpenAgain(cacheBytes);
+            OpenAgain(cacheBytes, rowsExcept);
         }
         finally
         {
@@ -336,7 +338,26 @@ internal sealed unsafe class RocksDb : IRowStore
         return options;
     }
 
-    private void OpenAgain(long cacheBytes)
+    private void ReadRows(nint database, byte except)
+    {
+        using var scan = new RocksIterator(RocksNative.rocksdb_create_iterator(database, _scans));
+        scan.SeekToFirst();
+        while (scan.Valid() && scan.GetKeySpan()[0] < except)
+        {
+            scan.Next();
+        }
+
+        scan.ThrowOnError();
+        scan.Seek([(byte)(except + 1)]);
+        while (scan.Valid())
+        {
+            scan.Next();
+        }
+
+        scan.ThrowOnError();
+    }
+
+    private void OpenAgain(long cacheBytes, byte? rowsExcept)
     {
         using var cache = new RocksCache(cacheBytes);
         nint table = RocksNative.rocksdb_block_based_options_create(), options = RocksNative.rocksdb_options_create();
@@ -353,7 +374,17 @@ internal sealed unsafe class RocksDb : IRowStore
             }
 
             RocksNative.Check(error);
-            RocksNative.rocksdb_close(database);
+            try
+            {
+                if (rowsExcept is { } except)
+                {
+                    ReadRows(database, except);
+                }
+            }
+            finally
+            {
+                RocksNative.rocksdb_close(database);
+            }
         }
         finally
         {
