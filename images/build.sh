@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build.sh [PREFIX] [TAG]: builds the three images with docker (or what DOCKER names, for example podman). PREFIX: registry.example.com/redoubt/
+# build.sh [PREFIX] [TAG]: builds the three images with docker, podman or buildah: the first that is installed, or what DOCKER names. PREFIX: registry.example.com/redoubt/
 # PLATFORMS=linux/amd64,linux/arm64 build.sh PREFIX: for both processors, each with a list of its contents (SBOM), and straight into the registry. Compilers run on the
 # builder's own processor; only Debian's packages of the other one are installed under emulation (QEMU's binfmt handlers, which Docker Desktop has).
 set -euo pipefail
@@ -7,9 +7,18 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 prefix=${1:-}
 prefix=${prefix:+${prefix%/}/}
 tag=${2:-$(sed -n 's/^appVersion: *"\?\([^"]*\)"\?$/\1/p' charts/redoubt/Chart.yaml)}
-docker=${DOCKER:-docker}
+docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || true)}
+[ -n "$docker" ] || { echo "None of docker, podman and buildah is installed; install one, or name it in DOCKER." >&2; exit 1; }
 [ -z "${PLATFORMS:-}" ] || [ -n "$prefix" ] ||
   { echo "Images for several processors go into a registry; write its prefix: PLATFORMS=$PLATFORMS $0 registry.example.com/redoubt/" >&2; exit 2; }
+
+# A kubelet looks for a name without a registry under docker.io, as docker does; podman and buildah would put it under localhost.
+case ${prefix%%/*} in
+  '') prefix=docker.io/library/ ;;
+  *.* | *:* | localhost) ;;
+  *) [ "${docker##*/}" = docker ] || prefix=docker.io/$prefix ;;
+esac
+export BUILDAH_LAYERS=${BUILDAH_LAYERS:-true} # the compute images share their build stage
 
 build() { # build DOCKERFILE OPTIONS
   local file=$1; shift
@@ -26,4 +35,4 @@ build images/Dockerfile -t "${prefix}redoubt:$tag"
 for major in 17 18; do
   build images/Dockerfile.compute --build-arg "PG_MAJOR=$major" -t "${prefix}redoubt-compute:$tag-pg$major"
 done
-[ -n "${PLATFORMS:-}" ] || "$docker" images --format '{{.Repository}}:{{.Tag}}  {{.Size}}' | grep -F "${prefix}redoubt" | grep -F ":$tag"
+printf '%s\n' "${prefix}redoubt:$tag" "${prefix}redoubt-compute:$tag-pg17" "${prefix}redoubt-compute:$tag-pg18"

@@ -3,4 +3,15 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 tag=${1:-$(sed -n 's/^appVersion: *"\?\([^"]*\)"\?$/\1/p' charts/redoubt/Chart.yaml)}
-kind load docker-image --name "${2:-redoubt}" "redoubt:$tag" "redoubt-compute:$tag-pg17" "redoubt-compute:$tag-pg18"
+docker=${DOCKER:-$(command -v docker || command -v podman || command -v buildah || echo docker)}
+images=("redoubt:$tag" "redoubt-compute:$tag-pg17" "redoubt-compute:$tag-pg18")
+[ "${docker##*/}" != docker ] || exec kind load docker-image --name "${2:-redoubt}" "${images[@]}"
+
+# kind reads images only from docker; podman and buildah write an archive.
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+for image in "${images[@]/#/docker.io/library/}"; do
+  "$docker" push "$image" "docker-archive:$work/image.tar:$image"
+  kind load image-archive --name "${2:-redoubt}" "$work/image.tar"
+  rm "$work/image.tar"
+done

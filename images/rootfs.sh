@@ -3,13 +3,15 @@
 # rootfs/ and config.json (Entrypoint, Env, User); and OUT/postgres-MAJOR, a PostgreSQL with nothing of ours, as users bring it (spec.postgres.image). The same steps as the Dockerfiles, but for the base: instead of Debian's packages, the
 # shared libraries that the binaries need and a shell are taken from this machine. Does nothing while OUT is newer than all sources.
 # The release build of services/build.sh and the PostgreSQL that ./redoubt has downloaded (the same package) are taken from REDOUBT_HOME
-# (default .redoubt). REDOUBT_PG_BIN_17, _18: bin folder of another PostgreSQL.
+# (default .redoubt). REDOUBT_IMAGE_BUILD=development: the development build instead, which is quick to make and brings .NET into every image.
+# REDOUBT_PG_BIN_17, _18: bin folder of another PostgreSQL.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 top=$(dirname "$here")
 home=$(realpath -m "${REDOUBT_HOME:-$top/.redoubt}")
 out=$(realpath -m "$1"); shift
 majors=("${@:-17}")
+kind=${REDOUBT_IMAGE_BUILD:-release}
 dotnet_root=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
 work=$out/.work
 mkdir -p "$out"
@@ -24,7 +26,7 @@ newer() { # newer STAMP FOLDER...: whether a source there is
 is_current() {
   local image
   for image in redoubt "${majors[@]/#/redoubt-compute-pg}" "${majors[@]/#/postgres-}"; do
-    [ -e "$out/$image/stamp" ] && ! newer "$out/$image/stamp" "$top/services" "$top/operator" "$top/crds" "$here" || return 1
+    [ "$(cat "$out/$image/stamp" 2>/dev/null)" = "$kind" ] && ! newer "$out/$image/stamp" "$top/services" "$top/operator" "$top/crds" "$here" || return 1
   done
 }
 if is_current; then
@@ -70,34 +72,36 @@ libraries() { # libraries ROOT: what its binaries are linked with and does not h
 }
 
 config() { # config FOLDER ENTRYPOINT, words as in JSON
-  printf '{"Entrypoint":[%s],"Env":{"PATH":"/usr/bin:/bin","DOTNET_TieredPGO":"0","DOTNET_EnableDiagnostics":"0","DOTNET_TC_CallCountingDelayMs":"7D0","DOTNET_GCgen0MaxBudget":"1000000","MALLOC_ARENA_MAX":"2","LANG":"C.UTF-8"},"User":"10001"}\n' "$2" >"$1/config.json"
+  printf '{"Entrypoint":[%s],"Env":["PATH=/usr/bin:/bin","DOTNET_TieredPGO=0","DOTNET_EnableDiagnostics=0","DOTNET_TC_CallCountingDelayMs=7D0","DOTNET_GCgen0MaxBudget=1000000","MALLOC_ARENA_MAX=2","LANG=C.UTF-8"],"User":"10001"}\n' "$2" >"$1/config.json"
 }
 
 image() { # image NAME ENTRYPOINT: swaps the finished folder in
   libraries "$work/$1/rootfs"
   config "$work/$1" "$2"
   chmod -R a+rX "$work/$1"
+  echo "$kind" >"$work/$1/stamp"
   touch -r "$work/stamp" "$work/$1/stamp"
   rm -rf "${out:?}/$1"
   mv "$work/$1" "$out/$1"
   echo "$1: $(du -sm "$out/$1/rootfs" | cut -f1) MB"
 }
 
-release=$("$top/services/build.sh" release "$home")
+programs=$("$top/services/build.sh" "$kind" "$home")
 root=$work/redoubt/rootfs
 base "$root"
 runtime "$root"
-cp -a "$release/Redoubt.Storage" "$root/redoubt"
+cp -a "$programs/Redoubt.Storage" "$root/redoubt"
 WORK=${WORK:-$home/build} flock -o "$home/build.lock" "$here/publish.sh" "$root/redoubt" operator
 image redoubt '"/redoubt/Redoubt.Storage"'
 
-cp -a "$release/Redoubt.Compute" "$work/redoubt-agent"
+cp -a "$programs/Redoubt.Compute" "$work/redoubt-agent"
 "$here/glibc.sh" "$work/redoubt-agent/glibc"
 "$here/pgshim.sh" "$work/redoubt-agent/pgshim.so"
 cp "$here/agent.sh" "$work/redoubt-agent/"
 for major in "${majors[@]}"; do
   root=$work/redoubt-compute-pg$major/rootfs
   base "$root"
+  [ "$kind" = release ] || runtime "$root"
   cp -a "$work/redoubt-agent" "$root/redoubt"
   given=REDOUBT_PG_BIN_$major
   postgres=${!given:-$home/postgres-$major/bin}/..
@@ -115,7 +119,7 @@ for major in "${majors[@]}"; do
   rm -rf "$work/postgres/rootfs/redoubt" "$work"/postgres/{config.json,rootfs/etc/passwd,rootfs/etc/group}
   printf 'root:x:0:0:root:/:/bin/sh\npostgres:x:999:999::/var/lib/postgresql:/bin/sh\n' >"$work/postgres/rootfs/etc/passwd"
   printf 'root:x:0:\npostgres:x:999:\n' >"$work/postgres/rootfs/etc/group"
-  printf '{"Entrypoint":["postgres"],"Env":{"PATH":"/usr/bin:/bin:/usr/lib/postgresql/%s/bin","PGDATA":"/var/lib/postgresql/data"},"User":"0"}\n' "$major" >"$work/postgres/config.json"
+  printf '{"Entrypoint":["postgres"],"Env":["PATH=/usr/bin:/bin:/usr/lib/postgresql/%s/bin","PGDATA=/var/lib/postgresql/data"],"User":"0"}\n' "$major" >"$work/postgres/config.json"
   mv "$work/postgres" "$out/postgres-$major"
 done
 rm -rf "$work"

@@ -42,6 +42,10 @@ public sealed record OperatorOptions
     /// <summary><c>REDOUBT_HTTP_LISTEN</c>: <c>host:port</c> of <c>/healthz</c>, <c>/readyz</c> and <c>/metrics</c>.</summary>
     public IPEndPoint HttpListen { get; init; } = new(IPAddress.Any, 8080);
 
+    /// <summary><c>OTEL_EXPORTER_OTLP_ENDPOINT</c> and <c>…_PROTOCOL</c>: where the operator and the pods that it creates send traces; null: nowhere.</summary>
+    public string? OtlpEndpoint { get; init; }
+    public string? OtlpProtocol { get; init; }
+
     /// <summary>Reads and checks the environment.</summary>
     /// <exception cref="ConfigurationException">A value is missing or wrong; the message says which and what to write.</exception>
     public static OperatorOptions Read(Settings settings)
@@ -74,6 +78,8 @@ public sealed record OperatorOptions
             RunAsUser = user == "none" ? null : long.Parse(user, System.Globalization.CultureInfo.InvariantCulture),
             Identity = settings.Optional("POD_NAME") ?? $"{Environment.MachineName}-{Environment.ProcessId}",
             LeaderElection = elect,
+            OtlpEndpoint = settings.Optional("OTEL_EXPORTER_OTLP_ENDPOINT"),
+            OtlpProtocol = settings.Optional("OTEL_EXPORTER_OTLP_PROTOCOL"),
             HttpListen = settings.EndPoint("REDOUBT_HTTP_LISTEN", "0.0.0.0:8080"),
         };
 

@@ -2,6 +2,7 @@ using k8s;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Prometheus;
 using Redoubt.Hosting;
@@ -49,9 +50,11 @@ builder.Services.AddSingleton(options).AddSingleton(metrics).AddSingleton(client
 builder.Services.AddSingleton<ClusterController>();
 builder.Services.AddSingleton(s => new LeaderGuard(client, options, metrics, s.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Operator")));
 builder.Services.AddHostedService<OperatorService>();
-if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT")))
+if (options.OtlpEndpoint is not null)
 {
-    builder.Services.AddOpenTelemetry().WithTracing(t => t.AddSource(ClusterReconciler.Tracing.Name).AddOtlpExporter());
+    builder.Services.AddOpenTelemetry()
+        .ConfigureResource(r => r.AddService("redoubt-operator", serviceInstanceId: options.Identity).AddEnvironmentVariableDetector())
+        .WithTracing(t => t.AddSource(ClusterReconciler.Tracing.Name).AddOtlpExporter());
 }
 
 var app = builder.Build();

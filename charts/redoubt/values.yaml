@@ -63,7 +63,11 @@ priorityClassName: ""
 logFormat: json
 
 # OTLP endpoint for traces, such as http://collector.monitoring:4317. Empty disables tracing.
+# The operator sends all of its traces. Database pods that start afterwards send 1%, and none is restarted for it.
 otlpEndpoint: ""
+
+# OTLP protocol: grpc (when empty) or http/protobuf.
+otlpProtocol: ""
 
 monitoring:
   serviceMonitor:

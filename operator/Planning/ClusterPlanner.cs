@@ -1,4 +1,6 @@
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Retention;
 
 namespace Redoubt.Operator.Planning;
 
@@ -37,7 +39,7 @@ public static class ClusterPlanner
         // What pods refer to comes first: without it they are refused too, and that is not the cause.
         foreach (var refusal in snapshot.Refusals.Where(r => r.IsTold).OrderBy(r => r.IsAboutPods))
         {
-            draft.Problems.Add(refusal.ToProblem());
+            draft.Problems.Add(refusal.ToProblem(draft.Spec));
         }
 
         UpkeepPlan.Plan(draft);
@@ -54,12 +56,14 @@ public static class ClusterPlanner
             FollowPlan.Plan(draft);
         }
 
-        // A replica that becomes the primary still refuses to write until it says that it is.
-        draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, draft.IsPromoting || draft.IsFollowing ? null : draft.Primary));
+        draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, HandoverPlan.Writer(draft)));
+        ComputePlan.RemoveOld(draft);
         draft.Apply(ServiceBuilder.ReadOnly(draft.Cluster));
         draft.Apply(ServiceBuilder.Read(draft.Cluster));
         ReplicaPlan.Plan(draft);
         PodMetadataPlan.Plan(draft);
+        RetentionPlan.Plan(draft);
+        NodeOpinionPlan.Check(draft);
         PlacementPlan.Check(draft);
         SlowCopyPlan.Check(draft);
         return StatusPlan.Finish(draft);

@@ -51,7 +51,7 @@ public sealed record ClusterSnapshot
     /// <summary>By name of the pod.</summary>
     public IReadOnlyDictionary<string, PodReport> Reports { get; init; } = new Dictionary<string, PodReport>();
 
-    /// <summary>Storage pods of any cluster that answer late or not at all, by name of their node: witnesses of a node that starves.</summary>
+    /// <summary>Storage pods of any cluster that answer, but late, by name of their node: witnesses of a node that starves.</summary>
     public IReadOnlyDictionary<string, int> SlowStorage { get; init; } = new Dictionary<string, int>();
 
     /// <summary>What the API server refused when it was last asked.</summary>

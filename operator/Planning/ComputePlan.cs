@@ -3,12 +3,13 @@ using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
 
 /// <summary>
-/// The primary's pod. When it has ended, is going, or sits on a lost node, a replica takes over, or, without one, a pod of the next generation: the
+/// The primary's pod. When it has ended, is going, or has fallen silent, a replica takes over, or, without one, a pod of the next generation: the
 /// epoch of the new writer fences the old, so nothing has to be waited for.
 /// </summary>
 internal static class ComputePlan
@@ -21,6 +22,11 @@ internal static class ComputePlan
     private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LongImport = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long a pod whose container has ended is kept for its kubelet to give the reason.</summary>
+    private static readonly TimeSpan LastPhaseDelay = TimeSpan.FromSeconds(30);
+
+    private static readonly PlannedEvent Started = new(false, "ComputeStarted", "A compute pod is started");
+
     public static void Plan(PlanDraft draft)
     {
         draft.ComputeGeneration = Newest(draft);
@@ -28,21 +34,10 @@ internal static class ComputePlan
         draft.ChosenComputeImages = draft.OldComputeImages;
 
         draft.NextCompute = Build(draft, draft.ComputeGeneration + 1, images);
-        var living = draft.ComputePods.Where(p => p.IsLiving()).ToList();
-        foreach (var old in living.SkipLast(1))
+        if (draft.ComputePods.LastOrDefault(p => p.IsLiving()) is { } current)
         {
-            draft.DeletePod(old, "a newer compute pod has taken over");
-        }
-
-        var current = living.LastOrDefault();
-        if (current is not null)
-        {
-            if (ReasonToReplace(draft, current, draft.NextCompute) is { } reason)
+            if (ReasonToReplace(draft, current, draft.NextCompute) is { } reason && Replace(draft, current, images, reason))
             {
-                var silences = reason.Reason == SilencePlan.Reason ? SilencePlan.Count(draft, current) + 1 : 0;
-                draft.DeletePod(current, reason.Message, new PlannedEvent(reason.Warning, reason.Reason, $"The compute pod is replaced: {reason.Message}"));
-                draft.Activities.Add($"Replacing the compute pod: {reason.Message}");
-                Succeed(draft, reason.Reason == "ComputeImageFailed" ? ImageFallback.Choose(draft) : images, 0, $"it replaces {current.Metadata.Name}", silences);
                 return;
             }
 
@@ -52,6 +47,7 @@ internal static class ComputePlan
                     Runtime.ObjectKey.Of(current), new Dictionary<string, string?> { [Names.FollowLabel] = "no" }, new Dictionary<string, string?>(), "it becomes the primary, and follows nobody any more"));
             }
 
+            HandoverPlan.Remind(draft, current);
             Keep(draft, current);
             ImageFallback.Remember(draft, current);
             return;
@@ -60,9 +56,18 @@ internal static class ComputePlan
         StartNext(draft, images);
     }
 
+    /// <summary>Deletes earlier primaries. It comes after the Service has left them, and spares one whose successor has not begun.</summary>
+    public static void RemoveOld(PlanDraft draft)
+    {
+        foreach (var old in draft.ComputePods.Where(p => p.IsLiving()).SkipLast(1).Where(p => p != HandoverPlan.Outgoing(draft)))
+        {
+            draft.DeletePod(old, "a newer compute pod has taken over");
+        }
+    }
+
     /// <summary>The highest generation that a compute pod has had.</summary>
     public static long Newest(PlanDraft draft) => Math.Max(
-        draft.OldStatus.ComputeGeneration ?? 0,
+        Math.Max(draft.OldStatus.ComputeGeneration ?? 0, Witness.HighestTurn(draft)),
         draft.ComputePods.Concat(draft.Replicas).Select(p => Math.Max(Names.Turn(draft.Name, p), Names.ComputeGeneration(draft.Name, p.Metadata.Name))).DefaultIfEmpty(0).Max());
 
     public static V1Pod Build(PlanDraft draft, long generation, ComputeImages images, int attempt = 0, int silences = 0, bool isReplica = false)
@@ -80,6 +85,8 @@ internal static class ComputePlan
             pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.CopyId, copy));
         }
 
+        SuccessorParts.AddTurn(draft, pod, isReplica ? null : generation);
+        SuccessorParts.AvoidSilentNodes(draft, pod);
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
         pod.Metadata.Annotations[Names.SilenceAnnotation] = silences.ToString(CultureInfo.InvariantCulture);
         pod.Metadata.Annotations[Names.ConfigHashAnnotation] = draft.ConfigHash;
@@ -117,37 +124,56 @@ internal static class ComputePlan
         Succeed(draft, images, attempt, why, 0, told);
     }
 
+    /// <returns>False when the pod stays the primary for now.</returns>
+    private static bool Replace(PlanDraft draft, V1Pod current, ComputeImages images, (string Reason, string Message, bool Warning) reason)
+    {
+        var told = new PlannedEvent(reason.Warning, reason.Reason, $"The compute pod is replaced: {reason.Message}");
+        var why = $"it replaces {current.Metadata.Name}";
+        var silences = reason.Reason == SilencePlan.Reason ? SilencePlan.Count(draft, current) + 1 : 0;
+        images = reason.Reason == "ComputeImageFailed" ? ImageFallback.Choose(draft) : images;
+        if (ReplicaPlan.Successor(draft) is not { } replica)
+        {
+            // First, as the new pod may need its place in a quota or on a node.
+            draft.DeletePod(current, reason.Message, told);
+            Start(draft, images, 0, why, silences);
+        }
+        else if (reason.Warning || draft.IsDown(current))
+        {
+            Succeed(draft, images, 0, why, silences, told);
+        }
+        else if (!HandoverPlan.Prepare(draft, replica) || !HandoverPlan.Promote(draft, replica, why, silences, told))
+        {
+            return false;
+        }
+
+        draft.Activities.Add($"Replacing the compute pod: {reason.Message}");
+        return true;
+    }
+
     /// <summary>A replica goes on with all its pages and needs no node, image or volume; a new pod begins with none.</summary>
     private static void Succeed(PlanDraft draft, ComputeImages images, int attempt, string why, int silences, PlannedEvent? told = null)
     {
         if (ReplicaPlan.Successor(draft) is not { } replica)
         {
             Start(draft, images, attempt, why, silences, told);
-            return;
         }
-
-        var turn = draft.ComputeGeneration + 1;
-        var promoted = new PlannedEvent(false, "ReplicaPromoted", "A replica becomes the primary");
-        draft.Steps.Add(new PlanStep.MarkPod(
-            Runtime.ObjectKey.Of(replica),
-            new Dictionary<string, string?> { [Names.RoleLabel] = Names.Compute, [Names.FreshLabel] = null },
-            new Dictionary<string, string?> { [Names.TurnAnnotation] = turn.ToString(CultureInfo.InvariantCulture), [Names.SilenceAnnotation] = silences.ToString(CultureInfo.InvariantCulture) },
-            $"it becomes the primary: {why}")
+        else if (HandoverPlan.Promote(draft, replica, why, silences, told))
         {
-            Told = told is null ? [promoted] : [told, promoted],
-        });
-        RemoveEnded(draft, keepNewest: true);
-        draft.ComputeGeneration = turn;
-        draft.Primary = replica.Metadata.Name;
-        draft.ChosenComputeImages = ComputeImages.Of(replica);
+            RemoveEnded(draft, keepNewest: true);
+        }
+        else if (HandoverPlan.Refused(draft) is { IsTold: true })
+        {
+            // The server may take a new pod where it refuses to change one. Its generation counts when the next plan sees it.
+            draft.Create(Build(draft, draft.ComputeGeneration + 1, images, attempt, silences), why, told is null ? [Started] : [told, Started]);
+            draft.Steps[^1] = draft.Steps[^1] with { IfPreviousDone = false };
+        }
     }
 
     private static void Start(PlanDraft draft, ComputeImages images, int attempt, string why, int silences, PlannedEvent? told = null)
     {
         var generation = draft.ComputeGeneration + 1;
         var pod = Build(draft, generation, images, attempt, silences);
-        var started = new PlannedEvent(false, "ComputeStarted", "A compute pod is started");
-        draft.Create(pod, why, told is null ? [started] : [told, started]);
+        draft.Create(pod, why, told is null ? [Started] : [told, Started]);
         RemoveEnded(draft, keepNewest: true);
         if (draft.IsRefused(Names.Compute))
         {
@@ -165,7 +191,7 @@ internal static class ComputePlan
     {
         draft.Primary = current.Metadata.Name;
         draft.ChosenComputeImages = ComputeImages.Of(current);
-        RemoveEnded(draft, keepNewest: !current.IsReady() || draft.IsPromoting);
+        RemoveEnded(draft, keepNewest: !draft.IsUp(current) || draft.IsPromoting);
         if (current.Metadata.Annotation(Names.ConfigHashAnnotation) != draft.ConfigHash)
         {
             draft.Steps.Add(new PlanStep.AnnotatePod(
@@ -181,7 +207,7 @@ internal static class ComputePlan
         {
             draft.Problems.Add(new Problem(trouble.Reason, trouble.Message, Blocks: true));
         }
-        else if (!current.IsReady() && current.Status?.Phase == "Running" && draft.Activities.Count == 0)
+        else if (draft.IsDown(current) && draft.ReportOf(current) is not { IsReachable: false, Compute: not null } && current.Status?.Phase == "Running" && draft.Activities.Count == 0)
         {
             CheckSlowStart(draft, current);
         }
@@ -210,24 +236,24 @@ internal static class ComputePlan
 
     private static (string Reason, string Message, bool Warning)? ReasonToReplace(PlanDraft draft, V1Pod pod, V1Pod wanted)
     {
-        if (draft.NodeTrouble(pod) is { } trouble)
+        if (SilencePlan.Verdict(draft, pod) is var (reason, message))
         {
-            return ("ComputeNodeLost", trouble, true);
+            return (reason, message, true);
         }
 
-        if (SilencePlan.IsOver(draft, pod))
+        if (HandoverPlan.IsPending(draft, pod) && !draft.IsDown(pod))
         {
-            return (SilencePlan.Reason, "it does not answer while storage does", true);
+            return null; // one change of primary at a time
         }
 
         draft.ComputeMayRoll = true;
         if (!PlanDraft.IsCurrent(pod, wanted))
         {
             // While storage is being upgraded `wanted` has the old image; compute follows when storage is through.
-            draft.ComputeMayRoll = !pod.IsReady() || (draft.StorageIsCurrent && draft.WouldBeTaken(wanted, pod));
+            draft.ComputeMayRoll = draft.IsDown(pod) || (draft.StorageIsCurrent && draft.WouldBeTaken(wanted, pod));
             if (draft.ComputeMayRoll)
             {
-                return pod.IsReady() && ReplicaPlan.GoFirst(draft) ? null : ("ComputeUpgrading", "the spec asks for another pod (image, resources or placement)", false);
+                return !draft.IsDown(pod) && (ReplicaPlan.GoFirst(draft) || !MayMakeWay(draft, pod)) ? null : ("ComputeUpgrading", "the spec asks for another pod (image, resources or placement)", false);
             }
 
             draft.Activities.Add(draft.StorageIsCurrent ? "Waiting until the server would take the new compute pod" : "Waiting for storage before the compute pod is replaced");
@@ -245,10 +271,14 @@ internal static class ComputePlan
 
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
         draft.RestartFor = report is { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
-        return draft.RestartFor is { } pending && !ReplicaPlan.GoFirst(draft)
+        return draft.RestartFor is { } pending && !ReplicaPlan.GoFirst(draft) && MayMakeWay(draft, pod)
+            && (ReplicaPlan.Successor(draft) is not null || draft.WouldBeTaken(wanted, pod))
             ? ("ParametersNeedRestart", $"{string.Join(", ", pending)} take effect only with a new start", false)
             : null;
     }
+
+    /// <summary>A pod on a node that is not ready stays unless a replica takes over: a new pod might find no node either.</summary>
+    private static bool MayMakeWay(PlanDraft draft, V1Pod pod) => draft.NodeTrouble(pod) is null || ReplicaPlan.Successor(draft) is not null;
 
     /// <summary>Ordered creation: the very first compute pod waits for a write quorum of ready storage pods.</summary>
     private static bool MayStartFirst(PlanDraft draft)
@@ -274,7 +304,15 @@ internal static class ComputePlan
         var ended = draft.ComputePods.Where(p => p.IsTerminal()).ToList();
         foreach (var pod in keepNewest ? ended.SkipLast(1) : ended)
         {
-            draft.DeletePod(pod, "it has ended and a newer one is there");
+            // A kubelet reports the end of the container first, and only with the pod's last phase that it has evicted the pod.
+            if (pod.Status?.Phase == "Running" && pod.Ended()?.FinishedAt + LastPhaseDelay - draft.Snapshot.Now is { Ticks: > 0 } left)
+            {
+                draft.CheckAgain(left);
+                continue;
+            }
+
+            PlannedEvent[] told = Endings.IsByNode(pod) ? [new(true, "ComputeEnded", $"{PlannedEvent.Capital(Endings.Of(pod, null))} and is replaced")] : [];
+            draft.DeletePod(pod, "it has ended and a newer one is there", told);
         }
     }
 

@@ -14,7 +14,8 @@ namespace Redoubt.Operator.Planning;
 public sealed record CopyState(
     int Index, string Name, string? Zone, V1PersistentVolumeClaim? Claim, V1Pod? Pod, PodReport? Report, IReadOnlySet<int> Lagging)
 {
-    public bool IsReady => Pod is not null && Pod.IsReady();
+    /// <summary>Whether its pod is ready, by the kubelet's word or its own.</summary>
+    public bool IsReady { get; init; }
 
     /// <summary>Whether the process answers now with its segments.</summary>
     public bool Answers => Pod is not null && !Pod.IsTerminating() && Report is { IsReachable: true, Storage: { Seeding: null } };

@@ -1,5 +1,7 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Runtime;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -36,7 +38,7 @@ internal static class DeletionPlan
         }
         else if (storagePods.Count > 0 || computePods.Count > 0)
         {
-            draft.Activities.Add($"Deleting: stopping storage ({storagePods.Count + computePods.Count} pods left)");
+            draft.Activities.Add($"Deleting: stopping storage ({Plural.Of(storagePods.Count + computePods.Count, "pod")} left)");
             foreach (var pod in storagePods)
             {
                 Remove(draft, pod);
@@ -49,6 +51,11 @@ internal static class DeletionPlan
             {
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "the cluster is deleted with its data"));
             }
+        }
+        else if (!RetentionPlan.Settle(draft))
+        {
+            draft.Activities.Add(draft.Spec.DeletionPolicy == "Delete" ? "Deleting: deleting Secrets" : "Deleting: releasing the Secrets that are retained");
+            draft.Problems.AddRange(draft.Snapshot.Refusals.Where(r => r.IsTold).Select(r => r.ToProblem(draft.Spec)));
         }
         else
         {

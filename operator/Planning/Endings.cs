@@ -9,12 +9,15 @@ internal static class Endings
 {
     private const int LongestWord = 300;
 
+    /// <summary>Whether its kubelet has ended it.</summary>
+    public static bool IsByNode(V1Pod pod) => pod.Status?.Reason is "Evicted" or "Preempting" or "NodeShutdown" or "NodeLost" or "Terminated" or "OutOfcpu" or "OutOfmemory";
+
     public static string Of(V1Pod pod, ComputeReport? report)
     {
         var state = pod.Ended();
         var how = (pod.Status?.Reason, state) switch
         {
-            ({ Length: > 0 } reason, _) when reason is "Evicted" or "Preempting" or "NodeShutdown" or "NodeLost" or "Terminated" or "OutOfcpu" or "OutOfmemory" =>
+            (var reason, _) when IsByNode(pod) =>
                 $"the compute pod was ended by its node ({reason}{(string.IsNullOrEmpty(pod.Status!.Message) ? "" : $": {pod.Status.Message.TrimEnd('.', ' ')}")})",
             (_, { Reason: "OOMKilled" }) => "the compute pod was killed for its memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections",
             (_, { ExitCode: 3 }) => "the compute pod was fenced by a newer writer",
@@ -32,7 +35,8 @@ internal static class Endings
     {
         foreach (var line in (message ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Reverse())
         {
-            if (!line.StartsWith('{'))
+            // The kubelet cuts the beginning of a long log off: what only ends like JSON is the rest of a line.
+            if (!line.StartsWith('{') && !line.EndsWith('}'))
             {
                 return line;
             }
@@ -50,7 +54,7 @@ internal static class Endings
             }
             catch (JsonException)
             {
-                // The kubelet cuts the beginning of a long log off.
+                // Not a whole line.
             }
         }
 

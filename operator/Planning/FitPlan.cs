@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -66,6 +67,6 @@ internal static class FitPlan
         }
 
         return pod.Role() == Names.Storage && draft.Spec.Storage.AntiAffinity == "Required" && nodes.Count(n => Zones.Admits(draft.Spec, n)) is var count && count < draft.Shape.Copies
-            ? $"spec.storage.antiAffinity is Required, and {draft.Shape.Copies} copies cannot be on {count} nodes: write Preferred, or add nodes" : null;
+            ? $"spec.storage.antiAffinity is Required, and {Plural.Of(draft.Shape.Copies, "copy", "copies")} cannot be on {Plural.Of(count, "node")}: write Preferred, or add nodes" : null;
     }
 }

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning;
 
@@ -50,7 +51,7 @@ internal static class ImageFallback
     /// <summary>Notes the image of a pod that serves.</summary>
     public static void Remember(PlanDraft draft, V1Pod pod)
     {
-        if (pod.IsReady())
+        if (draft.IsUp(pod))
         {
             draft.LastGoodComputeImages = ComputeImages.Of(pod);
         }

@@ -7,6 +7,7 @@ using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -111,7 +112,7 @@ internal static class InPlacePlan
     {
         if ((Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster does not change to {groups} protection group(s) yet, and goes on with {draft.Groups}: {why}"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster does not change to {Plural.Of(groups, "protection group")} yet, and goes on with {draft.Groups}: {why}"));
             return;
         }
 
@@ -130,7 +131,7 @@ internal static class InPlacePlan
         draft.CheckAgain(TimeSpan.Zero);
     }
 
-    private static string What(RestoreStatus decided) => decided.Groups is { } groups ? $"Changing to {groups} protection group(s)" : $"Going back to {decided.Lsn}";
+    private static string What(RestoreStatus decided) => decided.Groups is { } groups ? $"Changing to {Plural.Of(groups, "protection group")}" : $"Going back to {decided.Lsn}";
 
     /// <summary>The plan of a cluster whose PostgreSQL has to be stopped, or is.</summary>
     public static ClusterPlan Finish(PlanDraft draft)
@@ -259,7 +260,7 @@ internal static class InPlacePlan
         if (found.Groups != draft.Groups)
         {
             draft.Problems.Add(new Problem(
-                RestorePlan.Failed, $"The cluster is not put back yet, and goes on: then its pages were in {found.Groups} protection group(s), and the archive has them so: write {found.Groups} into spec.storage.groups"));
+                RestorePlan.Failed, $"The cluster is not put back yet, and goes on: then its pages were in {Plural.Of(found.Groups, "protection group")}, and the archive has them so: write {found.Groups} into spec.storage.groups"));
             return null;
         }
 
@@ -308,7 +309,7 @@ internal static class InPlacePlan
 
     private static string? TooFewNodes(PlanDraft draft) =>
         draft.Spec.Storage.AntiAffinity == "Required" && draft.Snapshot.Nodes.Count(n => Zones.Admits(draft.Spec, n)) is > 0 and var nodes && nodes < 2 * draft.Shape.Copies
-            ? $"the old and the new copies run beside each other until all pages are copied, which are {2 * draft.Shape.Copies} pods for {nodes} nodes: write Preferred into spec.storage.antiAffinity"
+            ? $"the old and the new copies run beside each other until all pages are copied, which are {2 * draft.Shape.Copies} pods for {Plural.Of(nodes, "node")}: write Preferred into spec.storage.antiAffinity"
             : null;
 
     /// <summary>From this write on the cluster has another volume, of which nothing exists yet.</summary>
@@ -332,7 +333,7 @@ internal static class InPlacePlan
         status.Message = $"{What(decided)}: making a volume of that moment";
         draft.Event(
             "Restoring",
-            decided.Groups is { } groups ? $"Pages are spread over {groups} protection group(s) instead of {draft.Groups}, on a new volume"
+            decided.Groups is { } groups ? $"Pages are spread over {Plural.Of(groups, "protection group")} instead of {draft.Groups}, on a new volume"
             : $"The cluster goes back to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}. What it was until now is DatabaseSnapshot {decided.Before}, and the way back: kubectl redoubt restore {draft.Name} --snapshot {decided.Before}");
         draft.CheckAgain(TimeSpan.Zero);
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);

@@ -23,6 +23,9 @@ public static class Names
     /// <summary>Hash of the ConfigMap, on the compute pod: a change of a pod makes the kubelet renew its mounts at once.</summary>
     public const string ConfigHashAnnotation = "redoubt.dev/config-hash";
 
+    /// <summary>On a claim: the node of its last pod, where Kubernetes has not noted that one.</summary>
+    public const string NodeAnnotation = "redoubt.dev/node";
+
     /// <summary>How many compute pods before this one ended soon after their start, in a row.</summary>
     public const string AttemptAnnotation = "redoubt.dev/attempt";
 
@@ -45,8 +48,11 @@ public static class Names
     public const string SilenceAnnotation = "redoubt.dev/silences";
     public const string Finalizer = "redoubt.dev/cluster";
 
-    /// <summary>On a replica that became the primary: which number a new pod would have had in its place.</summary>
+    /// <summary>On a primary: its number; of a replica that became it, the number that a new pod would have had in its place.</summary>
     public const string TurnAnnotation = "redoubt.dev/turn";
+
+    /// <summary>On a replica that became the primary: when.</summary>
+    public const string PromotedAnnotation = "redoubt.dev/promoted-at";
 
     /// <summary>On a cluster, by its users: the pod that shall be the primary. A replica of that name takes over; any other name has no effect.</summary>
     public const string PrimaryAnnotation = "redoubt.dev/primary";
@@ -134,10 +140,17 @@ public static class Names
     /// <summary>cert-manager's Certificate for PostgreSQL, and the Secret that comes of it.</summary>
     public static string ServerCertificate(string cluster) => cluster + "-server";
     public static string TlsSecret(string cluster, int generation = 1) => OfVolume(cluster + "-tls", generation);
+
+    /// <summary>Whether a name is that of <see cref="TlsSecret"/> for any generation.</summary>
+    public static bool IsTlsSecret(string cluster, string name) =>
+        name == TlsSecret(cluster, int.TryParse(name.AsSpan(name.LastIndexOf('v') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int generation) ? generation : 1);
     public static string PostgresConfig(string cluster) => cluster + "-postgres";
     public static string RestoreObject(string cluster, int generation = 1) => OfVolume(cluster + "-restore", generation);
     public static string Membership(string cluster, int generation = 1) => OfVolume(cluster + "-membership", generation);
     public static string ServiceAccount(string cluster) => cluster;
+
+    /// <summary>An object's name as a label value, which may have 63 characters: a longer one is cut, and ends in a hash of the whole.</summary>
+    public static string LabelValue(string name) => name.Length <= 63 ? name : $"{name[..46]}_{Builders.PodParts.Hash(name)}";
 
     /// <summary>Labels of every object of a cluster.</summary>
     public static Dictionary<string, string> Labels(string cluster, string? role = null)

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol;
 
@@ -42,12 +43,15 @@ public sealed class PlanDraft
             .. Enumerable.Range(0, Shape.Copies).Select(i =>
             {
                 var name = Names.StoragePod(Name, i, StorageGeneration);
-                return new CopyState(i, name, zones[i], claims.GetValueOrDefault(name), pods.GetValueOrDefault(name), snapshot.Reports.GetValueOrDefault(name), lagging[$"storage-{i}"].ToHashSet());
+                return new CopyState(i, name, zones[i], claims.GetValueOrDefault(name), pods.GetValueOrDefault(name), snapshot.Reports.GetValueOrDefault(name), lagging[$"storage-{i}"].ToHashSet())
+                {
+                    IsReady = pods.TryGetValue(name, out var pod) && this.IsUp(pod),
+                };
             }),
         ];
         ComputePods =
         [
-            .. snapshot.Pods.Where(p => p.Role() == Names.Compute).OrderBy(p => Names.Turn(Name, p)),
+            .. snapshot.Pods.Where(p => p.Role() == Names.Compute).OrderBy(p => Names.Turn(Name, p)).ThenBy(p => p.Metadata.Name, StringComparer.Ordinal),
         ];
         Replicas = [.. snapshot.Pods.Where(p => p.Role() == Names.Replica).OrderBy(p => Names.ComputeGeneration(Name, p.Metadata.Name))];
 
@@ -103,6 +107,10 @@ public sealed class PlanDraft
 
     /// <summary>A compute has been ready on this volume. Opening is not enough: it comes before the import of a new database.</summary>
     public bool HasHadDatabase => HadDatabase(OldStatus);
+
+    /// <summary>The cluster is still being created: its compute opens the volume before it runs initdb, and its pod is ready before its report says so.</summary>
+    public bool IsFirstStart => OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.Ready) is { Status: "False", Reason: var reason }
+        && (reason == "Creating" || (!HasHadDatabase && reason != "Recovering"));
 
     /// <inheritdoc cref="HasHadDatabase"/>
     public static bool HadDatabase(DatabaseClusterStatus? status) => status is { Epoch: > 0, LastGoodComputeImage: not null };
@@ -175,7 +183,7 @@ public sealed class PlanDraft
     /// The state of a segment in the old status, while its ready pod has not been asked yet: an operator that has just started
     /// must not tell that everything is broken. Never used to decide about taking a pod away.
     /// </summary>
-    public string? Remembered(CopyState copy, int group) => copy is { IsReady: true, Report: null }
+    public string? Remembered(CopyState copy, int group) => copy is { Pod: { } pod, Report: null } && (copy.IsReady || this.IsInDoubt(pod))
         ? OldStatus.Segments?.FirstOrDefault(s => s.Name == copy.Name && s.Group == group)?.State : null;
 
     public ObjectKey Key(string name) => new(Cluster.Metadata.NamespaceProperty, name);
@@ -188,7 +196,15 @@ public sealed class PlanDraft
     /// <param name="value">The object.</param>
     /// <param name="why">The reason in words for the log.</param>
     /// <param name="told">Events to record once it is made.</param>
-    public void Create(IKubernetesObject<V1ObjectMeta> value, string why, params PlannedEvent[] told) => Steps.Add(new PlanStep.Create(value, why) { Told = told });
+    public void Create(IKubernetesObject<V1ObjectMeta> value, string why, params PlannedEvent[] told)
+    {
+        if (value is V1Pod pod)
+        {
+            Builders.UnhashedParts.AddTo(pod, Snapshot);
+        }
+
+        Steps.Add(new PlanStep.Create(value, why) { Told = told });
+    }
 
     /// <summary>Deletes this very pod unless that is under way.</summary>
     public void DeletePod(V1Pod pod, string why, params PlannedEvent[] told)
@@ -210,7 +226,7 @@ public sealed class PlanDraft
         }
     }
 
-    /// <summary>Why the node of a pod cannot run it any more; null when it can, or when nodes cannot be seen.</summary>
+    /// <summary>What Kubernetes has against the node of a pod, which may serve all the same; null when nothing, or when nodes cannot be seen.</summary>
     public string? NodeTrouble(V1Pod pod)
     {
         if (pod.Spec?.NodeName is not { Length: > 0 } name || nodeNames.Count == 0)
@@ -259,6 +275,9 @@ public sealed class PlanDraft
 
     /// <summary>Whether the server refused to make pods of a role when it was last asked.</summary>
     public bool IsRefused(string role) => Snapshot.Refusals.Any(r => r.Subject == Refusal.PodsOf(role));
+
+    /// <summary>Whether the server refused to delete a pod when it was last asked.</summary>
+    public bool IsDeletionRefused(V1Pod pod) => Snapshot.Refusals.Any(r => r.Subject == Refusal.DeletionOf(ResourceType.Pods, pod.Metadata.Name));
 
     public bool NodeIsGone(V1Pod pod) => pod.Spec?.NodeName is { Length: > 0 } name && NodeTrouble(pod) is not null && !nodes.ContainsKey(name);
 

@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Replicas;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -10,6 +11,14 @@ public abstract record PlanStep(string Why)
 {
     /// <summary>Events to record once the step is done, and only then.</summary>
     public IReadOnlyList<PlannedEvent> Told { get; init; } = [];
+
+    /// <summary>
+    /// True: the step is done only if the last unconditional step before it was; false: only if that was refused; null: in any case.
+    /// </summary>
+    public bool? IfPreviousDone { get; init; }
+
+    /// <summary>Send an order to the agent of a replica. One that does not arrive is no refusal: the next plan repeats it.</summary>
+    public sealed record Order(V1Pod Pod, AgentOrder What) : PlanStep("");
 
     /// <summary>Make the object be like this, by server-side apply, unless it is already.</summary>
     /// <param name="Object">Holds only the fields that the operator owns.</param>
@@ -42,6 +51,12 @@ public abstract record PlanStep(string Why)
     /// <summary>Set labels and annotations of a pod at once; null takes one off.</summary>
     public sealed record MarkPod(
         ObjectKey Key, IReadOnlyDictionary<string, string?> Labels, IReadOnlyDictionary<string, string?> Annotations, string Why) : PlanStep(Why);
+
+    /// <summary>Set annotations of an object that is not applied.</summary>
+    public sealed record Annotate(ResourceType Type, ObjectKey Key, IReadOnlyDictionary<string, string> Annotations, string Why) : PlanStep(Why);
+
+    /// <summary>Remove the cluster from the owners of an object. An apply cannot: it does not own the fields that a create has set.</summary>
+    public sealed record Disown(ResourceType Type, ObjectKey Key, string Why) : PlanStep(Why);
 
     /// <summary>Put the operator's finalizer and its name on the cluster, or take them off.</summary>
     /// <param name="Present">Whether they shall be there.</param>

@@ -41,6 +41,9 @@ public static class PodExtensions
     public static string? MissingImage(this V1Pod pod) =>
         pod.IsLiving() ? pod.Waiting().FirstOrDefault(w => ImageTroubles.Contains(w.State.Reason) && w.Status.Name is Names.Compute or Names.Agent).Image : null;
 
+    /// <summary>When our container started; null while it does not run.</summary>
+    public static DateTime? RunsSince(this V1Pod pod) => pod.OwnState()?.Running?.StartedAt;
+
     private static V1ContainerState? OwnState(this V1Pod pod) =>
         pod.Status?.ContainerStatuses?.FirstOrDefault(s => s.Name is Names.Compute or Names.Storage or Names.Restore)?.State;
 

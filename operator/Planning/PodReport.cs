@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>The newest answer of a pod's process, and since when it does not answer.</summary>
+/// <summary>The newest answer of a pod's process, and since when it does not answer. One that never has answered has neither report.</summary>
 /// <param name="Storage">Of a storage pod: its last answer.</param>
 /// <param name="Compute">Of a compute pod: its last answer.</param>
 /// <param name="UnreachableSince">UTC; null while it answers.</param>
@@ -12,6 +12,9 @@ namespace Redoubt.Operator.Planning;
 public sealed record PodReport(StorageReport? Storage, ComputeReport? Compute, DateTime? UnreachableSince, string? EarlierVdl = null, double? AckMs = null)
 {
     public bool IsReachable => UnreachableSince is null;
+
+    /// <summary>UTC: since when it answers again after a silence; null when it never was silent.</summary>
+    public DateTime? BackSince { get; init; }
 
     /// <summary>
     /// Segments that a running writer has not on its stream, or whose log ends before the VDL of a second ago. A segment that

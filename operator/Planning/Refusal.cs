@@ -1,3 +1,5 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -8,6 +10,12 @@ namespace Redoubt.Operator.Planning;
 /// <param name="Error">The server's answer.</param>
 public sealed record Refusal(string Subject, int Times, KubeApiException Error)
 {
+    /// <summary>Subject of the label that makes a replica the primary.</summary>
+    public const string Promotion = "promotion";
+
+    /// <summary>Subject of the deletion of an object.</summary>
+    public static string DeletionOf(ResourceType type, string name) => $"deletion of {type.Kind} {name}";
+
     /// <summary>Subject of the creation of the pods of a role.</summary>
     public static string PodsOf(string role) => "Pod " + role;
 
@@ -18,13 +26,14 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     public bool IsAboutPods => Subject.StartsWith("Pod ", StringComparison.Ordinal);
 
     /// <summary>What no pod can be without.</summary>
-    private bool PodsNeedIt => (IsAboutPods && Subject != PodsOf(Names.Replica)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
+    private bool PodsNeedIt => Subject == Promotion || (IsAboutPods && Subject != PodsOf(Names.Replica)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
 
     /// <summary>Reason in one word and a sentence that says the way back.</summary>
-    public Problem ToProblem()
+    public Problem ToProblem(DatabaseClusterSpec spec)
     {
         var blocks = PodsNeedIt;
-        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not brought to the pods, because a new one would be refused: {Error.Message}" : Error.Message;
+        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not brought to the pods, because a new one would be refused: {Error.Message}"
+            : Subject == Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Error.IsNotFound && Subject.StartsWith(ResourceType.Certificates.Kind + " ", StringComparison.Ordinal)
                 ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef asks: install it, or remove issuerRef", blocks)
@@ -33,7 +42,10 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
                 ? new Problem("NamespaceTerminating", "The namespace is being deleted, so nothing new can be made in it", blocks)
             : Says("exceeded quota") || Says("failed quota")
                 ? new Problem("QuotaExceeded", $"{message}: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources", blocks)
-            : Says(" usage per ")
+            : Says("must be less than or equal to") && Says(".resources.requests") && !RequestsMoreThanItsLimit(spec)
+                ? new Problem("LimitRange", $"{message}: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); "
+                    + "write a limit of at least the request into spec.compute.resources and spec.storage.resources", blocks)
+            : Says(" usage per ") || Says(" ratio per ")
                 ? new Problem("LimitRange", $"{message}: write requests and limits inside the namespace's LimitRange into spec.compute.resources and spec.storage.resources, or a spec.storage.size inside it", blocks)
             : Says("violates PodSecurity") ? new Problem("PodSecurity", $"{message}: let the namespace take pods of the restricted level", blocks)
             : Says("admission webhook") || Says("failed calling webhook") ? new Problem("WebhookRefused", $"{message}: see who runs the webhook", blocks)
@@ -43,4 +55,10 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
             : Error.IsPermanent || Error.IsNotFound ? new Problem("ApplyFailed", message, blocks)
             : new Problem("ServerError", $"The API server answers with an error: {message}", blocks);
     }
+
+    /// <summary>Whether the spec itself has a request above its limit, for which the server has the same words as for a limit that a LimitRange adds.</summary>
+    private static bool RequestsMoreThanItsLimit(DatabaseClusterSpec spec) =>
+        new[] { spec.Compute.PodTemplate, spec.Storage.PodTemplate }.SelectMany(t => (t?.Containers ?? []).Concat(t?.InitContainers ?? [])).Select(c => (V1ResourceRequirements?)c.Resources)
+            .Concat([Builders.PodParts.Resources(spec.Compute.Resources), Builders.PodParts.Resources(spec.Storage.Resources)])
+            .Any(r => r?.Requests?.Any(request => r.Limits?.TryGetValue(request.Key, out var limit) == true && limit.ToDecimal() < request.Value.ToDecimal()) == true);
 }

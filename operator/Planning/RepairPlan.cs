@@ -11,7 +11,8 @@ internal static class RepairPlan
     private const string SelectedNode = "volume.kubernetes.io/selected-node";
 
     /// <summary>What the scheduler says of a volume that cannot leave its node, in older and newer words.</summary>
-    private static readonly string[] VolumeElsewhere = ["volume node affinity conflict", "didn't match PersistentVolume's node affinity"];
+    private static readonly string[] VolumeElsewhere =
+        ["volume node affinity conflict", "didn't match PersistentVolume's node affinity", "didn't satisfy plugin(s) [VolumeBinding]", "no available volume zone"];
 
     /// <summary>A node that went out of the API may come back, with its disk.</summary>
     private static readonly TimeSpan NodePatience = TimeSpan.FromMinutes(5);
@@ -27,6 +28,32 @@ internal static class RepairPlan
         return !draft.CopyGoes && draft.Shape.Copies > 1 && complete >= (copy.IsReady ? others.Count : draft.Shape.WriteQuorum);
     }
 
+    /// <summary>Notes on a claim where its pod runs. Kubernetes does not for volumes that exist beforehand, as <c>local</c> ones do, nor when a pod moves.</summary>
+    public static V1PersistentVolumeClaim WithNode(V1PersistentVolumeClaim wanted, CopyState copy)
+    {
+        // A pod may outlive its claim: its node says nothing of a new one that is not bound.
+        string? node = copy is { Claim.Status.Phase: "Bound", Pod.Spec.NodeName: { Length: > 0 } now } ? now : LastNode(copy);
+        if (node is not null && node != copy.Claim?.Metadata.Annotation(SelectedNode))
+        {
+            wanted.Metadata.Annotations[Names.NodeAnnotation] = node;
+        }
+
+        return wanted;
+    }
+
+    /// <summary>What to add to the scheduler's words when a copy's volume was made in another zone than the copy's; empty when that is not the cause.</summary>
+    public static string BindingAdvice(PlanDraft draft, CopyState copy) =>
+        copy.Zone is not null && IsHeldByVolume(copy) && LastNode(copy) is null
+        && draft.Snapshot.StorageClasses.FirstOrDefault(s => s.Metadata.Name == copy.Claim?.Spec.StorageClassName) is { VolumeBindingMode: null or "Immediate" } immediate
+            ? $" StorageClass {immediate.Metadata.Name} has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone ({copy.Zone}): "
+                + $"create the class anew with WaitForFirstConsumer, then kubectl delete pvc {copy.Name}"
+            : "";
+
+    private static bool IsHeldByVolume(CopyState copy) =>
+        copy.Pod?.Trouble() is { Reason: "Unschedulable", Message: var said } && VolumeElsewhere.Any(w => said.Contains(w, StringComparison.Ordinal));
+
+    private static string? LastNode(CopyState copy) => copy.Claim?.Metadata.Annotation(Names.NodeAnnotation) ?? copy.Claim?.Metadata.Annotation(SelectedNode);
+
     /// <summary>Why the volume of a copy is of no use for good; null while it is, or may be again.</summary>
     public static string? Finding(PlanDraft draft, CopyState copy)
     {
@@ -35,8 +62,7 @@ internal static class RepairPlan
             return $"the disk of {copy.Name} gives back other bytes than were written";
         }
 
-        if (copy.Pod?.Trouble() is not { Reason: "Unschedulable", Message: var said } || !VolumeElsewhere.Any(w => said.Contains(w, StringComparison.Ordinal))
-            || copy.Claim?.Metadata.Annotation(SelectedNode) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))
+        if (copy.Pod is null || !IsHeldByVolume(copy) || LastNode(copy) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))
         {
             return null;
         }

@@ -4,7 +4,9 @@ using Redoubt.Control.Replicas;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -27,16 +29,14 @@ internal static class ReplicaPlan
     {
         PlanBudget(draft);
         var living = Living(draft);
-        foreach (var pod in living.Where(p => draft.NodeTrouble(p) is not null).ToList())
+        foreach (var pod in living.Where(p => IsLost(draft, p)).ToList())
         {
-            draft.DeletePod(pod, draft.NodeTrouble(pod)!, new PlannedEvent(true, "ReplicaNodeLost", $"A replica is replaced: {draft.NodeTrouble(pod)}"));
-            living.Remove(pod);
+            Remove(draft, living, pod, draft.NodeTrouble(pod)!, new PlannedEvent(true, "ReplicaNodeLost", $"A replica is replaced: {draft.NodeTrouble(pod)}"));
         }
 
         foreach (var pod in Surplus(draft, living))
         {
-            draft.DeletePod(pod, $"the spec asks for {draft.Spec.Replicas} replicas", new PlannedEvent(false, "ReplicaRemoved", "A replica is removed, because the spec asks for fewer"));
-            living.Remove(pod);
+            Remove(draft, living, pod, $"the spec asks for {Plural.Of(draft.Spec.Replicas, "replica")}", new PlannedEvent(false, "ReplicaRemoved", "A replica is removed, because the spec asks for fewer"));
         }
 
         Roll(draft, living);
@@ -59,9 +59,16 @@ internal static class ReplicaPlan
     }
 
     /// <summary>The one that takes over best: the one that was asked for, as the spec wants it, on a node that stays, and with the most of the log. Null when none can.</summary>
-    public static V1Pod? Successor(PlanDraft draft) => ReplicaChoice.ForPromotion(
-        Living(draft).Where(p => CanTakeOver(draft, p)),
-        p => new ReplicaCandidate(Report(draft, p)?.Compute, IsAsked(draft, p), IsOutdated(draft, p), draft.IsCordoned(p)));
+    public static V1Pod? Successor(PlanDraft draft)
+    {
+        var able = Living(draft).FindAll(p => CanTakeOver(draft, p));
+
+        // The choice must not move with the replicas' LSNs once one of them prepares for a switchover.
+        var chosen = able.Find(p => HasTakenOver(draft, p)) ?? able.Find(p => IsAsked(draft, p))
+            ?? able.Find(p => Report(draft, p)?.Compute?.Promotion is not null && !IsOutdated(draft, p));
+        return ReplicaChoice.ForPromotion(able, p => new ReplicaCandidate(
+            Report(draft, p)?.Compute, p == chosen, IsOutdated(draft, p), draft.IsCordoned(p) || draft.NodeTrouble(p) is not null || draft.IsSilent(p)));
+    }
 
     /// <summary>
     /// Whether the primary stays until a replica can take over from it that is as the spec wants it: replicas restart first. That is also the order in which
@@ -71,7 +78,7 @@ internal static class ReplicaPlan
     {
         var living = Living(draft);
         var current = living.Where(p => !IsOutdated(draft, p)).ToList();
-        if (living.Count == 0 || (current.Count == living.Count && current.Any(p => p.IsReady())))
+        if (living.Count == 0 || (current.Count == living.Count && current.Any(draft.IsUp)))
         {
             return false;
         }
@@ -91,9 +98,52 @@ internal static class ReplicaPlan
         return true;
     }
 
-    /// <summary>A starved machine lets a probe or a question time out now and then: one of both is enough.</summary>
-    private static bool CanTakeOver(PlanDraft draft, V1Pod pod) => !draft.IsFollowing && draft.NodeTrouble(pod) is null
-        && Report(draft, pod) switch { null => pod.IsReady(), { Compute: { State: ProcessStates.Ready, Role: ProcessRoles.Replica } } r => r.IsReachable || pod.IsReady(), _ => false };
+    /// <summary>
+    /// A starved machine lets a probe or a question time out now and then: one of both is enough, for a short while. Where the kubelet is missing, only an order reaches the agent.
+    /// </summary>
+    private static bool CanTakeOver(PlanDraft draft, V1Pod pod) => !draft.IsFollowing && Report(draft, pod) switch
+    {
+        null => pod.IsReady() && draft.NodeTrouble(pod) is null,
+        _ when HasTakenOver(draft, pod) => true,
+        { Compute: not { State: ProcessStates.Ready, Role: ProcessRoles.Replica } } => false,
+        { IsReachable: true } r => draft.NodeTrouble(pod) is null || r.Compute.OrderNonce is not null,
+        var r => pod.IsReady() && draft.NodeTrouble(pod) is null && draft.Snapshot.Now - r.UnreachableSince < Witness.Suspicion,
+    };
+
+    /// <summary>Its agent is ahead of the label that this operator sees, whose cache is stale then: any other successor would fence it.</summary>
+    private static bool HasTakenOver(PlanDraft draft, V1Pod pod) =>
+        Report(draft, pod) is { IsReachable: true, Compute: { Role: ProcessRoles.Primary } or { Promotion: PromotionStates.Promoting } };
+
+    /// <summary>Kubernetes has given up its node, and it never ran there or has fallen silent while storage answers.</summary>
+    private static bool IsLost(PlanDraft draft, V1Pod pod) =>
+        draft.NodeTrouble(pod) is not null && (pod.Status?.Phase != "Running" || (draft.IsSilent(pod) && draft.StorageAnswers()));
+
+    /// <summary>Whether it has been silent for so long that readers should not wait for its kubelet, which may be lost with it.</summary>
+    private static bool IsAway(PlanDraft draft, V1Pod pod)
+    {
+        if (!draft.IsSilent(pod) || !draft.StorageAnswers())
+        {
+            return false;
+        }
+
+        var left = Report(draft, pod)!.UnreachableSince!.Value + Witness.Suspicion - draft.Snapshot.Now;
+        if (left > TimeSpan.Zero)
+        {
+            draft.CheckAgain(left);
+        }
+
+        return left <= TimeSpan.Zero;
+    }
+
+    /// <summary>A pod that the server refuses to delete still counts: no other is made in its place.</summary>
+    private static void Remove(PlanDraft draft, List<V1Pod> living, V1Pod pod, string why, PlannedEvent told)
+    {
+        draft.DeletePod(pod, why, told);
+        if (!draft.IsDeletionRefused(pod))
+        {
+            living.Remove(pod);
+        }
+    }
 
     /// <summary>What the status says of each.</summary>
     public static IList<ReplicaStatus> Status(PlanDraft draft) =>
@@ -105,7 +155,7 @@ internal static class ReplicaPlan
             {
                 Name = pod.Metadata.Name,
                 Node = pod.Spec?.NodeName,
-                State = report is { IsReachable: false } ? ProcessStates.Unreachable : !pod.IsReady() ? ProcessStates.Starting : pod.Metadata.Label(Names.FreshLabel) == "no" ? ProcessStates.Lagging : ProcessStates.Ready,
+                State = draft.IsSilent(pod) ? ProcessStates.Unreachable : !draft.IsUp(pod) ? ProcessStates.Starting : pod.Metadata.Label(Names.FreshLabel) == "no" ? ProcessStates.Lagging : ProcessStates.Ready,
                 ReplayLsn = report?.Compute?.ReplayLsn,
                 LagBytes = report?.Compute?.LagBytes,
                 LagMs = (long?)report?.Compute?.LagMs,
@@ -125,7 +175,7 @@ internal static class ReplicaPlan
     private static bool IsAsked(PlanDraft draft, V1Pod pod) => draft.Cluster.Metadata.Annotation(Names.PrimaryAnnotation) == pod.Metadata.Name;
 
     /// <summary>Whether there is a primary: until then all there is to do is to have one.</summary>
-    private static bool Serves(PlanDraft draft) => !draft.IsPromoting && draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && p.IsReady());
+    private static bool Serves(PlanDraft draft) => !draft.IsPromoting && draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.Serves(p) && !HandoverPlan.IsPending(draft, p));
 
     private static void PlanBudget(PlanDraft draft)
     {
@@ -141,7 +191,7 @@ internal static class ReplicaPlan
         var stay = new List<V1Pod>(living);
         while (stay.Count > draft.Spec.Replicas)
         {
-            stay.Remove(stay.OrderBy(p => p.IsReady()).ThenByDescending(p => stay.Count(o => o.Spec?.NodeName == p.Spec?.NodeName)).ThenByDescending(p => stay.IndexOf(p)).First());
+            stay.Remove(stay.OrderBy(p => !draft.IsDown(p) && !draft.IsSilent(p)).ThenByDescending(p => stay.Count(o => o.Spec?.NodeName == p.Spec?.NodeName)).ThenByDescending(p => stay.IndexOf(p)).First());
         }
 
         return [.. living.Except(stay)];
@@ -151,7 +201,7 @@ internal static class ReplicaPlan
     private static void Roll(PlanDraft draft, List<V1Pod> living)
     {
         var outdated = living.Where(p => IsOutdated(draft, p)).ToList();
-        var next = outdated.Where(p => !p.IsReady()).ToList();
+        var next = outdated.Where(draft.IsDown).ToList();
         if (next.Count == 0 && outdated.Count > 0 && living.Count == draft.Spec.Replicas && living.All(p => p.IsReady()))
         {
             next.Add(outdated[0]);
@@ -159,8 +209,7 @@ internal static class ReplicaPlan
 
         foreach (var pod in next)
         {
-            draft.DeletePod(pod, "the spec asks for another pod, or for parameters that need a restart", new PlannedEvent(false, "ReplicaUpgrading", "A replica is replaced by what the spec asks for"));
-            living.Remove(pod);
+            Remove(draft, living, pod, "the spec asks for another pod, or for parameters that need a restart", new PlannedEvent(false, "ReplicaUpgrading", "A replica is replaced by what the spec asks for"));
         }
     }
 
@@ -170,7 +219,7 @@ internal static class ReplicaPlan
         for (; have < draft.Spec.Replicas && Serves(draft) && draft.NextCompute is not null; have++)
         {
             var attempt = 0;
-            var why = $"the spec asks for {draft.Spec.Replicas} replicas";
+            var why = $"the spec asks for {Plural.Of(draft.Spec.Replicas, "replica")}";
             var told = new List<PlannedEvent>();
             if (ended.FirstOrDefault() is { } before)
             {
@@ -207,20 +256,23 @@ internal static class ReplicaPlan
     /// <summary>Says on each pod whether those who read are led to it, and hands it changed parameters. When all lag, the best of them serves.</summary>
     private static void Mark(PlanDraft draft, List<V1Pod> living)
     {
-        var best = living.Where(p => p.IsReady()).MinBy(p => Report(draft, p)?.Compute?.LagMs ?? 0);
+        var best = living.Where(p => draft.IsUp(p) && !IsAway(draft, p)).MinBy(p => Report(draft, p)?.Compute?.LagMs ?? 0);
         foreach (var pod in living)
         {
             var was = pod.Metadata.Label(Names.FreshLabel);
             var isFresh = pod == best || Report(draft, pod) is not { IsReachable: true, Compute: { } report } ? pod == best || was != "no"
                 : Distance(report) switch { 0 => true, 1 => was != "no", _ => false };
+            var isAway = IsAway(draft, pod);
+            isFresh &= !isAway;
             var (fresh, parameters) = (isFresh ? "yes" : "no", draft.ConfigHash);
             if (was != fresh || pod.Metadata.Annotation(Names.ConfigHashAnnotation) != parameters)
             {
                 draft.Steps.Add(new PlanStep.MarkPod(
                     ObjectKey.Of(pod), new Dictionary<string, string?> { [Names.FreshLabel] = fresh }, new Dictionary<string, string?> { [Names.ConfigHashAnnotation] = parameters },
-                    was != fresh ? isFresh ? "it has caught up" : "it lags far behind" : "parameters have changed")
+                    was != fresh ? isFresh ? "it has caught up" : isAway ? "it does not answer" : "it lags far behind" : "parameters have changed")
                 {
                     Told = was == fresh ? []
+                        : isAway ? [new PlannedEvent(true, "ReplicaUnreachable", $"A replica does not answer and is left out of Service {Names.ReadOnlyService(draft.Name)}")]
                         : [new PlannedEvent(!isFresh, isFresh ? "ReplicaCaughtUp" : "ReplicaLags", isFresh ? "A replica has caught up and is read from again" : $"A replica is more than {(MostLagMs / 1000).ToString(CultureInfo.InvariantCulture)} s behind and left out of Service {Names.ReadOnlyService(draft.Name)}")],
                 });
             }
@@ -234,7 +286,7 @@ internal static class ReplicaPlan
             draft.Problems.Add(new Problem(trouble.Reason, trouble.Message));
         }
 
-        var ready = living.Count(p => p.IsReady());
+        var ready = living.Count(draft.IsUp);
         if (Serves(draft) && ready < draft.Spec.Replicas)
         {
             draft.Activities.Add($"Starting replicas ({ready} of {draft.Spec.Replicas} ready)");

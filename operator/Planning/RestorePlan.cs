@@ -156,7 +156,7 @@ internal static class RestorePlan
 
         draft.Problems.Add(new Problem(
             "RestoreDiffers",
-            $"{what} of PostgreSQL {version}{(groups is null ? "" : $" in {groups} group(s)")}: delete this cluster, and make it with spec.postgres.version: {version}{(groups is null ? "" : $" and spec.storage.groups: {groups}")}",
+            $"{what} of PostgreSQL {version}{(groups is null ? "" : $" in {Processes.Plural.Of(groups.Value, "group")}")}: delete this cluster, and make it with spec.postgres.version: {version}{(groups is null ? "" : $" and spec.storage.groups: {groups}")}",
             Blocks: true));
         return true;
     }

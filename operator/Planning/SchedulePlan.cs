@@ -34,6 +34,14 @@ public sealed record SchedulePlan(
                 continue;
             }
 
+            // Its snapshots could only wait, one more each time.
+            if (view.Cluster is not { Metadata.DeletionTimestamp: null })
+            {
+                string missing = $"There is no DatabaseCluster {view.ClusterName} in this namespace, so no snapshot is made: create it, or delete the schedule";
+                statuses.Add((schedule, new SnapshotScheduleStatus { LastTime = Text(last), Message = missing }));
+                continue;
+            }
+
             // Times that were missed, because nobody was there or it was paused, are made up for by one snapshot.
             var since = last ?? schedule.Metadata.CreationTimestamp ?? view.Now;
             var due = schedule.Spec.Paused ? null : Newest(times, since, view.Now);
@@ -46,15 +54,16 @@ public sealed record SchedulePlan(
                     {
                         Name = $"{name}-{time.ToString("yyyyMMdd-HHmm", CultureInfo.InvariantCulture)}",
                         NamespaceProperty = view.Namespace,
-                        Labels = new Dictionary<string, string> { [Names.ScheduleLabel] = name },
+                        Labels = new Dictionary<string, string> { [Names.ScheduleLabel] = Names.LabelValue(name) },
                     },
                     Spec = new DatabaseSnapshotSpec { Cluster = view.ClusterName },
                 });
             }
 
-            // Only what is there counts: a snapshot that waits for storage replaces none.
-            delete.AddRange(view.Snapshots.Where(s => s.Metadata.Label(Names.ScheduleLabel) == name && s.Status?.Phase == SnapshotPhases.Ready)
-                .OrderByDescending(s => s.Metadata.Name, StringComparer.Ordinal).Skip(schedule.Spec.Keep));
+            // Only what is there counts: a snapshot that waits for storage replaces none. One that is gone is deleted when it would have been.
+            int kept = 0;
+            delete.AddRange(view.Snapshots.Where(s => s.Metadata.Label(Names.ScheduleLabel) == Names.LabelValue(name) && s.Status?.Phase is SnapshotPhases.Ready or SnapshotPhases.Gone)
+                .OrderByDescending(s => s.Metadata.Name, StringComparer.Ordinal).SkipWhile(s => (s.Status!.Phase == SnapshotPhases.Ready ? kept++ : kept) < schedule.Spec.Keep));
             var next = schedule.Spec.Paused ? null : times.GetNextOccurrence(view.Now);
             soonest = next is null || soonest < next ? soonest : next;
             statuses.Add((schedule, new SnapshotScheduleStatus

@@ -15,7 +15,7 @@ public static class SnapshotPhases
 
     /// <summary>Storage keeps it.</summary>
     public static DatabaseSnapshotStatus Taken(DatabaseSnapshot of, Snapshot snapshot, string volumeId, DateTime now) => Status(
-        of, Ready, "Kept", $"Storage of {of.Spec.Cluster} keeps this moment", now,
+        of, Ready, "Kept", Keeps(of), now,
         new DatabaseSnapshotStatus
         {
             Lsn = new Lsn(snapshot.Lsn).ToString(),
@@ -27,10 +27,26 @@ public static class SnapshotPhases
     /// <summary>It is not made yet.</summary>
     public static DatabaseSnapshotStatus WaitsFor(DatabaseSnapshot of, string why, DateTime now) => Status(of, Waiting, "NotMade", why, now, new DatabaseSnapshotStatus());
 
-    /// <summary>It was made, and is lost with the volume.</summary>
-    public static DatabaseSnapshotStatus Lost(DatabaseSnapshot of, DateTime now) => Status(
-        of, Gone, "VolumeGone", $"The volume that kept this moment is gone; its LSN may still be in the archive of {of.Spec.Cluster}. Delete the snapshot", now,
-        new DatabaseSnapshotStatus { Lsn = of.Status?.Lsn, Time = of.Status?.Time, VolumeId = of.Status?.VolumeId });
+    /// <summary>
+    /// The status of a snapshot that was made, by what is left of its cluster. The pin stays in it, so that the snapshot is ready again when the cluster or its
+    /// claims come back.
+    /// </summary>
+    /// <param name="of">The snapshot.</param>
+    /// <param name="cluster">The cluster that it names; null: there is none.</param>
+    /// <param name="claims">The claims with that cluster's label.</param>
+    /// <param name="now">UTC.</param>
+    public static DatabaseSnapshotStatus Made(DatabaseSnapshot of, DatabaseCluster? cluster, IEnumerable<V1PersistentVolumeClaim> claims, DateTime now)
+    {
+        var same = new DatabaseSnapshotStatus { Lsn = of.Status?.Lsn, Time = of.Status?.Time, VolumeId = of.Status?.VolumeId, Pin = of.Status?.Pin };
+        string name = of.Spec.Cluster;
+        return same.Pin is null || !claims.Any(c => c.Metadata.Label(Names.VolumeLabel) == same.VolumeId)
+                ? Status(of, Gone, "VolumeGone", $"The volume that kept this moment is gone; its LSN may still be in the archive of {name}. Delete the snapshot", now, same)
+            : cluster is { Metadata.DeletionTimestamp: null } ? Status(of, Ready, "Kept", Keeps(of), now, same)
+            : cluster?.Spec.DeletionPolicy == "Delete" ? Status(of, Waiting, "ClusterDeleted", $"DatabaseCluster {name} is being deleted with its volumes, and this snapshot with them", now, same)
+            : Status(of, Waiting, "ClusterDeleted", $"DatabaseCluster {name} was deleted; its retained volumes still hold this snapshot. Create the cluster again to use it", now, same);
+    }
+
+    private static string Keeps(DatabaseSnapshot of) => $"Storage of {of.Spec.Cluster} keeps this moment";
 
     private static DatabaseSnapshotStatus Status(DatabaseSnapshot of, string phase, string reason, string message, DateTime now, DatabaseSnapshotStatus status)
     {

@@ -3,6 +3,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning;
 
@@ -16,7 +17,7 @@ internal static class StatusPlan
         var primaryPod = draft.ComputePods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
         var report = draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
         var deleting = draft.Cluster.Metadata.DeletionTimestamp is not null;
-        var ready = !deleting && primaryPod is not null && primaryPod.IsReady() && !draft.IsPromoting && (report?.State is null or ProcessStates.Ready);
+        var ready = !deleting && primaryPod is not null && draft.Serves(primaryPod) && !draft.IsPromoting && !HandoverPlan.IsPending(draft, primaryPod);
         var restart = RestartPlan.Tell(draft, report);
         var rejected = ParametersPlan.Rejected(draft, draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary));
         if (!deleting)
@@ -49,7 +50,7 @@ internal static class StatusPlan
         conditions.Set(ConditionTypes.Progressing, progressing, progressing ? "Reconciling" : hindrance is null ? "UpToDate" : "Hindered",
             progressing ? string.Join("; ", draft.Activities) : hindrance is null ? "The cluster is what its spec asks for" : hindrance.Message);
 
-        var degraded = draft.Problems.Count > 0 || (draft.WasOpened && !deleting && (bad.Count > 0 || !ready));
+        var degraded = draft.Problems.Count > 0 || (draft.WasOpened && !deleting && (bad.Count > 0 || (!ready && !draft.IsFirstStart)));
         conditions.Set(ConditionTypes.Degraded, degraded,
             !degraded ? "Sound" : draft.Problems.Count > 0 ? (hindrance ?? draft.Problems[0]).Reason : bad.Count > 0 ? "SegmentsIncomplete" : "NotReady",
             !degraded ? "Nothing is wrong"
@@ -130,8 +131,8 @@ internal static class StatusPlan
     private static string State(PlanDraft draft, CopyState copy, int group, SegmentReport? segment) => copy switch
     {
         { Pod: null } => draft.WasOpened ? SegmentStates.Missing : SegmentStates.Starting,
-        { Report: { UnreachableSince: not null, Storage: not null } } when copy.Pod!.IsReady() => SegmentStates.Unreachable,
-        { IsReady: false } => segment?.State == SegmentStates.Failed ? SegmentStates.Failed : SegmentStates.Starting,
+        _ when draft.IsSilent(copy.Pod) && !draft.IsDown(copy.Pod) => SegmentStates.Unreachable,
+        { IsReady: false } => segment?.State == SegmentStates.Failed ? SegmentStates.Failed : draft.Remembered(copy, group) ?? SegmentStates.Starting,
         _ when segment is { State: SegmentStates.Complete } && copy.Lagging.Contains(segment.Group) => SegmentStates.Behind,
         _ => segment?.State ?? draft.Remembered(copy, group) ?? SegmentStates.Starting,
     };
@@ -146,7 +147,9 @@ internal static class StatusPlan
         if (!ready && draft.Primary is not null)
         {
             var detail = string.IsNullOrEmpty(report?.Message) ? report?.State : report.Message;
-            draft.Activities.Add(draft.IsPromoting ? $"The replica {draft.Primary} becomes the primary" : $"Starting PostgreSQL in {draft.Primary}" + (string.IsNullOrEmpty(detail) ? "" : $" ({detail})"));
+            var isSilent = draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.IsSilent(p));
+            draft.Activities.Add(isSilent ? $"Waiting for {draft.Primary}, which does not answer"
+                : draft.IsPromoting ? $"The replica {draft.Primary} becomes the primary" : $"Starting PostgreSQL in {draft.Primary}" + (string.IsNullOrEmpty(detail) ? "" : $" ({detail})"));
         }
 
         if (ready && complete < all)
@@ -217,7 +220,7 @@ internal static class StatusPlan
         }
 
         return draft.OldStatus.Restoring is not null || (draft.Restore?.Id is not null && !draft.WasOpened) ? ClusterPhases.Restoring
-            : draft.WasOpened ? ClusterPhases.Recovering
+            : draft.WasOpened && !draft.IsFirstStart ? ClusterPhases.Recovering
             : draft.Primary is not null ? ClusterPhases.Starting
             : $"{ClusterPhases.Creating} ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies})";
     }
@@ -247,7 +250,7 @@ internal static class StatusPlan
                 : "Ready";
         }
 
-        if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().FirstOrDefault() is { Count: var count } lacking && lacking != default)
+        if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().ToList() is [{ Count: var count }, ..])
         {
             return $"Unavailable: {count} of the {draft.Shape.WriteQuorum} storage segments that a commit needs";
         }
@@ -263,7 +266,7 @@ internal static class StatusPlan
     private static string ReasonNotReady(PlanDraft draft, bool deleting) =>
         deleting ? "Deleting"
         : Hindrance(draft) is { } hindrance ? hindrance.Reason
-        : draft.WasOpened ? "Recovering" : "Creating";
+        : draft.WasOpened && !draft.IsFirstStart ? "Recovering" : "Creating";
 
     private static string ZoneRemark(PlanDraft draft)
     {

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -81,7 +82,7 @@ internal static class StoragePlan
         }
         else if (copy.Claim.Metadata.DeletionTimestamp is null && !lost)
         {
-            draft.Apply(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)));
+            draft.Apply(RepairPlan.WithNode(ClaimBuilder.Build(draft.Cluster, copy.Index, copy.Claim.Metadata.Label(Names.ZoneLabel), draft.VolumeId, Size(draft, copy.Claim)), copy));
             return true;
         }
 
@@ -122,7 +123,7 @@ internal static class StoragePlan
             return;
         }
 
-        if (draft.NodeIsGone(pod))
+        if (draft.NodeIsGone(pod) && (!pod.IsLiving() || draft.IsSilent(pod) || draft.IsDown(pod)))
         {
             // Nobody is left to confirm the end of the pod; a node that is gone from the API is gone for good.
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, 0, draft.NodeTrouble(pod)!));
@@ -133,13 +134,13 @@ internal static class StoragePlan
                 pod, $"it has ended ({pod.Status?.Reason ?? pod.Status?.Phase})",
                 new PlannedEvent(true, "StoragePodEnded", $"{copy.Name} was ended by its node ({pod.Status?.Reason ?? pod.Status?.Phase}){(string.IsNullOrEmpty(pod.Status?.Message) ? "" : $": {pod.Status.Message}")}"));
         }
-        else if (draft.NodeTrouble(pod) is { } trouble)
+        else if (draft.NodeTrouble(pod) is { } trouble && (pod.Status?.Phase != "Running" || !pod.IsLiving() || draft.IsSilent(pod)))
         {
             draft.Problems.Add(new Problem("NodeLost", $"{copy.Name} cannot be reached: {trouble}"));
         }
         else if (pod.Trouble() is { } found)
         {
-            draft.Problems.Add(new Problem(found.Reason, found.Message));
+            draft.Problems.Add(new Problem(found.Reason, found.Message + RepairPlan.BindingAdvice(draft, copy)));
         }
         else if (pod.Status?.Phase is null or "Pending")
         {
@@ -194,7 +195,7 @@ internal static class StoragePlan
         {
             draft.Problems.Add(new Problem(
                 "StorageClassMissing",
-                $"StorageClass {named} does not exist, so {unbound.Count} of {draft.Shape.Copies} volumes wait: make it, or make the cluster with one of "
+                $"StorageClass {named} does not exist, so {(draft.Shape.Copies == 1 ? "the volume waits" : $"{unbound.Count} of {draft.Shape.Copies} volumes wait")}: make it, or make the cluster with one of "
                 + (classes.Count == 0 ? "your own" : string.Join(", ", classes.Select(s => s.Metadata.Name).Order(StringComparer.Ordinal))),
                 Blocks: true));
         }

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning;
 
@@ -22,7 +23,7 @@ internal static class StorageRollPlan
 
         var done = draft.Shape.Copies - outdated.Count;
         draft.Activities.Add($"Upgrading storage ({done} of {draft.Shape.Copies} pods done)");
-        foreach (var copy in outdated.Where(c => !c.IsReady))
+        foreach (var copy in outdated.Where(c => draft.IsDown(c.Pod!)))
         {
             draft.DeletePod(copy.Pod!, $"{copy.Name} does not serve and is replaced by what the spec asks for");
         }
@@ -33,7 +34,7 @@ internal static class StorageRollPlan
         }
 
         // A disk that is lost while some pods run release 33c64ee becomes a member only after the last of them is upgraded.
-        var next = outdated.Find(c => draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o)));
+        var next = outdated.Find(c => draft.NodeTrouble(c.Pod!) is null && draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o)));
         if (!draft.CopyGoes && next is not null && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
         {
             draft.DeletePod(

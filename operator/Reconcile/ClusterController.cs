@@ -35,8 +35,9 @@ public sealed class ClusterController(
         var expectations = new Expectations(time);
         var refusals = new Refusals(time);
         var events = new EventRecorder(api, options.Identity, time, repeats, log);
+        var orders = new AgentOrders(http, caches, monitor, repeats, log);
         var reconciler = new ClusterReconciler(
-            options, caches, new PlanExecutor(api, caches, expectations, refusals, repeats, log), refusals, new StatusWriter(api, time),
+            options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, repeats, log), refusals, new StatusWriter(api, time),
             events, monitor, expectations, metrics, time, log);
         caches.OnChange(queue.Add);
         monitor.Changed += queue.Add;

@@ -4,6 +4,7 @@ using System.Text.Json;
 using k8s.Models;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -14,6 +15,8 @@ namespace Redoubt.Operator.Reconcile;
 /// </summary>
 public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisposable
 {
+    /// <summary>A writer's silence is followed second by second for so long; after that every ten seconds make a new plan.</summary>
+    private const int WatchedSilenceMs = 60_000;
     private static readonly TimeSpan Hurried = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Busy = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(3);
@@ -26,6 +29,15 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
 
     /// <summary>An answer that takes this long comes from a node that is short of processor time.</summary>
     private static readonly TimeSpan Late = TimeSpan.FromMilliseconds(800);
+
+    /// <summary>A pod that answered late and has been silent for longer than this is taken for lost.</summary>
+    private static readonly TimeSpan Starving = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a question keeps one of the places that limit how many are asked at once.</summary>
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>An agent that has missed two orders in a row counts for so long as one that takes none: its label tells it.</summary>
+    private static readonly TimeSpan OrderPause = TimeSpan.FromSeconds(10);
 
     /// <summary>By pod and address: after a reboot of its node the same pod has another one.</summary>
     private readonly ConcurrentDictionary<TargetId, Target> targets = new();
@@ -53,13 +65,16 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             wanted[id] = target;
 
             // Clients wait for a replica that becomes the primary.
-            target.Period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
+            var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
+            target.Due = period < target.Period ? default : target.Due;
+            target.Period = period;
         }
 
         if (clusters.TryRemove(cluster, out var before))
         {
             foreach (var id in before.Keys.Where(k => !wanted.ContainsKey(k)))
             {
+                before[id].IsTracked = false;
                 targets.TryRemove(id, out _);
             }
         }
@@ -75,7 +90,34 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         (clusters.GetValueOrDefault(cluster) ?? new Dictionary<TargetId, Target>())
             .Where(t => t.Value.Report is not null).GroupBy(t => t.Key.Pod.Name).ToDictionary(g => g.Key, g => g.First().Value.Report!);
 
-    /// <summary>How many storage pods of any cluster answer late or not at all, by node.</summary>
+    /// <summary>Takes an agent's answer to an order as its newest report; null: the order has failed.</summary>
+    public void Ordered(V1Pod pod, ComputeReport? answer)
+    {
+        if (!targets.TryGetValue(new TargetId(ObjectKey.Of(pod), pod.Metadata.Uid, pod.Host()), out var target))
+        {
+            return;
+        }
+
+        lock (target.Gate)
+        {
+            target.FailedOrders = answer is null ? target.FailedOrders + 1 : 0;
+            if (answer is not null)
+            {
+                target.Orders++;
+                Take(target, null, answer);
+            }
+            else if (target.FailedOrders > 1 && target.Report is { Compute: { } last } report)
+            {
+                target.NoOrdersUntil = time.GetUtcNow() + OrderPause;
+                target.Report = report with { Compute = last with { OrderNonce = null } };
+            }
+        }
+
+        target.Due = default;
+        Tell(target);
+    }
+
+    /// <summary>How many storage pods of any cluster answer late, by node. Those of a lost node do not answer at all.</summary>
     public IReadOnlyDictionary<string, int> SlowStorage() => slowStorage;
 
     /// <summary>Asks until cancelled.</summary>
@@ -86,7 +128,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         {
             while (await timer.WaitForNextTickAsync(cancel))
             {
-                slowStorage = targets.Select(t => t.Value).Where(t => t is { IsCompute: false, Node: not null } && (t.Pace >= Late || t.FailingSince is not null))
+                slowStorage = targets.Select(t => t.Value).Where(t => t is { IsCompute: false, Node: not null } && t.Pace >= Late && !(time.GetUtcNow() - t.FailingSince > Starving))
                     .GroupBy(t => t.Node!).ToDictionary(g => g.Key, g => g.Count());
                 var now = time.GetUtcNow();
                 foreach (var target in targets.Select(t => t.Value).Where(t => t.Due <= now && !t.Asking))
@@ -104,84 +146,152 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
 
     public void Dispose() => parallel.Dispose();
 
+    /// <summary>Asks once, and again by itself while the next question is due before the timer would get to it.</summary>
     private async Task AskAsync(Target target, CancellationToken cancel)
     {
         try
         {
-            await parallel.WaitAsync(cancel);
-            try
+            while (true)
             {
-                await AskOnceAsync(target, cancel);
-                if (target is { IsCompute: false, FailingSince: null } && target.MeasureDue <= time.GetUtcNow())
+                await AskInTurnAsync(target, cancel);
+                Tell(target);
+                if (Urgency(target) is not { } soon || !target.IsTracked)
                 {
-                    await MeasureAsync(target, cancel);
+                    break;
                 }
+
+                await Task.Delay(soon, time, cancel);
             }
-            finally
+
+            if (target is { IsCompute: false, FailingSince: null } && target.MeasureDue <= time.GetUtcNow())
             {
-                parallel.Release();
+                await MeasureAsync(target, cancel);
             }
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
-            return;
+            // Ordered.
         }
         finally
         {
-            target.Due = time.GetUtcNow() + (target.FailingSince is not null ? Durations.Min(target.Period, Busy) : target.Period == Quiet ? Durations.Max(Quiet, Share * targets.Count) : target.Period);
+            target.Due = time.GetUtcNow() + (target.FailingSince is not null || target.Period != Quiet ? Busy : Durations.Max(Quiet, Share * targets.Count));
             target.Asking = false;
         }
+    }
 
-        var now = time.GetUtcNow();
-        var told = Essence(target.Report);
-        var vdl = target.Report?.Compute?.Vdl ?? string.Join(' ', target.Report?.Storage?.Segments.Select(s => s.Archive?.At) ?? []);
-        if (told != target.Told || (vdl != target.ToldVdl && now - target.ToldAt >= StatusWriter.LsnPeriod))
+    /// <summary>A pod that is silent gives up its place long before its timeout, so the pods of a lost node delay no others.</summary>
+    private async Task AskInTurnAsync(Target target, CancellationToken cancel)
+    {
+        if (target.FailingSince is not null)
         {
+            await AskOnceAsync(target, cancel);
+            return;
+        }
+
+        await parallel.WaitAsync(cancel);
+        var asking = AskOnceAsync(target, cancel);
+        await asking.WaitAsync(LongestTurn, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!cancel.IsCancellationRequested)
+        {
+            parallel.Release();
+        }
+
+        await asking;
+    }
+
+    /// <summary>How soon to ask again when clients wait for the answer; null when none do.</summary>
+    private static TimeSpan? Urgency(Target target)
+    {
+        if (target.FailingSince is not null)
+        {
+            return null;
+        }
+
+        if (target.Period == Hurried || target.Report?.Compute?.Promotion == PromotionStates.Preparing)
+        {
+            return Hurried;
+        }
+
+        // Just after each whole second of a writer's silence: one of them is the end of its lease.
+        return WriterSilence(target.Report) is { } ms and >= 1_500 and < WatchedSilenceMs ? TimeSpan.FromMilliseconds(1_010 - (ms % 1_000)) : null;
+    }
+
+    private static long? WriterSilence(PodReport? report) => report?.Storage?.Segments.Max(s => s.WriterSilentMs);
+
+    private void Tell(Target target)
+    {
+        lock (target.Gate)
+        {
+            var now = time.GetUtcNow();
+            var told = Essence(target.Report);
+            var vdl = target.Report?.Compute?.Vdl ?? string.Join(' ', target.Report?.Storage?.Segments.Select(s => s.Archive?.At) ?? []);
+            if (told == target.Told && (vdl == target.ToldVdl || now - target.ToldAt < StatusWriter.LsnPeriod))
+            {
+                return;
+            }
+
             target.Told = told;
             target.ToldVdl = vdl;
             target.ToldAt = now;
-            Changed?.Invoke(target.Cluster);
         }
+
+        Changed?.Invoke(target.Cluster);
     }
 
     private async Task AskOnceAsync(Target target, CancellationToken cancel)
     {
-        var asked = time.GetTimestamp();
+        var (asked, began) = (time.GetUtcNow(), time.GetTimestamp());
+        int orders = target.Orders;
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(TimeSpan.FromSeconds(2));
-            if (target.IsCompute)
+            var compute = target.IsCompute ? await http.GetFromJsonAsync(target.Address, StatusJson.Compute, limit.Token) : null;
+            var storage = target.IsCompute ? null : await http.GetFromJsonAsync(target.Address, StatusJson.Storage, limit.Token);
+            lock (target.Gate)
             {
-                var compute = await http.GetFromJsonAsync(target.Address, StatusJson.Compute, limit.Token);
-                if (compute is { State: ProcessStates.Failed, Message.Length: > 0 })
+                // The answer to an order that was sent meanwhile may be newer.
+                if (orders == target.Orders)
                 {
-                    // It starts again within a second, and what it said is gone then.
-                    target.LastFailure = compute.Message;
+                    Take(target, storage, compute);
                 }
-
-                compute = compute is null || compute.LastWords is { Length: > 0 } ? compute : compute with { LastWords = target.LastFailure };
-                target.Report = new PodReport(null, compute, null, target.Report?.Compute?.Vdl);
-            }
-            else
-            {
-                var storage = await http.GetFromJsonAsync(target.Address, StatusJson.Storage, limit.Token);
-                target.Report = new PodReport(storage, null, null, AckMs: target.Acks.Milliseconds);
             }
 
-            target.FailingSince = null;
-            target.Pace = time.GetElapsedTime(asked);
+            target.Pace = time.GetElapsedTime(began);
         }
-        catch (Exception e) when (e is HttpRequestException or JsonException or NotSupportedException
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
             || (e is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            var now = time.GetUtcNow();
-            target.FailingSince ??= now;
-            if (target.Report is { IsReachable: true } && now - target.FailingSince >= Tolerance)
+            lock (target.Gate)
             {
-                target.Report = target.Report with { UnreachableSince = target.FailingSince.Value.UtcDateTime };
+                if (target.FailingSince is not { } since)
+                {
+                    target.FailingSince = asked;
+                }
+                else if (target.Report is not { IsReachable: false } && time.GetUtcNow() - since >= Tolerance)
+                {
+                    target.Report = (target.Report ?? new PodReport(null, null, null)) with { UnreachableSince = since.UtcDateTime };
+                }
             }
         }
+    }
+
+    private void Take(Target target, StorageReport? storage, ComputeReport? compute)
+    {
+        var now = time.GetUtcNow();
+        if (compute is { State: ProcessStates.Failed, Message.Length: > 0 })
+        {
+            // It starts again within a second, and what it said is gone then.
+            target.LastFailure = compute.Message;
+        }
+
+        compute = compute is null || compute.LastWords is { Length: > 0 } ? compute : compute with { LastWords = target.LastFailure };
+        compute = compute is not null && now < target.NoOrdersUntil ? compute with { OrderNonce = null } : compute;
+        target.Report = new PodReport(storage, compute, null, target.Report?.Compute?.Vdl, target.Acks.Milliseconds)
+        {
+            BackSince = target.Report is { IsReachable: false } ? now.UtcDateTime : target.Report?.BackSince,
+        };
+        target.FailingSince = null;
     }
 
     /// <summary>Reads how quickly a copy acknowledges log. Where that fails the next time is soon enough.</summary>
@@ -205,10 +315,13 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     private static string Essence(PodReport? report) => report switch
     {
         null => "",
-        { Compute: { } c } => $"{report.IsReachable} {c.Role} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {c.AdministrationProblem} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} {s.Seeding?.Percent} {s.Seeding?.Problem} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null}")),
+        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {c.AdministrationProblem} {c.LastWords} {string.Join(',', report.Lagging())}",
+        { Storage: { } s } => $"{report.IsReachable} {s.State} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null}")),
         _ => "unreachable",
     };
+
+    private static long SilenceStep(PodReport report) => WriterSilence(report) is not { } ms || ms < Witness.Suspicion.TotalMilliseconds ? 0
+        : ms < WatchedSilenceMs ? ms / 1_000 : -Math.Min(ms / 10_000, 60);
 
     private readonly record struct TargetId(ObjectKey Pod, string Uid, string Host);
 
@@ -225,6 +338,11 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         public TimeSpan Period { get; set; } = Busy;
         public DateTimeOffset Due { get; set; }
         public volatile bool Asking;
+        public volatile bool IsTracked = true;
+        public Lock Gate { get; } = new();
+        public int Orders { get; set; }
+        public int FailedOrders { get; set; }
+        public DateTimeOffset NoOrdersUntil { get; set; }
         public DateTimeOffset? FailingSince { get; set; }
         public PodReport? Report { get; set; }
         public string Told { get; set; } = "";

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Redoubt.Operator.Planning;
@@ -8,10 +9,13 @@ namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
 /// The definitions of the custom resources that this operator was built with. Helm installs definitions once and never again, and the server takes no status with
-/// a field that it does not know: so the operator that leads makes those that are missing and brings older ones up to date. One that knows more is left alone.
+/// a field that it does not know: so the operator that leads makes those that are missing and brings older ones up to date. One of a later release is left alone.
 /// </summary>
 public static class Definitions
 {
+    /// <summary>On a definition: a number that grows with each release that changes it.</summary>
+    public const string RevisionAnnotation = "redoubt.dev/revision";
+
     /// <summary>What is told on a cluster whose status the server does not take because its definition is too old.</summary>
     public static PlannedEvent Old { get; } = new(
         true, "DefinitionOld",
@@ -22,7 +26,7 @@ public static class Definitions
     public static bool AreOldBy(KubeApiException refusal) =>
         refusal.Message.Contains("field not declared in schema", StringComparison.Ordinal) || refusal.Message.Contains("unknown field \"status.", StringComparison.Ordinal);
 
-    /// <summary>Applies each definition unless the server's has all that it has. Nothing that is wrong with that keeps the operator from its work.</summary>
+    /// <summary>Applies each definition that the server lacks, or has in an older form. Nothing that is wrong with that keeps the operator from its work.</summary>
     public static async Task RenewAsync(KubeApi api, ILogger log, CancellationToken cancel)
     {
         var assembly = typeof(Definitions).Assembly;
@@ -31,14 +35,8 @@ public static class Definitions
             var name = resource[..^".yaml".Length];
             try
             {
-                using var found = await api.GetDocumentAsync(ResourceType.Definitions, new ObjectKey("", name), cancel);
                 using var reader = new StreamReader(assembly.GetManifestResourceStream(resource)!);
-                var manifest = await reader.ReadToEndAsync(cancel);
-                if (found is null || !Holds(found.RootElement, new DeserializerBuilder().Build().Deserialize<Dictionary<object, object>>(manifest)))
-                {
-                    await api.ApplyAsync(ResourceType.Definitions, new ObjectKey("", name), manifest, cancel);
-                    Log.DefinitionRenewed(log, name);
-                }
+                await RenewAsync(api, new ObjectKey("", name), await reader.ReadToEndAsync(cancel), log, cancel);
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
@@ -51,16 +49,54 @@ public static class Definitions
         }
     }
 
-    /// <summary>Whether a definition or a schema in it has every property of ours.</summary>
-    private static bool Holds(JsonElement theirs, Dictionary<object, object> ours) => ours.All(entry => entry.Key switch
+    /// <summary>Whether the server's definition is to be replaced by a manifest: it differs in anything, and is not of a later release.</summary>
+    public static bool IsOutdated(JsonElement theirs, string manifest)
     {
-        "properties" => theirs.TryGetProperty("properties", out var properties) && ((Dictionary<object, object>)entry.Value).All(
-            p => properties.TryGetProperty((string)p.Key, out var property) && Holds(property, (Dictionary<object, object>)p.Value)),
-        "versions" => theirs.TryGetProperty("versions", out var versions) && versions.GetArrayLength() > 0
-            && Holds(versions[0], (Dictionary<object, object>)((List<object>)entry.Value)[0]),
-        "spec" or "schema" or "openAPIV3Schema" or "items" or "subresources" =>
-            theirs.TryGetProperty((string)entry.Key, out var inner) && (entry.Value is not Dictionary<object, object> map || Holds(inner, map)),
-        "scale" => theirs.TryGetProperty("scale", out _),
-        _ => true,
-    });
+        var ours = JsonSerializer.SerializeToElement(new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(manifest));
+
+        // No release removes a field, so one that we do not know is of a later release too, and applying ours would prune what is stored in it.
+        var (has, wanted) = (Fields(theirs.GetProperty("spec"), "").ToHashSet(), Fields(ours.GetProperty("spec"), ""));
+        return Revision(theirs) <= Revision(ours) && !has.IsProperSupersetOf(wanted)
+            && (Revision(theirs) < Revision(ours) || !((string[])["names", "versions"]).All(
+                part => JsonElement.DeepEquals(theirs.GetProperty("spec").GetProperty(part), ours.GetProperty("spec").GetProperty(part))));
+    }
+
+    private static async Task RenewAsync(KubeApi api, ObjectKey key, string manifest, ILogger log, CancellationToken cancel)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            using var found = await api.GetDocumentAsync(ResourceType.Definitions, key, cancel);
+            if (found is not null && !IsOutdated(found.RootElement, manifest))
+            {
+                return;
+            }
+
+            try
+            {
+                // Only the version that was judged is replaced: a newer operator may start at the same time.
+                string guard = found is null ? "" : $"  resourceVersion: \"{found.RootElement.GetProperty("metadata").GetProperty("resourceVersion").GetString()}\"\n";
+                await api.ApplyAsync(ResourceType.Definitions, key, manifest.ReplaceLineEndings("\n").Replace("\nmetadata:\n", "\nmetadata:\n" + guard, StringComparison.Ordinal), cancel);
+                Log.DefinitionRenewed(log, key.Name);
+                return;
+            }
+            catch (KubeApiException e) when (e.IsConflict && attempt < 10)
+            {
+                // Judged again.
+            }
+        }
+    }
+
+    /// <summary>0 for the definitions of releases that had no revision yet.</summary>
+    private static int Revision(JsonElement definition) =>
+        definition.GetProperty("metadata").TryGetProperty("annotations", out var annotations) && annotations.TryGetProperty(RevisionAnnotation, out var text)
+        && int.TryParse(text.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out int revision) ? revision : 0;
+
+    /// <summary>The paths of all fields that the schemas in a definition declare.</summary>
+    private static IEnumerable<string> Fields(JsonElement part, string path) => part.ValueKind switch
+    {
+        JsonValueKind.Array => part.EnumerateArray().SelectMany((item, index) => Fields(item, $"{path}/{index}")),
+        JsonValueKind.Object => part.EnumerateObject().SelectMany(
+            p => Fields(p.Value, $"{path}/{p.Name}").Concat(path.EndsWith("/properties", StringComparison.Ordinal) ? [$"{path}/{p.Name}"] : [])),
+        _ => [],
+    };
 }

@@ -13,7 +13,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Reconcile;
 
 /// <summary>Does the steps of a plan, leaving out what is so already.</summary>
-public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, Repeats repeats, ILogger log)
+public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, AgentOrders orders, Repeats repeats, ILogger log)
 {
     /// <summary>Reason of a refusal that is our own: somebody else's object has a name that the cluster needs.</summary>
     public const string NameTaken = "NameTaken";
@@ -38,11 +38,24 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         var key = ObjectKey.Of(cluster);
         var events = new List<PlannedEvent>();
         var subjects = new HashSet<string>();
-        foreach (var step in steps)
+        var isPreviousDone = true;
+        foreach (var (index, step) in steps.Index())
         {
+            if (step.IfPreviousDone is { } condition && condition != isPreviousDone)
+            {
+                continue;
+            }
+
+            if (step is PlanStep.Order order)
+            {
+                await orders.SendAsync(key, order, cancel);
+                continue;
+            }
+
             var (subject, wish) = Identity(cluster, step);
             subjects.Add(subject);
-            if (refusals.Stands(key, subject, wish))
+            isPreviousDone &= step.IfPreviousDone is not null;
+            if (refusals.Stands(key, subject, wish) && !IsFallbackDue(cluster, steps, index))
             {
                 continue;
             }
@@ -52,6 +65,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 await DoAsync(cluster, step, events, cancel);
                 events.AddRange(step.Told);
                 refusals.Remove(key, subject);
+                isPreviousDone |= step.IfPreviousDone is null;
             }
             catch (KubeApiException e) when (!e.IsConflict && step is not PlanStep.SetFinalizer { Present: true })
             {
@@ -67,20 +81,30 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         return events;
     }
 
+    /// <summary>A refused step is tried once more before its fallback is: the obstacle may have gone for both.</summary>
+    private bool IsFallbackDue(DatabaseCluster cluster, IReadOnlyList<PlanStep> steps, int index) =>
+        steps.Skip(index + 1).TakeWhile(s => s.IfPreviousDone is not null).Where(s => s.IfPreviousDone == false)
+            .Select(s => Identity(cluster, s)).Any(s => !refusals.Stands(ObjectKey.Of(cluster), s.Subject, s.Wish));
+
     /// <summary>What a step is about and what it asks for. The pods of a role are one subject: when one is refused, its likes are not tried.</summary>
     private static (string Subject, string Wish) Identity(DatabaseCluster cluster, PlanStep step)
     {
         var generation = cluster.Metadata.Generation?.ToString() ?? "";
         return step switch
         {
+            // What holds a time, a key or a number that is new with every plan is no new wish: it would be tried without a pause.
+            PlanStep.Apply { Object: V1Secret secret } => ($"Secret {secret.Metadata.Name}", generation),
             PlanStep.Apply { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation + PodParts.Hash(KubernetesJson.Serialize(o))),
             PlanStep.Create { Object: V1Pod pod } => (Refusal.PodsOf(pod.Role() ?? ""), generation),
             PlanStep.Create { Object: V1PersistentVolumeClaim } => ("PersistentVolumeClaim " + Names.Storage, generation),
             PlanStep.Create { Object: var o } => ($"{ResourceType.Of(o).Kind} {o.Metadata.Name}", generation),
-            PlanStep.Delete d => ($"deletion of {d.Type.Kind} {d.Key.Name}", d.Uid ?? generation),
+            PlanStep.Delete d => (Refusal.DeletionOf(d.Type, d.Key.Name), d.Uid ?? generation),
             PlanStep.CheckPod c => ($"changed Pod {c.Pod.Role()}", c.Pod.Metadata.Annotation(Names.SpecHashAnnotation) ?? ""),
-            PlanStep.AnnotatePod a => ($"annotation of Pod {a.Key.Name}", string.Join(',', a.Annotations.Values)),
-            PlanStep.MarkPod m => ($"labels of Pod {m.Key.Name}", string.Join(',', m.Labels.Values.Concat(m.Annotations.Values))),
+            PlanStep.Annotate a => ($"annotation of {a.Type.Kind} {a.Key.Name}", string.Join(',', a.Annotations.Values)),
+            PlanStep.Disown d => ($"owners of {d.Type.Kind} {d.Key.Name}", generation),
+            PlanStep.AnnotatePod a => ($"{string.Join(", ", a.Annotations.Keys)} of Pod {a.Key.Name}", generation),
+            PlanStep.MarkPod m when m.Labels.ContainsKey(Names.RoleLabel) => (Refusal.Promotion, generation),
+            PlanStep.MarkPod m => ($"{string.Join(", ", m.Labels.Keys.Concat(m.Annotations.Keys))} of Pod {m.Key.Name}", generation),
             _ => ("finalizer", generation),
         };
     }
@@ -107,6 +131,13 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 break;
             case PlanStep.MarkPod mark:
                 await MarkAsync(cluster, mark.Key, mark.Labels, mark.Annotations, $"marked Pod {mark.Key.Name}: {mark.Why}", cancel);
+                break;
+            case PlanStep.Annotate annotate:
+                var annotations = new JsonObject { ["annotations"] = JsonSerializer.SerializeToNode(annotate.Annotations) };
+                await PatchAsync(cluster, annotate.Type, annotate.Key, annotations, annotate.Why, cancel);
+                break;
+            case PlanStep.Disown disown:
+                await DisownAsync(cluster, disown, cancel);
                 break;
             case PlanStep.SetFinalizer finalizer:
                 await SetFinalizerAsync(cluster, finalizer, cancel);
@@ -240,7 +271,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     }
 
     private static bool IsOurs(DatabaseCluster cluster, V1ObjectMeta found) =>
-        found.Label(Names.ClusterLabel) == cluster.Metadata.Name || found.OwnerReferences?.Any(o => o.Uid == cluster.Metadata.Uid) == true;
+        found.Label(Names.ClusterLabel) == cluster.Metadata.Name || Owners.Include(found, cluster);
 
     private async Task DeleteAsync(DatabaseCluster cluster, PlanStep.Delete step, CancellationToken cancel)
     {
@@ -289,6 +320,30 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         catch (KubeApiException e) when (e.IsNotFound)
         {
             // Its successor is made with the annotation.
+        }
+    }
+
+    private async Task DisownAsync(DatabaseCluster cluster, PlanStep.Disown step, CancellationToken cancel)
+    {
+        // Read anew: an earlier step of the plan may have written the object, and the version guards its other owners.
+        if (await api.GetMetadataAsync(step.Type, step.Key, cancel) is { } found && Owners.Include(found, cluster))
+        {
+            var others = JsonNode.Parse(KubernetesJson.Serialize(found.OwnerReferences.Where(o => o.Uid != cluster.Metadata.Uid)));
+            await PatchAsync(cluster, step.Type, step.Key, new JsonObject { ["ownerReferences"] = others, ["resourceVersion"] = found.ResourceVersion }, step.Why, cancel);
+        }
+    }
+
+    private async Task PatchAsync(DatabaseCluster cluster, ResourceType type, ObjectKey key, JsonObject metadata, string why, CancellationToken cancel)
+    {
+        try
+        {
+            var written = await api.PatchMetadataAsync(type, key, metadata, cancel);
+            expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
+            Log.Step(log, ObjectKey.Of(cluster).ToString(), $"patched {type.Kind} {key.Name}: {why}");
+        }
+        catch (KubeApiException e) when (e.IsNotFound)
+        {
+            // Deleted since the plan was made.
         }
     }
 

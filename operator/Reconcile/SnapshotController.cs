@@ -46,7 +46,8 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         schedules.Changed += (old, now) => queue.Add(ClusterOf((now ?? old)!.Metadata, (now ?? old)!.Spec.Cluster));
         caches.Clusters.Changed += (old, now) =>
         {
-            if (old?.Status?.SegmentsReady != now?.Status?.SegmentsReady || old?.Status?.VolumeId != now?.Status?.VolumeId || old?.Status?.Epoch != now?.Status?.Epoch)
+            if (old?.Status?.SegmentsReady != now?.Status?.SegmentsReady || old?.Status?.VolumeId != now?.Status?.VolumeId || old?.Status?.Epoch != now?.Status?.Epoch
+                || (old is { Metadata.DeletionTimestamp: null }) != (now is { Metadata.DeletionTimestamp: null }) || now is null)
             {
                 queue.Add(ObjectKey.Of((now ?? old)!));
             }
@@ -57,6 +58,13 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
                 var key = new ObjectKey(old.Metadata.NamespaceProperty, source);
                 compared.TryRemove(key, out _);
                 queue.Add(key);
+            }
+        };
+        caches.Claims.Changed += (old, now) =>
+        {
+            if ((old is null || now is null) && (now ?? old)!.Metadata is var claim && claim.Label(Names.ClusterLabel) is { } cluster)
+            {
+                queue.Add(ClusterOf(claim, cluster));
             }
         };
         var informers = Task.WhenAll(snapshots.RunAsync(cancel), schedules.RunAsync(cancel));
@@ -89,7 +97,7 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         var now = time.GetUtcNow().UtcDateTime;
         now = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerSecond), DateTimeKind.Utc);
         var cluster = caches.Clusters.Get(key);
-        if (options.ExcludeNamespaces.Contains(key.Namespace) || (cluster is null ? options.ClusterSelector is not null : OperatorClaim.OfAnother(cluster, options.Name, now) is not null))
+        if (options.ExcludeNamespaces.Contains(key.Namespace) || (cluster is null ? await IsOfAnotherShardAsync(key, cancel) : OperatorClaim.OfAnother(cluster, options.Name, now) is not null))
         {
             return null;
         }
@@ -115,6 +123,11 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         return plan.Next is { } next ? Durations.Max(next - time.GetUtcNow().UtcDateTime, TimeSpan.FromSeconds(1)) : null;
     }
 
+    /// <summary>With a selector the cache cannot tell a cluster that is gone from one that another operator has. The server is asked only where there is something to report.</summary>
+    private async Task<bool> IsOfAnotherShardAsync(ObjectKey key, CancellationToken cancel) =>
+        options.ClusterSelector is not null
+        && (snapshots.OwnedBy(key).Count + schedules.OwnedBy(key).Count == 0 || await api.GetMetadataAsync(ResourceType.DatabaseClusters, key, cancel) is not null);
+
     private async Task CreateAsync(DatabaseSnapshot snapshot, CancellationToken cancel)
     {
         try
@@ -132,9 +145,9 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
     {
         var volume = view.Cluster is { Metadata.DeletionTimestamp: null } ? view.Cluster.Status?.VolumeId : null;
         var wanted = view.Snapshots.Where(s => s.Metadata.DeletionTimestamp is null).ToList();
-        foreach (var lost in wanted.Where(s => s.Status?.VolumeId is { } its && volume is not null && its != volume && !HasVolume(key, its)))
+        foreach (var made in wanted.Where(s => s.Status?.Lsn is not null))
         {
-            await TellAsync<DatabaseSnapshot>(ObjectKey.Of(lost), lost.Status, SnapshotPhases.Lost(lost, view.Now), cancel);
+            await TellAsync<DatabaseSnapshot>(ObjectKey.Of(made), made.Status, SnapshotPhases.Made(made, view.Cluster, caches.Claims.OwnedBy(key), view.Now), cancel);
         }
 
         var missing = wanted.Where(s => s.Status?.Lsn is null).ToList();
@@ -142,7 +155,8 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         {
             foreach (var snapshot in missing)
             {
-                string why = view.Cluster is null ? $"There is no DatabaseCluster {key.Name} in this namespace: make it, or delete the snapshot" : $"{key.Name} has no database yet";
+                string why = view.Cluster is null ? $"There is no DatabaseCluster {key.Name} in this namespace: make it, or delete the snapshot"
+                    : view.Cluster.Metadata.DeletionTimestamp is not null ? $"DatabaseCluster {key.Name} is being deleted" : $"{key.Name} has no database yet";
                 await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, why, view.Now), cancel);
             }
 
@@ -190,9 +204,6 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
             throw;
         }
     }
-
-    /// <summary>Whether the cluster keeps a volume that it had before it was put back.</summary>
-    private bool HasVolume(ObjectKey key, string volume) => caches.Claims.OwnedBy(key).Any(c => c.Metadata.Label(Names.VolumeLabel) == volume);
 
     private async Task TellAsync<T>(ObjectKey key, object? before, object status, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>

@@ -224,6 +224,12 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
         SendAsync<T>("patch", HttpMethod.Patch, PathOf(ResourceType.Of<T>(), key) + new Query().Add("fieldManager", FieldManager),
             patch.ToJsonString(), "application/merge-patch+json", cancel);
 
+    /// <summary>JSON merge patch of the metadata of an object of any kind.</summary>
+    /// <returns>The metadata as it is now.</returns>
+    public Task<V1ObjectMeta> PatchMetadataAsync(ResourceType type, ObjectKey key, JsonObject metadata, CancellationToken cancel) =>
+        SendForMetadataAsync("patch", HttpMethod.Patch, PathOf(type, key) + new Query().Add("fieldManager", FieldManager),
+            new JsonObject { ["metadata"] = metadata }.ToJsonString(), "application/merge-patch+json", cancel);
+
     /// <summary>Deletes an object. Nothing happens when it is gone already.</summary>
     /// <param name="type">Its kind.</param>
     /// <param name="key">Its name.</param>

@@ -83,7 +83,9 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
                 Tell(e);
             }
 
-            await Task.Delay(Jittered(Period), cancel);
+            // A failover may wait for this process: it looks again when the Lease runs out, not a period later.
+            var left = LeaseDuration - unchanged.Elapsed;
+            await Task.Delay(left > TimeSpan.Zero ? Durations.Min(left, Jittered(Period)) + TimeSpan.FromMilliseconds(1) : Jittered(Period), cancel);
         }
     }
 

@@ -64,4 +64,10 @@ internal static partial class Log
 
     [LoggerMessage(20, LogLevel.Warning, "No configuration can be issued for cluster {Cluster}: {Error} (times: {Times})")]
     public static partial void MembershipFailed(ILogger log, string cluster, string error, int times);
+
+    [LoggerMessage(60, LogLevel.Information, "Cluster {Cluster}: Pod {Pod} has taken the order to {Action}")]
+    public static partial void Ordered(ILogger log, ObjectKey cluster, string pod, string action);
+
+    [LoggerMessage(61, LogLevel.Warning, "Cluster {Cluster}: Pod {Pod} has not taken the order to {Action}: {Error} (times: {Times})")]
+    public static partial void OrderFailed(ILogger log, ObjectKey cluster, string pod, string action, string error, int times);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
@@ -39,7 +40,11 @@ catch (ConfigurationException e)
 // Acknowledgements must not wait for the thread pool to grow.
 PoolThreads.Start(16);
 var storage = options.IsReplica ? ReplicaAgent.FindStorage(options) : [];
-var status = new AgentStatus { IsReplica = options.IsReplica };
+var status = new AgentStatus
+{
+    IsReplica = options.IsReplica,
+    OrderNonce = options is { RoleFile: not null, Tls: not null } ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null,
+};
 var metrics = new AgentMetrics(status, options.DataDir);
 
 // Nothing but what is named here: the usual builders read appsettings.json and watch the working directory, with all below it, for changes.
@@ -54,8 +59,9 @@ builder.Logging.AddFilter(Server, LogLevel.Trace);
 builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
 if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT")))
 {
+    builder.Configuration.AddOpenTelemetryVariables();
     builder.Services.AddOpenTelemetry()
-        .ConfigureResource(r => r.AddService("redoubt-compute", serviceInstanceId: options.Name))
+        .ConfigureResource(r => r.AddService("redoubt-compute", serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
         .WithTracing(t => t.AddSource(Tracing.SourceName).AddOtlpExporter());
 }
 
@@ -64,6 +70,7 @@ builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, option
 await using var app = builder.Build();
 app.MapMetrics("/metrics", metrics.Registry);
 app.MapStatus(options.Name, status, metrics);
+app.MapOrders(options, status, metrics);
 var loggers = app.Services.GetRequiredService<ILoggerFactory>();
 var logger = loggers.CreateLogger("Redoubt.Compute");
 if (options.Tls is { } identity)
@@ -90,6 +97,7 @@ using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 if (agent is ReplicaAgent replica)
 {
+    status.Agent = replica;
     _ = promoted.Task.ContinueWith(_ => replica.Promote(PortAfterPromotion()), TaskScheduler.Default);
     if (options.RoleFile is { } roleFile)
     {
@@ -112,6 +120,7 @@ try
     {
         logger.Promoting(port);
         status.IsReplica = false;
+        status.Agent = null;
         agent = new PrimaryAgent(options with { IsReplica = false, Port = port }, account, metrics, status, logger, loggers.CreateLogger(Server));
         exitStatus = await agent.RunAsync(stop.Token);
     }
@@ -121,6 +130,12 @@ catch (Exception e)
     status.Set(ProcessStates.Failed, $"an error that nobody expected: {e.Message}");
     logger.Unexpected(e);
     exitStatus = 1;
+}
+
+if (options.RoleFile is not null && !status.IsReplica && exitStatus is 0 or 3)
+{
+    // kube-proxy may lead clients here for another second. While the pod exists they are refused at once; after it they wait for their timeout.
+    await Task.Delay(TimeSpan.FromSeconds(1));
 }
 
 await app.StopAsync(new CancellationTokenSource(TimeSpan.FromSeconds(1)).Token);

@@ -83,9 +83,12 @@ public sealed class StorageServer : IAsyncDisposable
         builder.Services.AddSingleton<GuardInterceptor>();
         if (options.OtlpEndpoint is { } otlp)
         {
+            // Through the configuration: to an endpoint that is set in code the exporter does not append /v1/traces.
+            builder.Configuration.AddOpenTelemetryVariables();
+            builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = otlp.OriginalString;
             builder.Services.AddOpenTelemetry()
-                .ConfigureResource(r => r.AddService(options.Name))
-                .WithTracing(t => t.AddSource(StorageTracing.Name).AddOtlpExporter(o => o.Endpoint = otlp));
+                .ConfigureResource(r => r.AddService("redoubt-storage", serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
+                .WithTracing(t => t.AddSource(StorageTracing.Name).AddOtlpExporter());
         }
 
         var limits = PortLimits.Of(options, Descriptors.Limit);

@@ -8,6 +8,7 @@
  *
  * And shared memory ends with its server: stock PostgreSQL finds what a killed life left through its data directory, which is made anew here.
  * And initdb, which looks its user up by name, runs as a user that has none. And a tablespace is a folder of the data directory.
+ * And a backend closes its client's connection with a FIN, not with a reset (end_connection).
  *
  * Tracked: relation files (base/N/N, global/N, pg_tblspc/N/PG_x/N/N; every fork and .N segment) and the files of pg_xact,
  * pg_multixact/offsets, pg_multixact/members, pg_commit_ts; and where the disk is a cache, temporary files and relations (tN_N), whose holes are pages that the agent
@@ -34,6 +35,7 @@
  *  - A full cache is no fault of who reads: the page is not kept. Who makes a relation or a temporary file longer waits for the agent to make room, and gets ENOSPC when
  *    it cannot. A write of the log, and who replays it, waits on: an error there would end the server.
  *  - Nothing is sent to a client when storage has not confirmed this primary for too long: somebody else may have the volume.
+ *  - While the agent keeps a file pgshim.closed in its folder of memory, no TCP client gets a session: it is told SQLSTATE 57P03.
  *  - What replication slots are stands in small files of which the log knows nothing. Each goes into the log too, and is on a write quorum before PostgreSQL
  *    hears that it is saved (struct kept_file).
  *  - A standby never becomes a primary by itself (pg_promote(), pg_ctl promote): what it wrote then would be on its own disk alone.
@@ -175,6 +177,10 @@ static char zeros[65536] __attribute__((aligned(4096)));
 /* The agent's connection of this process; a forked child makes its own. */
 static int agent_fd = -1;
 static pid_t agent_owner;
+
+/* The client's socket, once this backend has sent something on it. */
+static int client_fd = -1;
+static pid_t client_owner;
 
 /* ---- system calls, so that nothing here comes back through the names interposed below ---- */
 
@@ -1499,6 +1505,7 @@ EXPORT int __openat64_2(int dir, const char *path, int flags) { return remember_
 EXPORT int close(int fd)
 {
     if ((unsigned) fd < MAX_FDS) tracked[fd] = 0;
+    if (fd == client_fd) client_fd = -1;
     return sys_close(fd);
 }
 
@@ -1644,7 +1651,74 @@ EXPORT int sync_file_range(int fd, off64_t off, off64_t length, unsigned flags) 
 EXPORT ssize_t send(int fd, const void *buf, size_t n, int flags)
 {
     if (!lease_holds()) { errno = ECONNRESET; return -1; }
+    /* The socket is the first member of struct Port (libpq-be.h), and is erased there before the backend exits. */
+    if (client_fd < 0 && client && *client && fd == *(int *) *client) client_fd = fd, client_owner = getpid();
     return sys_send(fd, buf, n, flags);
+}
+
+/* PostgreSQL exits on a Terminate message without reading the TLS close_notify behind it, and the kernel resets a connection that is closed
+ * with unread data. kubectl port-forward takes one reset for the loss of the pod, and ends. So the FIN goes first, after all of PostgreSQL's
+ * exit callbacks, and what has arrived is discarded. Nothing is waited for: a peer that has the FIN reads end-of-file, whatever follows. */
+__attribute__((destructor)) static void end_connection(void)
+{
+    char unread[4096];
+    if (client_fd < 0 || client_owner != getpid() || shutdown(client_fd, SHUT_WR) != 0) return;
+    for (int i = 0; i < 64 && recv(client_fd, unread, sizeof unread, MSG_DONTWAIT) > 0; i++) continue;
+}
+
+/* ---- clients that come too early ---- */
+
+#define ELEVEL_FATAL 22                                                                                /* elog.h */
+#define CANNOT_CONNECT_NOW (5 + (7 << 6) + (('P' - '0') << 12) + (0 << 18) + (3 << 24))                 /* MAKE_SQLSTATE of 57P03 */
+
+typedef void (*authentication_hook)(void *port, int status);
+static _Bool (*error_start)(int level, const char *domain);
+static int (*error_code)(int code), (*error_message)(const char *format, ...);
+static void (*error_finish)(const char *file, int line, const char *function);
+
+/* As ClientAuthentication_hook (auth.h): after TLS, which a driver needs before it believes an error, and whether or not the password was right. */
+static void refuse_client(void *port, int status)
+{
+    (void) port;
+    (void) status;
+    error_start(ELEVEL_FATAL, NULL);
+    error_code(CANNOT_CONNECT_NOW);
+    error_message("the database system is starting up");
+    error_finish(__FILE__, __LINE__, __func__);
+}
+
+/* Sets the hook that the postmaster's next child inherits. False: this PostgreSQL has none. */
+static int set_refusal(int refuse)
+{
+    static authentication_hook *hook, others;
+    if (refuse && !hook)
+    {
+        *(void **) &error_start = dlsym(RTLD_DEFAULT, "errstart");
+        *(void **) &error_code = dlsym(RTLD_DEFAULT, "errcode");
+        *(void **) &error_message = dlsym(RTLD_DEFAULT, "errmsg");
+        *(void **) &error_finish = dlsym(RTLD_DEFAULT, "errfinish");
+        if (error_start && error_code && error_message && error_finish) hook = dlsym(RTLD_DEFAULT, "ClientAuthentication_hook");
+    }
+    if (!hook) return 0;
+    if (*hook != refuse_client) others = *hook;
+    *hook = refuse ? refuse_client : others;
+    return 1;
+}
+
+/* It is decided here and not after the authentication, which may have met a password that the agent has replaced since. */
+EXPORT int accept(int fd, __SOCKADDR_ARG address, socklen_t *length)
+{
+    char closed[sizeof memory_folder + 16];
+    int accepted, refuse, family = AF_UNSPEC, saved;
+    socklen_t size = sizeof family;
+    if ((accepted = accept4(fd, address, length, 0)) < 0 || !*memory_folder || !postmaster_pid) return accepted;
+    saved = errno;
+    snprintf(closed, sizeof closed, "%s/pgshim.closed", memory_folder);
+    getsockopt(accepted, SOL_SOCKET, SO_DOMAIN, &family, &size);
+    refuse = family != AF_UNIX && access(closed, F_OK) == 0;
+    if (!set_refusal(refuse) && refuse) shutdown(accepted, SHUT_RDWR);
+    errno = saved;
+    return accepted;
 }
 
 /* ---- shared memory ---- */

@@ -1,2 +1,3 @@
-// A cluster is seven processes and PostgreSQL: one at a time.
-[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
+// Tests mostly wait for Kubernetes. More than three at once would only compete for two cores.
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.Collections, MaxThreads = 3)]
+[assembly: TestCollectionOrderer(typeof(Redoubt.EndToEnd.LongestFirst))]

@@ -11,8 +11,7 @@ public sealed class BackupTests(InstalledFixture installed)
     [Fact]
     public async Task A_cluster_whose_volumes_are_gone_comes_back_from_S3_as_it_was_at_a_snapshot()
     {
-        _ = Target.Simulated; // the server is on this machine
-        await using var store = await S3Server.StartAsync();
+        await using var store = await Target.StartS3Async();
         var clock = Stopwatch.StartNew();
         var shop = new Database(Target, $"{installed.Namespace}-backup", "shop");
         await Target.MakeNamespaceAsync(shop.Namespace);

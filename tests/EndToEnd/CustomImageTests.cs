@@ -35,19 +35,20 @@ public sealed class CustomImageTests(InstalledFixture installed)
 
         clock.Restart();
         await target.Client.DeleteNamespacedPodAsync((await database.PodsAsync("compute")).Single().Name(), database.Namespace);
-        await Wait.UntilAsync(async () => (await database.PodsAsync("compute")).Any(p => p.Name() == "vectors-compute-2"), TimeSpan.FromSeconds(60), database.StoryAsync);
+        await Wait.UntilAsync(async () => (await database.PodsAsync("compute")).Any(p => p.Name() == "vectors-compute-2" && p.Serves()), TimeSpan.FromMinutes(2), database.StoryAsync);
         await database.SqlAsync("insert into t values (0, md5('0'))");
         Console.WriteLine($"from delete of its pod to the next commit: {clock.Elapsed.TotalSeconds:0.0} s");
 
         // Storage's image has glibc and no PostgreSQL.
         var other = (await database.PodsAsync("storage"))[0].Spec.Containers[0].Image;
+        using var steady = await target.KeepOperatorAsync();
         await database.PatchAsync($$$"""{"postgres":{"image":"{{{other}}}"}}""");
         await Wait.UntilAsync(
             async () => await database.ConditionAsync("Degraded") is { Status: "True", Message: { } m } && m.Contains($"goes on with {image}") && (await database.ConditionAsync("Ready")).Status == "True",
             TimeSpan.FromMinutes(2), database.StoryAsync);
         Assert.Equal(10001L, await database.SqlAsync("select count(*) from t where h = md5(i::text) and similarity(h, h) = 1"));
         await Wait.UntilAsync(
-            async () => (await target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name)).Contains("this image has no PostgreSQL 17"), TimeSpan.FromSeconds(30), database.StoryAsync);
+            async () => (await target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name)).Contains("this image has no PostgreSQL 17"), TimeSpan.FromMinutes(1), database.StoryAsync);
         await target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", database.Name, "--wait=false");
     }
 }

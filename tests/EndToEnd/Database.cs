@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using k8s;
 using k8s.Models;
 using Npgsql;
@@ -13,6 +14,7 @@ namespace Redoubt.EndToEnd;
 public sealed class Database(Target target, string ns, string name)
 {
     private static readonly ConcurrentDictionary<(string Address, string Authorities), NpgsqlDataSource> Sources = new();
+    private readonly ConcurrentDictionary<string, V1Secret> _secrets = new();
 
     /// <summary>Its namespace.</summary>
     public string Namespace => ns;
@@ -62,7 +64,6 @@ public sealed class Database(Target target, string ns, string name)
         {
             text.AppendLine($"--- {pod.Item2}").AppendLine(await target.LogAsync(pod.Item1, pod.Item2));
         }
-        text.AppendJoin('\n', target.Faults);
         return text.ToString();
     }
 
@@ -72,8 +73,9 @@ public sealed class Database(Target target, string ns, string name)
     {
         var cluster = await ReadAsync();
         bool Is(string type) => cluster["status"]?["conditions"]?.AsArray().Any(c => (string?)c!["type"] == type && (string?)c["status"] == "True" && c["observedGeneration"]?.ToString() == cluster["metadata"]!["generation"]!.ToString()) == true;
-        var serving = (await PodsAsync("storage")).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
-        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum") && cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!));
+        var serving = (await PodsAsync()).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
+        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum") && cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!))
+            && serving.Contains((string?)cluster["status"]!["primary"] ?? "");
     }, limit ?? TimeSpan.FromMinutes(3), async () => $"{name} is Ready and whole; now:\n{await StoryAsync()}");
 
     /// <summary>A connection as the application's user, with what the Secret says, encrypted and to a server of the cluster's authority.</summary>
@@ -83,22 +85,22 @@ public sealed class Database(Target target, string ns, string name)
     /// <param name="authorities">Who must have signed the server's certificate; those that the Secret names when absent.</param>
     public async Task<NpgsqlConnection> ConnectAsync(string? role = null, string service = "rw", string? passwordOf = null, string? authorities = null)
     {
-        var secret = (await target.Client.ReadNamespacedSecretAsync($"{name}-app", ns)).Data.ToDictionary(d => d.Key, d => Encoding.UTF8.GetString(d.Value));
+        var secret = (await SecretAsync($"{name}-app")).Data.ToDictionary(d => d.Key, d => Encoding.UTF8.GetString(d.Value));
         if (passwordOf is not null)
         {
-            secret["password"] = Encoding.UTF8.GetString((await target.Client.ReadNamespacedSecretAsync($"{passwordOf}-app", ns)).Data["password"]);
+            secret["password"] = Encoding.UTF8.GetString((await SecretAsync($"{passwordOf}-app")).Data["password"]);
         }
         if (role is not null)
         {
             secret["username"] = role;
-            secret["password"] = Encoding.UTF8.GetString((await target.Client.ReadNamespacedSecretAsync($"{name}-roles", ns)).Data[role]);
+            secret["password"] = Encoding.UTF8.GetString((await SecretAsync($"{name}-roles")).Data[role]);
         }
         var (host, port) = await target.ReachAsync(ns, $"{name}-{service}") ?? throw new NpgsqlException($"{name}-{service} has no endpoint now");
         authorities ??= secret["ca.crt"];
         var address = new NpgsqlConnectionStringBuilder
         {
             Host = host, Port = port, Username = secret["username"], Password = secret["password"], Database = secret["dbname"],
-            Pooling = false, Timeout = 5, CommandTimeout = 20, CancellationTimeout = -1, SslMode = SslMode.VerifyCA,
+            Pooling = false, Timeout = 5, CommandTimeout = 60, CancellationTimeout = -1, SslMode = SslMode.VerifyCA,
         }.ConnectionString;
 
         // Kept: a source asks the server for its types once.
@@ -111,10 +113,10 @@ public sealed class Database(Target target, string ns, string name)
     }
 
     /// <summary>The same, trying again for a while: the database may be between two compute pods, or the way to it.</summary>
-    public async Task<NpgsqlConnection> ConnectPatientlyAsync()
+    public async Task<NpgsqlConnection> ConnectPatientlyAsync(string? role = null, string service = "rw", string? passwordOf = null, string? authorities = null)
     {
         NpgsqlConnection? connection = null;
-        await Wait.UntilAsync(async () => (connection = await ConnectAsync()) is not null, TimeSpan.FromSeconds(30), async () => $"{name} takes connections; now:\n{await StoryAsync()}");
+        await Wait.UntilAsync(async () => (connection = await ConnectAsync(role, service, passwordOf, authorities)) is not null, TimeSpan.FromMinutes(2), async () => $"{name} takes connections; now:\n{await StoryAsync()}");
         return connection!;
     }
 
@@ -124,5 +126,25 @@ public sealed class Database(Target target, string ns, string name)
         await using var connection = await ConnectPatientlyAsync();
         await using var command = new NpgsqlCommand(sql, connection);
         return await command.ExecuteScalarAsync();
+    }
+
+    /// <summary>Waits until <c>kubectl describe</c> shows what matches: events are written after the status.</summary>
+    public Task IsDescribedAsync(string pattern) => Wait.UntilAsync(
+        async () => Regex.IsMatch(await target.KubectlAsync(null, "-n", ns, "describe", "dbc", name), pattern), TimeSpan.FromMinutes(1), async () => $"described as {pattern}; now:\n{await StoryAsync()}");
+
+    /// <summary>Deletes its namespace, and does not wait for that.</summary>
+    public Task DeleteNamespaceAsync() => target.Client.DeleteNamespaceAsync(ns);
+
+    /// <summary>A Secret as it is, or as it was last while the API server is away.</summary>
+    private async Task<V1Secret> SecretAsync(string secret)
+    {
+        try
+        {
+            return _secrets[secret] = await target.Client.ReadNamespacedSecretAsync(secret, ns);
+        }
+        catch (HttpRequestException) when (_secrets.TryGetValue(secret, out var known))
+        {
+            return known;
+        }
     }
 }

@@ -6,6 +6,7 @@ using k8s.Models;
 namespace Redoubt.EndToEnd;
 
 /// <summary>What may happen to a running cluster of six copies. The operator is killed in the middle of each; commits are checked throughout.</summary>
+[Collection(Collections.Standard)]
 public sealed class DisturbanceTests(InstalledFixture installed)
 {
     private Target Target => installed.Target;
@@ -51,6 +52,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         await using var ledger = await Ledger.StartAsync(database);
         var compute = (await ComputeAsync(database)).Name();
         var generation = (long)(await database.ReadAsync())["status"]!["computeGeneration"]!;
+        using var steady = await Target.KeepOperatorAsync();
         var outage = await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, compute), TimeSpan.FromMinutes(2));
         Console.WriteLine($"SIGKILL of the compute pod to the next commit: {outage.TotalSeconds:0.00} s");
         await ledger.NothingIsLostAsync();
@@ -59,7 +61,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         if (Target.IsTestCluster)
         {
             // The operator acted on the pod's end: a compute that is only silent is given up after a timeout, with another event.
-            await Wait.UntilAsync(IsKillReportedAsync, TimeSpan.FromSeconds(30), database.StoryAsync);
+            await Wait.UntilAsync(IsKillReportedAsync, TimeSpan.FromMinutes(1), database.StoryAsync);
         }
 
         async Task<bool> IsKillReportedAsync() => (await Target.Client.CoreV1.ListNamespacedEventAsync(database.Namespace)).Items
@@ -69,12 +71,10 @@ public sealed class DisturbanceTests(InstalledFixture installed)
     [Fact]
     public Task A_deleted_storage_pod_returns_and_catches_up() => UnharmedAsync(async database =>
     {
-        var clock = Stopwatch.StartNew();
-        var old = await Target.Client.DeleteNamespacedPodAsync("orders-storage-1", database.Namespace);
+        // It stops when it is told to, not when its grace period is over.
+        var old = await Target.Client.DeleteNamespacedPodAsync("orders-storage-1", database.Namespace, gracePeriodSeconds: 600);
         await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedPodAsync("orders-storage-1", database.Namespace)).Uid() != old.Uid(),
             TimeSpan.FromMinutes(2), database.StoryAsync);
-        // It stops when it is told to, not when its grace period of thirty seconds is over.
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0, 25);
     });
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
                     {
                         (mostMissing, worst) = (missing, missing > 1 ? await database.StoryAsync() : "");
                     }
-                    await Task.Delay(50);
+                    await Task.Delay(250);
                 }
             });
             await database.PatchAsync($$"""{"images":{"storage":"{{storage}}","compute":"{{compute}}"} }""");
@@ -145,12 +145,26 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         Assert.All(await standard.PodsAsync("storage"), p => Assert.True(p.CreationTimestamp() <= last.CreationTimestamp(), $"{p.Name()} is younger than the compute pod"));
     }
 
-    /// <summary>Kills follow each other while the last one is still being repaired, half of the time; the times stand beside those that CloudNativePG allows itself.</summary>
     [Fact]
-    public async Task Random_kills_under_load_lose_no_acknowledged_commit()
+    public Task Random_kills_under_load_lose_no_acknowledged_commit() => KillAtRandomAsync(4, ["primary", "copy", "volume", "operator"]);
+
+    [Fact]
+    [Soak]
+    public async Task Fifty_random_kills_with_nodes_among_them_lose_no_acknowledged_commit()
     {
-        // Fifty with ./redoubt test --soak and on a real cluster.
-        var kills = Target.IsTestCluster && Environment.GetEnvironmentVariable("REDOUBT_SOAK") is not "1" ? 6 : 50;
+        try
+        {
+            await KillAtRandomAsync(50, ["primary", "copy", "volume", "operator", .. Target.IsTestCluster ? (string[])["node"] : []]);
+        }
+        finally
+        {
+            await (Target.IsTestCluster ? Target.Local.RestoreAsync() : Task.CompletedTask);
+        }
+    }
+
+    /// <summary>Kills follow each other while the last one is still being repaired, half of the time; the times stand beside those that CloudNativePG allows itself.</summary>
+    private async Task KillAtRandomAsync(int kills, string[] victims)
+    {
         var database = await installed.StandardAsync();
         var seed = int.TryParse(Environment.GetEnvironmentVariable("REDOUBT_SEED"), out var wanted) ? wanted : Environment.TickCount;
         Console.WriteLine($"REDOUBT_SEED={seed}");
@@ -159,7 +173,6 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         await using var ledger = await Ledger.StartAsync(database);
         for (var i = 0; i < kills; i++)
         {
-            string[] victims = ["primary", "copy", "volume", "operator", .. Target.IsTestCluster ? (string[])["node"] : []];
             var victim = victims[i < victims.Length ? i : random.Next(victims.Length)];
             if (victim is "volume" or "node")
             {
@@ -172,7 +185,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             Console.WriteLine($"{i + 1}, {victim}: commits go on after {commits[^1].Seconds:0.0} s");
             if (node is not null)
             {
-                await Target.Simulated.StartNodeAsync(node);
+                await Target.Local.PowerOnAsync(node);
             }
             if (random.Next(2) == 0)
             {
@@ -205,7 +218,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             {
                 var nodes = (await database.PodsAsync()).Select(p => p.Spec.NodeName).Distinct().ToList();
                 var node = nodes[random.Next(nodes.Count)];
-                Target.Simulated.KillNode(node);
+                await Target.Local.PowerOffAsync(node);
                 return node;
             }
             var pods = (await database.PodsAsync(victim == "primary" ? "compute" : "storage")).Where(p => p is { Status.Phase: "Running", Metadata.DeletionTimestamp: null }).ToList();

@@ -6,7 +6,6 @@ using System.Text;
 using k8s;
 using k8s.Models;
 using Redoubt.Shared;
-using Redoubt.TestCluster;
 
 namespace Redoubt.EndToEnd;
 
@@ -33,7 +32,7 @@ public sealed class ExampleTests(InstalledFixture installed)
                 await using var command = new Npgsql.NpgsqlCommand("select count(*) from orders where pg_is_in_recovery()", connection);
                 return await command.ExecuteScalarAsync() is 1000L;
             },
-            TimeSpan.FromSeconds(30), shop.StoryAsync);
+            TimeSpan.FromMinutes(1), shop.StoryAsync);
 
         var before = (string)(await shop.ReadAsync())["status"]!["primary"]!;
         clock.Restart();
@@ -49,7 +48,7 @@ public sealed class ExampleTests(InstalledFixture installed)
         var files = await Tool.RunAsync("tar", ["-tzf", report]);
         File.Delete(report);
         Assert.Contains("shop-report/operator-redoubt-", files);
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", shop.Namespace, "--timeout=120s"));
+        await shop.DeleteNamespaceAsync();
 
         Task HasReplicasAsync() => Wait.UntilAsync(async () => (string?)(await shop.ReadAsync())["status"]!["replicasReady"] == "2/2", TimeSpan.FromMinutes(3), shop.StoryAsync);
     }
@@ -58,8 +57,7 @@ public sealed class ExampleTests(InstalledFixture installed)
     [Fact]
     public async Task Clients_are_shown_a_certificate_of_the_companys_authority()
     {
-        _ = Target.Simulated; // a real cluster's definitions are not ours to change, and the object store is on this machine
-        await using var store = await S3Server.StartAsync();
+        await using var store = await Target.StartS3Async();
         var ledger = new Database(Target, $"{installed.Namespace}-authority", "ledger");
         await Target.MakeNamespaceAsync(ledger.Namespace);
         using var authority = Authority("Example Corporation");
@@ -88,15 +86,15 @@ public sealed class ExampleTests(InstalledFixture installed)
             TimeSpan.FromMinutes(1), ledger.StoryAsync);
         await Target.Client.CreateNamespacedSecretAsync(signed!, ledger.Namespace);
         await ledger.IsWholeAsync();
-        await using var connection = await ledger.ConnectAsync(authorities: authority.ExportCertificatePem());
+        await using var connection = await ledger.ConnectPatientlyAsync(authorities: authority.ExportCertificatePem());
         await Wait.UntilAsync(async () => (await ledger.ConditionAsync("Archiving")).Status == "True", TimeSpan.FromMinutes(2), ledger.StoryAsync);
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", ledger.Namespace, "--timeout=120s"));
+        await ledger.DeleteNamespaceAsync();
     }
 
     [Fact]
     public async Task Clients_show_psql_certificates_of_the_authority_that_the_spec_names()
     {
-        var psql = KubernetesTools.OnPath("psql");
+        var psql = Tool.OnPath("psql");
         Assert.SkipWhen(psql is null, "psql is not installed: apt-get install postgresql-client");
         var database = new Database(Target, $"{installed.Namespace}-clients", "small");
         await Target.MakeNamespaceAsync(database.Namespace);
@@ -109,6 +107,7 @@ public sealed class ExampleTests(InstalledFixture installed)
               roles: [{name: gauss}]
             """));
         await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.SqlAsync("select 1"); // the Service leads there a moment after the pod is ready
         var folder = Directory.CreateTempSubdirectory("redoubt-e2e-clients").FullName;
         try
         {
@@ -130,7 +129,7 @@ public sealed class ExampleTests(InstalledFixture installed)
         {
             Directory.Delete(folder, recursive: true);
         }
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", database.Namespace, "--timeout=120s"));
+        await database.DeleteNamespaceAsync();
 
         async Task<string> AskAsync(X509Certificate2? signer, string name)
         {

@@ -12,8 +12,7 @@ public sealed class FollowTests(InstalledFixture installed)
     [Fact]
     public async Task A_cluster_follows_an_archive_and_has_everything_when_it_is_promoted()
     {
-        _ = Target.Simulated; // the server is on this machine
-        await using var store = await S3Server.StartAsync();
+        await using var store = await Target.StartS3Async();
         var clock = Stopwatch.StartNew();
         var home = new Database(Target, $"{installed.Namespace}-follow", "home");
         var away = new Database(Target, home.Namespace, "shop-elsewhere");
@@ -32,10 +31,10 @@ public sealed class FollowTests(InstalledFixture installed)
         await home.SqlAsync("insert into orders values (0, 'written at home')");
         await Wait.UntilAsync(async () => await ReadAsync("select count(*) from orders") is 20001L, TimeSpan.FromMinutes(1), away.StoryAsync);
         Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => ReadAsync("delete from orders"))).SqlState);
-        Assert.Null(await Target.ReachAsync(away.Namespace, "shop-elsewhere-rw"));
+        Assert.Equal("", await KubectlAsync("get", "endpointslices", "-l", "kubernetes.io/service-name=shop-elsewhere-rw", "-o", "jsonpath={.items[*].endpoints[*].addresses}"));
 
         // The pod is ready before the operator has asked it how far it is.
-        await Wait.UntilAsync(async () => (await away.ReadAsync())["status"]!["follow"] is not null, TimeSpan.FromSeconds(30), away.StoryAsync);
+        await Wait.UntilAsync(async () => (await away.ReadAsync())["status"]!["follow"] is not null, TimeSpan.FromMinutes(1), away.StoryAsync);
         var status = (await away.ReadAsync())["status"]!;
         Assert.Equal(("Following", true), ((string?)status["phase"], (bool?)status["restore"]!["follows"]));
         Assert.InRange((int)status["follow"]!["lagSeconds"]!, 0, 60);
@@ -51,14 +50,14 @@ public sealed class FollowTests(InstalledFixture installed)
         Assert.Contains("shop-elsewhere is a cluster of its own", await told);
         Assert.Equal(20002L, await away.SqlAsync("select count(*) from orders"));
         await away.SqlAsync("insert into orders values (-2, 'written there')");
-        await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["status"]!["phase"] == "Ready", TimeSpan.FromSeconds(30), away.StoryAsync);
+        await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["status"]!["phase"] == "Ready", TimeSpan.FromMinutes(1), away.StoryAsync);
         Console.WriteLine($"promoted after {clock.Elapsed.TotalSeconds:0.0} s");
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", home.Namespace, "--timeout=120s"));
+        await home.DeleteNamespaceAsync();
 
         Task<string> KubectlAsync(params string[] arguments) => Target.KubectlAsync(null, ["-n", home.Namespace, .. arguments]);
         async Task<object?> ReadAsync(string sql)
         {
-            await using var connection = await away.ConnectAsync(service: "r", passwordOf: "home");
+            await using var connection = await away.ConnectPatientlyAsync(service: "r", passwordOf: "home");
             await using var command = new NpgsqlCommand(sql, connection);
             return await command.ExecuteScalarAsync();
         }

@@ -17,7 +17,7 @@ public sealed class InstalledFixture : IAsyncLifetime
     {
         get
         {
-            Assert.SkipWhen(_target is null, LocalCluster.Hindrance ?? "");
+            Assert.SkipWhen(_target is null, Program.Hindrance ?? "");
             return _target!;
         }
     }
@@ -28,7 +28,7 @@ public sealed class InstalledFixture : IAsyncLifetime
     /// <inheritdoc />
     public async ValueTask InitializeAsync()
     {
-        _target = await Target.StartAsync();
+        _target = Target.Open();
         if (_target is null)
         {
             return;
@@ -83,6 +83,5 @@ public sealed class InstalledFixture : IAsyncLifetime
             await Target.KubectlAsync(null, "delete", "namespace", Namespace, "--wait=false");
         }
         await Target.DisposeAsync();
-        Assert.Empty(Target.Faults);
     }
 }

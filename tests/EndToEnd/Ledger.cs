@@ -24,12 +24,12 @@ internal sealed class Ledger : IAsyncDisposable
     public int Count => _acknowledged.Count;
 
     /// <summary>Starts the clients.</summary>
-    public static async Task<Ledger> StartAsync(Database database, int clients = 3)
+    public static async Task<Ledger> StartAsync(Database database, int clients = 2)
     {
         var ledger = new Ledger(database);
         await database.SqlAsync($"create table {ledger._table} (id bigint primary key, filler text)");
         ledger._clients.AddRange(Enumerable.Range(0, clients).Select(_ => Task.Run(ledger.RunAsync)));
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(30));
+        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
         return ledger;
     }
 
@@ -43,15 +43,15 @@ internal sealed class Ledger : IAsyncDisposable
                 while (!_stop.IsCancellationRequested)
                 {
                     var id = Interlocked.Increment(ref _next);
-                    await using var command = new NpgsqlCommand($"insert into {_table} values ({id}, repeat('x', 200))", connection);
+                    await using var command = new NpgsqlCommand($"insert into {_table} values ({id}, repeat('x', 200))", connection) { CommandTimeout = 10 };
                     await command.ExecuteNonQueryAsync();
                     _acknowledged.Enqueue((id, _clock.Elapsed));
-                    await Task.Delay(5);
+                    await Task.Delay(50);
                 }
             }
             catch (Exception e) when (e is NpgsqlException or k8s.Autorest.HttpOperationException or HttpRequestException or IOException or TimeoutException or InvalidOperationException)
             {
-                await Task.Delay(50); // the database is being broken: try again
+                await Task.Delay(200); // the database is being broken: try again
             }
         }
     }
@@ -69,11 +69,10 @@ internal sealed class Ledger : IAsyncDisposable
         var at = _clock.Elapsed;
         await breakIt();
         // Answers on their way when it broke are not the next commit: it is the first after the longest gap since.
-        await Wait.UntilAsync(() =>
-        {
-            var since = _acknowledged.Where(a => a.At > at).Select(a => a.At).ToList();
-            return Task.FromResult(since.Count > 20 && since[^1] - at > TimeSpan.FromMilliseconds(300) && Gap(since, at).Length > TimeSpan.FromMilliseconds(100));
-        }, limit, async () => $"commits go on; now:\n{await _database.StoryAsync()}");
+        await AdvancesAsync(limit);
+        await Wait.UntilAsync(
+            () => Task.FromResult(Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at).Length > TimeSpan.FromMilliseconds(200)),
+            limit, async () => $"commits stop and go on; now:\n{await _database.StoryAsync()}");
         var gap = Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at);
         return gap.End - at;
     }

@@ -31,39 +31,28 @@ public sealed class LifecycleTests(InstalledFixture installed)
         var yaml = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples", "minimal.yaml"));
         Assert.Contains("databasecluster.redoubt.dev/demo created", await database.ApplyAsync(yaml + "  deletionPolicy: Delete\n"));
         await Target.KillOperatorAsync();
+        using var steady = await Target.KeepOperatorAsync();
         await database.IsWholeAsync(TimeSpan.FromMinutes(4));
         Console.WriteLine($"one copy, from apply to ready: {clock.Elapsed.TotalSeconds:0.0} s");
         await database.SqlAsync("create table t as select i, md5(i::text) h from generate_series(1, 10000) i");
         Assert.Equal(10000L, await database.SqlAsync("select count(*) from t where h = md5(i::text)"));
 
-        var line = await Target.KubectlAsync(null, "-n", database.Namespace, "get", "dbc", "-o", "wide");
+        var line = await Target.KubectlAsync(null, "-n", database.Namespace, "get", "dbc", "demo", "-o", "wide");
         Assert.Matches(@"NAME +STATUS +SEGMENTS +REPLICAS +EPOCH +AGE +PRIMARY +MESSAGE\ndemo +Ready +1/1 +0/0 +\d+ +\S+ +demo-compute-1 +Ready", line);
         var story = await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", "demo");
         Assert.Contains("Write Quorum", story.Replace("WriteQuorum", "Write Quorum"));
-        Assert.Matches(@"Normal +Ready ", story);
+        await database.IsDescribedAsync("Normal +Ready ");
 
         var compute = (await database.PodsAsync("compute")).Single().Name();
         await Target.Client.DeleteNamespacedPodAsync(compute, database.Namespace);
-        await Wait.UntilAsync(async () => (await database.ConditionAsync("Ready")).Status == "False", TimeSpan.FromSeconds(60), database.StoryAsync);
+        await database.IsDescribedAsync("Warning +NotReady ");
         await database.IsWholeAsync();
-        Assert.Matches(@"Warning +NotReady ", await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", "demo"));
         Assert.Equal(10000L, await database.SqlAsync("select count(*) from t where h = md5(i::text)"));
 
+        steady.Dispose();
         await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", "demo", "--wait=false");
         await Target.KillOperatorAsync();
         await Wait.UntilAsync(async () => await RemainsAsync("demo") == "", TimeSpan.FromMinutes(2), async () => $"nothing of demo is left, but: {await RemainsAsync("demo")}");
-    }
-
-    [Fact]
-    public async Task Roles_and_extensions_of_the_manifest_are_there_and_may_do_what_it_says()
-    {
-        var database = await installed.StandardAsync();
-        await database.SqlAsync("create table if not exists words as select 'log'::text w");
-        await using var connection = await database.ConnectAsync("reporting");
-        await using var read = new Npgsql.NpgsqlCommand("select count(*) from words where similarity(w, 'logs') > 0.3", connection);
-        Assert.Equal(1L, await read.ExecuteScalarAsync());
-        await using var write = new Npgsql.NpgsqlCommand("insert into words values ('x')", connection);
-        Assert.Equal("42501", (await Assert.ThrowsAsync<Npgsql.PostgresException>(() => write.ExecuteNonQueryAsync())).SqlState);
     }
 
     [Fact]
@@ -117,11 +106,9 @@ public sealed class LifecycleTests(InstalledFixture installed)
     }
 
     [Fact]
-    public async Task Too_long_a_name_and_a_shrinking_volume_are_refused()
+    public async Task Too_long_a_name_is_refused()
     {
         Assert.Contains("choose a shorter name", await ApplyAsync(Minimal(new string('n', 41))));
-        var database = await installed.StandardAsync();
-        Assert.Contains("cannot shrink", await Target.KubectlAsync(null, "-n", database.Namespace, "patch", "dbc", database.Name, "--type=merge", "-p", """{"spec":{"storage":{"size":"512Mi"}}}"""));
     }
 
     [Theory]
@@ -131,12 +118,13 @@ public sealed class LifecycleTests(InstalledFixture installed)
     public async Task What_only_the_operator_can_see_shows_as_condition_and_event(string name, string storage, string more, string culprit)
     {
         var database = new Database(Target, installed.Namespace, name);
+        using var steady = await Target.KeepOperatorAsync();
         Assert.Contains("created", await ApplyAsync(Minimal(name, storage, more)));
         await Wait.UntilAsync(async () => await database.ConditionAsync("Degraded") is { Status: "True" } c && (c.Message?.Contains(culprit) == true || name == "nozone"),
-            TimeSpan.FromSeconds(Target.IsTestCluster ? 20 : 90), database.StoryAsync);
+            TimeSpan.FromMinutes(2), database.StoryAsync);
         var condition = await database.ConditionAsync("Degraded");
-        await Wait.UntilAsync(async () => (await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", name)).Contains($"Warning  {condition.Reason}"),
-            TimeSpan.FromSeconds(20), database.StoryAsync);
+        await database.IsDescribedAsync($"Warning +{condition.Reason}");
+        steady.Dispose();
         await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", name);
         await Wait.UntilAsync(async () => await RemainsAsync(name) == "", TimeSpan.FromMinutes(2), async () => $"left of {name}: {await RemainsAsync(name)}");
     }

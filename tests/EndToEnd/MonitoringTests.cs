@@ -1,24 +1,27 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Npgsql;
-using Redoubt.TestCluster;
 
 namespace Redoubt.EndToEnd;
 
 /// <summary>A real Prometheus with the chart's alerts scrapes the real processes of a busy cluster, as the monitors that chart and operator make would have it.</summary>
+[Collection(Collections.Standard)]
 public sealed class MonitoringTests(InstalledFixture installed)
 {
     private const string Cluster = "orders";
 
+    private Target Target => installed.Target;
+
     [Fact]
     public async Task Every_panel_of_the_dashboards_has_data_and_a_healthy_cluster_alerts_nobody()
     {
-        _ = installed.Target.Simulated; // pods are reached at their own addresses
-        var program = KubernetesTools.OnPath("prometheus");
+        _ = installed.Target.Local; // pods are reached at their own addresses
+        var program = Tool.OnPath("prometheus");
         Assert.SkipWhen(program is null, "Prometheus is not installed: apt-get install prometheus");
         var pictures = Environment.GetEnvironmentVariable("REDOUBT_E2E_PICTURES");
         var database = await installed.StandardAsync();
@@ -72,6 +75,39 @@ public sealed class MonitoringTests(InstalledFixture installed)
             await prometheus.WaitForExitAsync();
             Directory.Delete(folder, recursive: true);
         }
+    }
+
+    [Fact]
+    public async Task Logs_of_all_pods_are_one_JSON_object_a_line_and_statements_in_them_are_whole()
+    {
+        var database = await installed.StandardAsync();
+        const string Statement = "select 1 /\n\t0 -- two lines";
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => database.SqlAsync(Statement));
+        var primary = (string)(await database.ReadAsync())["status"]!["primary"]!;
+        await Wait.UntilAsync(async () => (await Target.LogAsync(database.Namespace, primary)).Contains("two lines"), TimeSpan.FromMinutes(1), database.StoryAsync);
+        using var steady = await Target.KeepOperatorAsync();
+        await Target.OperatorIsReadyAsync();
+        var pods = (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running").ToList();
+        Assert.True(pods.Count >= 9);
+        var statements = new List<string?>();
+        foreach (var pod in pods)
+        {
+            var log = await Target.KubectlAsync(null, "-n", pod.Namespace(), "logs", pod.Name());
+            foreach (var line in log.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            {
+                try
+                {
+                    var entry = JsonDocument.Parse(line).RootElement;
+                    statements.Add(entry.TryGetProperty("State", out var state) && state.TryGetProperty("statement", out var statement) ? statement.GetString() : null);
+                    Assert.NotEmpty(entry.GetProperty("Message").GetString() ?? "");
+                }
+                catch (JsonException)
+                {
+                    Assert.Fail($"{pod.Name()} says: {line}");
+                }
+            }
+        }
+        Assert.Contains(Statement, statements);
     }
 
     private static IEnumerable<string> Dashboards => Directory.GetFiles(Path.Combine(Repository.Root, "charts", "redoubt", "monitoring", "dashboards"), "*.json");
@@ -151,7 +187,7 @@ public sealed class MonitoringTests(InstalledFixture installed)
         var jobs = new List<string>();
         foreach (var pod in (await database.PodsAsync()).Where(p => p.Status.Phase == "Running"))
         {
-            jobs.Add(Job(pod, $"namespace: e2e, cluster: {Cluster}, pod: {pod.Name()}"));
+            jobs.Add(Job(pod, $"namespace: e2e, cluster: kubernetes, redoubt_cluster: {Cluster}, pod: {pod.Name()}"));
         }
 
         foreach (var pod in (await installed.Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items)

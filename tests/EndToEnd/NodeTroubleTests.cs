@@ -1,45 +1,24 @@
-using System.Text.Json;
+using System.Diagnostics;
 using k8s;
 using k8s.Models;
-using Npgsql;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>What befalls pods on their nodes with clients writing: no memory, no processor time, no names; and what their logs look like.</summary>
+/// <summary>What befalls nodes and the control plane while clients write: a drain, no CPU time, no DNS, no API server.</summary>
+[Collection(Collections.Alone)]
 public sealed class NodeTroubleTests(InstalledFixture installed)
 {
     private Target Target => installed.Target;
 
     [Fact]
-    public async Task A_compute_that_is_killed_for_its_memory_or_evicted_is_replaced_and_the_kubelets_reason_is_told()
-    {
-        var nodes = Target.Simulated;
-        var database = await installed.StandardAsync();
-        await using var ledger = await Ledger.StartAsync(database);
-        var first = await PrimaryAsync(database);
-        nodes.KillForMemory(database.Namespace, first);
-        await ToldAsync(database, "ComputeEnded", "killed for its memory (OOMKilled): raise spec.compute.resources.limits.memory");
-        await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
-
-        var second = await PrimaryAsync(database);
-        Assert.NotEqual(first, second);
-        nodes.EvictFromNode(database.Namespace, second, "The node was low on resource: memory. Threshold quantity: 100Mi, available: 4Ki.");
-        await ToldAsync(database, "ComputeEnded", "ended by its node (Evicted: The node was low on resource: memory.");
-        await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
-        await ledger.NothingIsLostAsync();
-    }
-
-    [Fact]
     public async Task A_starved_node_is_told_and_a_silent_compute_on_it_is_not_replaced_again_and_again()
     {
-        var nodes = Target.Simulated;
+        var nodes = Target.Local;
         var database = await installed.StandardAsync();
         await using var ledger = await Ledger.StartAsync(database);
         var node = (await database.PodsAsync("compute")).Last(p => p.Status.Phase == "Running").Spec.NodeName;
         var generation = await GenerationAsync(database);
-        await nodes.StarveAsync(node, 0.1);
+        await nodes.StarveAsync(node, 0.03);
         try
         {
             await Task.Delay(TimeSpan.FromSeconds(45)); // a span that is observed: longer than a silence is suffered on a node that is well
@@ -47,7 +26,7 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
         }
         finally
         {
-            await nodes.StarveAsync(node, 1);
+            await nodes.RestoreAsync();
         }
         await database.IsWholeAsync();
         await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
@@ -57,11 +36,11 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
     [Fact]
     public async Task Without_DNS_a_new_database_says_which_name_does_not_resolve_and_comes_up_when_it_does()
     {
-        var nodes = Target.Simulated;
+        var nodes = Target.Local;
         var ns = $"{installed.Namespace}-dns";
         await Target.MakeNamespaceAsync(ns);
         var database = new Database(Target, ns, "small");
-        nodes.HasDns = false;
+        await nodes.StopAsync(Component.Dns);
         try
         {
             Assert.Contains("created", await database.ApplyAsync(OrdinaryWeekTests.Small));
@@ -69,45 +48,68 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
         }
         finally
         {
-            nodes.HasDns = true;
+            await nodes.StartAsync(Component.Dns);
         }
         await database.IsWholeAsync();
         await Target.KubectlAsync(null, "delete", "namespace", ns, "--wait=false");
     }
 
     [Fact]
-    public async Task Logs_of_all_pods_are_one_JSON_object_a_line_and_statements_in_them_are_whole()
+    public async Task A_node_is_drained_while_clients_write_and_the_drain_ends()
     {
+        var nodes = (await Target.Client.ListNodeAsync()).Items.Where(n => n.Spec?.Unschedulable != true).ToList();
+        Assert.SkipWhen(nodes.Count < 3, "a drain that keeps the write quorum needs three nodes");
         var database = await installed.StandardAsync();
-        const string Statement = "select 1 /\n\t0 -- two lines";
-        await Assert.ThrowsAnyAsync<NpgsqlException>(() => database.SqlAsync(Statement));
-        var pods = (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running").ToList();
-        Assert.True(pods.Count >= 9);
-        var statements = new List<string?>();
-        foreach (var pod in pods)
+        await using var ledger = await Ledger.StartAsync(database);
+        var node = (await database.PodsAsync("storage")).GroupBy(p => p.Spec.NodeName).MinBy(g => g.Count())!.Key;
+        try
         {
-            var log = await Target.KubectlAsync(null, "-n", pod.Namespace(), "logs", pod.Name());
-            foreach (var line in log.Split('\n', StringSplitOptions.RemoveEmptyEntries))
-            {
-                try
-                {
-                    var entry = JsonDocument.Parse(line).RootElement;
-                    statements.Add(entry.TryGetProperty("State", out var state) && state.TryGetProperty("statement", out var statement) ? statement.GetString() : null);
-                    Assert.NotEmpty(entry.GetProperty("Message").GetString() ?? "");
-                }
-                catch (JsonException)
-                {
-                    Assert.Fail($"{pod.Name()} says: {line}");
-                }
-            }
+            var clock = Stopwatch.StartNew();
+            var output = await Target.KubectlAsync(null, "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=180s");
+            Assert.True(output.Contains($"node/{node} drained"), output);
+            Console.WriteLine($"drained in {clock.Elapsed.TotalSeconds:0.0} s");
+            await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
         }
-        Assert.Contains(Statement, statements);
+        finally
+        {
+            await Target.KubectlAsync(null, "uncordon", node);
+        }
+        await database.IsWholeAsync();
+        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+        await ledger.NothingIsLostAsync();
+        Assert.DoesNotContain("CalculateExpectedPodCountFailed", await Target.KubectlAsync(null, "-n", database.Namespace, "get", "events"));
     }
 
-    private static async Task<string> PrimaryAsync(Database database) => (string)(await database.ReadAsync())["status"]!["primary"]!;
+    [Fact]
+    public async Task An_API_server_that_is_away_stops_neither_the_database_nor_an_operator()
+    {
+        var cluster = Target.Local;
+        var database = await installed.StandardAsync();
+        await using var ledger = await Ledger.StartAsync(database);
+
+        // One that another test has killed may be waiting for its next start.
+        await Target.OperatorIsReadyAsync();
+        var before = await OperatorsAsync();
+        await cluster.StopAsync(Component.ApiServer);
+        try
+        {
+            await Task.Delay(TimeSpan.FromSeconds(12)); // a span that is observed: longer than the operator's Lease
+            await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
+        }
+        finally
+        {
+            await cluster.StartAsync(Component.ApiServer);
+        }
+        await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"17MB"}}}""");
+        var generation = (long)(await database.ReadAsync())["metadata"]!["generation"]!;
+        await Wait.UntilAsync(async () => (long?)(await database.ReadAsync())["status"]?["observedGeneration"] == generation, TimeSpan.FromMinutes(2), database.StoryAsync);
+        Assert.Equal(before, await OperatorsAsync());
+        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
+        await ledger.NothingIsLostAsync();
+
+        async Task<string> OperatorsAsync() => string.Join(", ", (await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.Where(p => p.Metadata.DeletionTimestamp is null)
+            .OrderBy(p => p.Name(), StringComparer.Ordinal).Select(p => $"{p.Name()} {p.Status.ContainerStatuses?.Sum(c => c.RestartCount)}"));
+    }
 
     private static async Task<long> GenerationAsync(Database database) => (long)(await database.ReadAsync())["status"]!["computeGeneration"]!;
-
-    private async Task ToldAsync(Database database, string reason, string words) => await Wait.UntilAsync(
-        async () => (await Target.Client.CoreV1.ListNamespacedEventAsync(database.Namespace)).Items.Any(e => e.Reason == reason && e.Message.Contains(words)), TimeSpan.FromMinutes(1), database.StoryAsync);
 }

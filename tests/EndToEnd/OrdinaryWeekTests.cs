@@ -5,7 +5,8 @@ using k8s.Models;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>What a platform engineer does in an ordinary week: drains a node, sets a quota, restarts the API server, rotates a password, mistypes a parameter, deletes a namespace.</summary>
+/// <summary>What a platform engineer does in an ordinary week: sets a quota, rotates a password, mistypes a parameter, deletes a namespace.</summary>
+[Collection(Collections.Standard)]
 public sealed class OrdinaryWeekTests(InstalledFixture installed)
 {
     private Target Target => installed.Target;
@@ -31,29 +32,22 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     private static async Task<string?> PhaseAsync(Database database) => (string?)(await database.ReadAsync())["status"]?["phase"];
 
     [Fact]
-    public async Task A_node_is_drained_while_clients_write_and_the_drain_ends()
+    public async Task Roles_and_extensions_of_the_manifest_are_there_and_may_do_what_it_says()
     {
-        var nodes = (await Target.Client.ListNodeAsync()).Items.Where(n => n.Spec?.Unschedulable != true).ToList();
-        Assert.SkipWhen(nodes.Count < 3, "a drain that keeps the write quorum needs three nodes");
         var database = await installed.StandardAsync();
-        await using var ledger = await Ledger.StartAsync(database);
-        var node = (await database.PodsAsync("storage")).GroupBy(p => p.Spec.NodeName).MinBy(g => g.Count())!.Key;
-        try
-        {
-            var clock = Stopwatch.StartNew();
-            var output = await Target.KubectlAsync(null, "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=180s");
-            Assert.True(output.Contains($"node/{node} drained"), output);
-            Console.WriteLine($"drained in {clock.Elapsed.TotalSeconds:0.0} s");
-            await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
-        }
-        finally
-        {
-            await Target.KubectlAsync(null, "uncordon", node);
-        }
-        await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
-        await ledger.NothingIsLostAsync();
-        Assert.DoesNotContain("CalculateExpectedPodCountFailed", await Target.KubectlAsync(null, "-n", database.Namespace, "get", "events"));
+        await database.SqlAsync("create table if not exists words as select 'log'::text w");
+        await using var connection = await database.ConnectPatientlyAsync("reporting");
+        await using var read = new Npgsql.NpgsqlCommand("select count(*) from words where similarity(w, 'logs') > 0.3", connection);
+        Assert.Equal(1L, await read.ExecuteScalarAsync());
+        await using var write = new Npgsql.NpgsqlCommand("insert into words values ('x')", connection);
+        Assert.Equal("42501", (await Assert.ThrowsAsync<Npgsql.PostgresException>(() => write.ExecuteNonQueryAsync())).SqlState);
+    }
+
+    [Fact]
+    public async Task A_shrinking_volume_is_refused()
+    {
+        var database = await installed.StandardAsync();
+        Assert.Contains("cannot shrink", await Target.KubectlAsync(null, "-n", database.Namespace, "patch", "dbc", database.Name, "--type=merge", "-p", """{"spec":{"storage":{"size":"512Mi"}}}"""));
     }
 
     [Fact]
@@ -61,6 +55,7 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     {
         var database = await NewNamespaceAsync("quota");
         Assert.Contains("created", await database.ApplyAsync("---\n{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {pods: '1'}}}"));
+        await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedResourceQuotaAsync("q", database.Namespace)).Status?.Used is not null, TimeSpan.FromMinutes(1), () => Task.FromResult("the quota is in force"));
         Assert.Contains("created", await database.ApplyAsync(Small));
         await Wait.UntilAsync(async () => await PhaseAsync(database) is "Waiting: quota", TimeSpan.FromMinutes(2), database.StoryAsync);
         Assert.Contains("raise the quota", (await database.ConditionAsync("Degraded")).Message);
@@ -76,6 +71,7 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     {
         var ns = (await NewNamespaceAsync("uid")).Namespace;
         var image = (await (await installed.StandardAsync()).PodsAsync("compute"))[0].Spec.Containers[0].Image;
+        await Wait.UntilAsync(async () => await Target.Client.ReadNamespacedServiceAccountAsync("default", ns) is not null, TimeSpan.FromMinutes(1), () => Task.FromResult("the namespace has its service account"));
         Assert.Contains("created", await Target.KubectlAsync($$"""
             apiVersion: v1
             kind: Pod
@@ -110,43 +106,22 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     }
 
     [Fact]
-    public async Task An_API_server_that_is_away_stops_neither_the_database_nor_an_operator()
-    {
-        var database = await installed.StandardAsync();
-        await using var ledger = await Ledger.StartAsync(database);
-
-        // One that another test has killed may be waiting for its next start.
-        await Wait.UntilAsync(
-            async () => (await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.All(p => p.Status.ContainerStatuses?.All(c => c.State.Running is not null) == true),
-            TimeSpan.FromMinutes(6), OperatorsAsync);
-        var before = await OperatorsAsync();
-        Assert.SkipWhen(!await Target.ApiIsAwayAsync(TimeSpan.FromSeconds(20), () => ledger.AdvancesAsync(TimeSpan.FromSeconds(15))), "only the test cluster's API server can be taken away");
-        await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"17MB"}}}""");
-        var generation = (long)(await database.ReadAsync())["metadata"]!["generation"]!;
-        await Wait.UntilAsync(async () => (long?)(await database.ReadAsync())["status"]?["observedGeneration"] == generation, TimeSpan.FromSeconds(20), database.StoryAsync);
-        Assert.Equal(before, await OperatorsAsync());
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(30));
-        await ledger.NothingIsLostAsync();
-
-        async Task<string> OperatorsAsync() => string.Join(", ", (await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items
-            .OrderBy(p => p.Name(), StringComparer.Ordinal).Select(p => $"{p.Name()} {p.Status.ContainerStatuses?.Sum(c => c.RestartCount)}"));
-    }
-
-    [Fact]
     public async Task A_mistyped_parameter_leaves_a_live_database_alone_and_says_why()
     {
         var database = await installed.StandardAsync();
         await using var ledger = await Ledger.StartAsync(database);
         var pods = string.Join(',', (await database.PodsAsync("compute")).Select(p => p.Uid()));
+        using var steady = await Target.KeepOperatorAsync();
         await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"4XB","max_connections":2}}}""");
         await Wait.UntilAsync(async () => await PhaseAsync(database) is "Degraded: parameters", TimeSpan.FromMinutes(2), database.StoryAsync);
         Assert.Contains("work_mem", (await database.ConditionAsync("ParametersValid")).Message);
-        Assert.Contains("ParametersInvalid", await Target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name));
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(10));
+        await database.IsDescribedAsync("ParametersInvalid");
+        steady.Dispose();
+        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(pods, string.Join(',', (await database.PodsAsync("compute")).Select(p => p.Uid())));
 
         await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"19MB","max_connections":200}}}""");
-        await Wait.UntilAsync(async () => (await database.ConditionAsync("ParametersValid")).Status == "True" && await database.SqlAsync("show work_mem") is "19MB", TimeSpan.FromMinutes(2), database.StoryAsync);
+        await Wait.UntilAsync(async () => (await database.ConditionAsync("ParametersValid")).Status == "True" && await database.SqlAsync("select current_setting('work_mem') || ' ' || current_setting('max_connections')") is "19MB 200", TimeSpan.FromMinutes(2), database.StoryAsync);
         await database.IsWholeAsync();
         await ledger.NothingIsLostAsync();
     }

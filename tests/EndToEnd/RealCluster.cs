@@ -7,7 +7,7 @@ using k8s.Models;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>A real cluster named by KUBECONFIG; connections go through <c>kubectl port-forward</c>.</summary>
+/// <summary>A cluster named by KUBECONFIG; connections go through <c>kubectl port-forward</c>.</summary>
 public sealed partial class RealCluster : Target
 {
     private readonly ConcurrentDictionary<string, Lazy<Task<PortForward>>> _forwards = new();

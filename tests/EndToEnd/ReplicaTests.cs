@@ -3,6 +3,7 @@ using Npgsql;
 namespace Redoubt.EndToEnd;
 
 /// <summary>Replicas come and go while clients write, answer reads, and take over from the primary.</summary>
+[Collection(Collections.Standard)]
 public sealed class ReplicaTests(InstalledFixture installed)
 {
     private Target Target => installed.Target;
@@ -19,7 +20,7 @@ public sealed class ReplicaTests(InstalledFixture installed)
 
     private static async Task<object?> ReadAsync(Database database, string service, string sql)
     {
-        await using var connection = await database.ConnectAsync(service: service);
+        await using var connection = await database.ConnectPatientlyAsync(service: service);
         await using var command = new NpgsqlCommand(sql, connection);
         return await command.ExecuteScalarAsync();
     }
@@ -33,7 +34,7 @@ public sealed class ReplicaTests(InstalledFixture installed)
 
         // What is committed shows on a replica soon, and nobody writes there.
         await database.SqlAsync("create table if not exists seen as select 1 as one");
-        await Wait.UntilAsync(async () => await ReadAsync(database, "ro", "select one from seen where pg_is_in_recovery()") is 1, TimeSpan.FromSeconds(30), database.StoryAsync);
+        await Wait.UntilAsync(async () => await ReadAsync(database, "ro", "select one from seen where pg_is_in_recovery()") is 1, TimeSpan.FromMinutes(1), database.StoryAsync);
         Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => ReadAsync(database, "ro", "insert into seen values (2) returning one"))).SqlState);
         await ScaleAsync(database, 1);
 

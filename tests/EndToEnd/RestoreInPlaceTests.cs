@@ -11,7 +11,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
     [Fact]
     public async Task A_cluster_goes_back_to_a_snapshot_and_a_time_and_again_to_what_it_was()
     {
-        await using var store = Target.IsTestCluster ? await S3Server.StartAsync() : null; // it is on this machine
+        await using var store = Target.IsTestCluster ? await Target.StartS3Async() : null;
         var clock = Stopwatch.StartNew();
         var shop = new Database(Target, $"{installed.Namespace}-back", "shop");
         await Target.MakeNamespaceAsync(shop.Namespace);
@@ -72,7 +72,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
         await KubectlAsync(shop, "delete", "dbsnap", "--all");
         await Wait.UntilAsync(
             async () => await KubectlAsync(shop, "get", "pvc", "-l", "redoubt.dev/cluster=shop", "-o", "jsonpath={.items[*].metadata.name}") == $"shop-storage-v{(store is null ? 3 : 4)}-0", TimeSpan.FromMinutes(1), shop.StoryAsync);
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", shop.Namespace, "--timeout=120s"));
+        await shop.DeleteNamespaceAsync();
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
         Assert.Equal("3/3", (string?)(await wide.ReadAsync())["status"]!["segmentsReady"]);
         await Wait.UntilAsync(
             async () => await KubectlAsync(wide, "get", "pvc,dbsnap", "-o", "jsonpath={.items[*].metadata.name}") == "wide-storage-v2-0", TimeSpan.FromMinutes(1), wide.StoryAsync);
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", wide.Namespace, "--timeout=120s"));
+        await wide.DeleteNamespaceAsync();
     }
 
     private static Task CopiedAsync(Database database) =>

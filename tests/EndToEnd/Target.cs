@@ -1,15 +1,16 @@
 using System.Diagnostics;
 using k8s;
 using k8s.Models;
-using Redoubt.TestCluster;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>The Kubernetes that the suite runs on: the test cluster, or a real one when KUBECONFIG is set.</summary>
+/// <summary>The Kubernetes that the suite runs on: the test cluster, or the one that KUBECONFIG names.</summary>
 public abstract class Target : IAsyncDisposable
 {
     /// <summary>Namespace of the operator.</summary>
     public const string OperatorNamespace = "redoubt-system";
+
+    private readonly SemaphoreSlim _operatorIsSpared = new(1);
 
     /// <summary>A client with an administrator's rights.</summary>
     public required Kubernetes Client { get; init; }
@@ -20,7 +21,7 @@ public abstract class Target : IAsyncDisposable
     /// <summary>Put before every image name.</summary>
     public required string ImagePrefix { get; init; }
 
-    /// <summary>Where the pods run is known and controlled: tight time limits hold.</summary>
+    /// <summary>Whether this is the <see cref="LocalCluster"/>.</summary>
     public abstract bool IsTestCluster { get; }
 
     /// <summary>Images to upgrade a running database to: other names of the same content, or another version; null when there are none.</summary>
@@ -29,7 +30,7 @@ public abstract class Target : IAsyncDisposable
     /// <summary>An image with PostgreSQL 17 that is brought by the user.</summary>
     public abstract Task<string> PostgresImageAsync();
 
-    /// <summary>Host and port on this machine that lead to the ready pod behind a Service; null when there is none now.</summary>
+    /// <summary>Host and port that lead to a Service; null when they are forwarded to a pod and none is ready.</summary>
     public abstract Task<(string Host, int Port)?> ReachAsync(string ns, string service);
 
     /// <summary>SIGKILL of a pod's processes; where that cannot be done from outside, a delete without grace.</summary>
@@ -45,21 +46,22 @@ public abstract class Target : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes the API server away for a while; false where that cannot be done.</summary>
-    public virtual Task<bool> ApiIsAwayAsync(TimeSpan time, Func<Task> meanwhile) => Task.FromResult(false);
-
-    /// <summary>The test cluster, whose nodes meet with what nobody can order on a real one; skips the test elsewhere.</summary>
-    public virtual TestKubernetes Simulated
+    /// <summary>The test cluster, for faults and addresses that no other cluster offers; skips the test elsewhere.</summary>
+    public virtual LocalCluster Local
     {
         get
         {
-            Assert.Skip("only the test cluster's nodes can be made to fail so");
+            Assert.Skip("it needs the nodes or the network of the test cluster: run it without KUBECONFIG");
             return null!;
         }
     }
 
-    /// <summary>Faults of the test cluster itself.</summary>
-    public virtual IReadOnlyList<Exception> Faults => [];
+    /// <summary>Starts a MinIO that pods reach; skips the test on any but the test cluster.</summary>
+    internal Task<S3Server> StartS3Async()
+    {
+        _ = Local;
+        return S3Server.StartAsync(host: LocalCluster.Address);
+    }
 
     /// <summary>Log of a pod, for the message of a test that fails.</summary>
     public virtual async Task<string> LogAsync(string ns, string pod) => await KubectlAsync(null, "-n", ns, "logs", pod, "--tail=40");
@@ -68,27 +70,35 @@ public abstract class Target : IAsyncDisposable
     public async Task<string> KubectlAsync(string? stdin, params string[] arguments) =>
         await Tool.RunAsync(await Tool.KubectlAsync(), ["--kubeconfig", Kubeconfig, .. arguments], stdin, mayFail: true);
 
-    /// <summary>The target that the environment asks for; null when it asks for the test cluster and this machine cannot run it.</summary>
-    public static async Task<Target?> StartAsync() => Environment.GetEnvironmentVariable("KUBECONFIG") is { Length: > 0 } file
-        ? RealCluster.Open(file)
-        : LocalCluster.Hindrance is null ? await LocalCluster.BootAsync() : null;
+    /// <summary>The cluster that KUBECONFIG names, which <c>kube run</c> sets too; null when there is none.</summary>
+    public static Target? Open() =>
+        Environment.GetEnvironmentVariable("KUBECONFIG") is not { Length: > 0 } file ? null
+        : Environment.GetEnvironmentVariable("KUBE_DIR") is { Length: > 0 } state && file == Path.Combine(state, "admin.conf") ? new LocalCluster(state)
+        : RealCluster.Open(file);
 
-    /// <summary>Installs the rendered chart and waits for the operator.</summary>
+    /// <summary>Installs or upgrades the Helm release <c>redoubt</c>, with its CRDs, and waits for the operator.</summary>
     /// <param name="chart">Another chart than that of these sources.</param>
     /// <param name="more">Further arguments for helm.</param>
     public async Task InstallAsync(string? chart = null, params string[] more)
     {
         var clock = Stopwatch.StartNew();
+        chart ??= Path.Combine(Repository.Root, "charts", "redoubt");
+        var helm = await Tool.HelmAsync();
         await MakeNamespaceAsync(OperatorNamespace);
-        string[] settings = ["--set", $"imagePrefix={ImagePrefix}"];
-        var manifests = await Tool.RunAsync(await Tool.HelmAsync(),
-            ["template", "redoubt", chart ?? Path.Combine(Repository.Root, "charts", "redoubt"), "--namespace", OperatorNamespace, "--include-crds", "--no-hooks", .. settings, .. more]);
-        var output = await KubectlAsync(manifests, "apply", "--server-side", "--force-conflicts", "-n", OperatorNamespace, "-f", "-");
-        Assert.False(output.Contains("rror"), output);
-        await Wait.UntilAsync(async () => (await Client.ListNamespacedPodAsync(OperatorNamespace)).Items.Count(Pods.Serves) >= 2,
-            TimeSpan.FromMinutes(3), async () => "two ready operator pods; now:\n" + await KubectlAsync(null, "-n", OperatorNamespace, "get", "pods,events"));
+
+        // Helm does not upgrade CRDs.
+        await Tool.RunAsync(await Tool.KubectlAsync(), ["--kubeconfig", Kubeconfig, "apply", "--server-side", "--force-conflicts", "-f", "-"], await Tool.RunAsync(helm, ["show", "crds", chart]));
+        await Tool.RunAsync(helm, ["--kubeconfig", Kubeconfig, "upgrade", "--install", "redoubt", chart, "--namespace", OperatorNamespace, "--set", $"imagePrefix={ImagePrefix}", .. more]);
+        await OperatorIsReadyAsync();
         Console.WriteLine($"chart installed and operator ready in {clock.Elapsed.TotalSeconds:0.0} s");
     }
+
+    /// <summary>Waits until all pods that the operator's Deployment asks for are up to date and ready.</summary>
+    public Task OperatorIsReadyAsync() => Wait.UntilAsync(
+        async () => (await Client.ListNamespacedDeploymentAsync(OperatorNamespace)).Items is [var d]
+            && d.Status.ObservedGeneration == d.Metadata.Generation && (d.Status.UpdatedReplicas ?? 0) == d.Spec.Replicas && (d.Status.Replicas ?? 0) == d.Spec.Replicas
+            && (await Client.ListNamespacedPodAsync(OperatorNamespace)).Items.Count(Pods.Serves) == d.Spec.Replicas,
+        TimeSpan.FromMinutes(3), async () => "ready operator pods; now:\n" + await KubectlAsync(null, "-n", OperatorNamespace, "get", "pods,events"));
 
     /// <summary>Makes a namespace that only takes pods of the restricted profile.</summary>
     public async Task MakeNamespaceAsync(string ns)
@@ -103,15 +113,30 @@ public abstract class Target : IAsyncDisposable
         Assert.True(output.Contains("created") || output.Contains("configured") || output.Contains("unchanged"), output);
     }
 
-    /// <summary>Kills every operator pod.</summary>
+    /// <summary>Kills the operator that leads, once no test holds <see cref="KeepOperatorAsync"/>.</summary>
     public async Task KillOperatorAsync()
     {
-        foreach (var pod in (await Client.ListNamespacedPodAsync(OperatorNamespace)).Items)
+        using var turn = await KeepOperatorAsync();
+        foreach (var lease in (await Client.ListNamespacedLeaseAsync(OperatorNamespace)).Items.Where(l => l.Spec.HolderIdentity is { Length: > 0 }))
         {
-            await KillAsync(OperatorNamespace, pod.Name());
+            await KillAsync(OperatorNamespace, lease.Spec.HolderIdentity);
         }
+    }
+
+    /// <summary>No other test kills the operator until the result is disposed: an event that it has yet to write would die with it.</summary>
+    public async Task<IDisposable> KeepOperatorAsync()
+    {
+        await _operatorIsSpared.WaitAsync();
+        return new Turn(_operatorIsSpared);
     }
 
     /// <inheritdoc />
     public abstract ValueTask DisposeAsync();
+
+    private sealed class Turn(SemaphoreSlim gate) : IDisposable
+    {
+        private SemaphoreSlim? _gate = gate;
+
+        public void Dispose() => Interlocked.Exchange(ref _gate, null)?.Release();
+    }
 }

@@ -6,6 +6,7 @@ using k8s.Models;
 namespace Redoubt.EndToEnd;
 
 /// <summary>What is renewed under a database that nobody restarts for it.</summary>
+[Collection(Collections.Alone)]
 public sealed class UpkeepTests(InstalledFixture installed)
 {
     private Target Target => installed.Target;
@@ -47,7 +48,7 @@ public sealed class UpkeepTests(InstalledFixture installed)
     /// <summary>When the certificate ends that each process shows, by pod, as its metrics have it; none where pods cannot be reached from here.</summary>
     private async Task<Dictionary<string, double>> ShownUntilAsync(Database database)
     {
-        _ = Target.Simulated;
+        _ = Target.Local;
         const string Metric = "redoubt_tls_certificate_expires_timestamp_seconds";
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
         var shown = new Dictionary<string, double>();

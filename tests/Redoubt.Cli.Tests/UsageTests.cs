@@ -61,6 +61,8 @@ public sealed class UsageTests : IDisposable
     [InlineData("bench commit --seconds 0", "1 to 3600")]
     [InlineData("bench commit --scale 0", "--scale takes 1 to 100000")]
     [InlineData("bench commit --clients 1,x", "--clients takes numbers from 1 to 150 with commas between them, such as 1,4,16,64")]
+    [InlineData("bench failover --rounds 0", "--rounds takes 1 to 100")]
+    [InlineData("bench failover --part disk", "switchover")]
     [InlineData("bench load --mb 0", "--mb takes 1 to 65536")]
     [InlineData("bench pages --mb 0", "--mb takes 1 to 65536")]
     [InlineData("bench repair --mb 1 --copies 1", "--copies 3 or 6")]

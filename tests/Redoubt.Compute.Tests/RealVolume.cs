@@ -139,6 +139,12 @@ internal sealed class RealVolume : IAsyncDisposable
         return folder;
     }
 
+    /// <summary>The volume's CA, whose key the operator has.</summary>
+    public CertificateAuthority Authority() => CertificateAuthority.Load(File.ReadAllText(_paths.AuthorityCertificate), File.ReadAllText(_paths.AuthorityKey));
+
+    /// <summary>Where the storage processes answer <c>/status</c>.</summary>
+    public IReadOnlyList<int> HttpPorts => _httpPorts;
+
     public Process Storage(int copy) => _storage[copy];
 
     /// <summary>A way to a copy, as a compute has it.</summary>

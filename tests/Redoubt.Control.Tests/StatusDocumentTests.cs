@@ -12,9 +12,9 @@ public sealed class StatusDocumentTests
         {"group":0,"epoch":3,"scl":"0/30","appliedLsn":"0/20","vdl":"0/40","state":"behind","message":"why","quarantined":true,
         "hydrating":{"pages":5,"of":9,"problem":null},
         "archive":{"end":"0/10","at":"0/11","lastCommit":"2026-01-31T12:00:00+00:00","isWriter":true,"lagMs":7,"bytes":8,"base":"0/1",
-        "problem":null},"disk":"d1","generation":2,"membership":"learner"},
+        "problem":null},"disk":"d1","generation":2,"membership":"learner","writer":"compute","writerSilentMs":20},
         {"group":1,"epoch":3,"scl":"0/0","appliedLsn":"0/0","vdl":"0/0","state":"complete","message":"","quarantined":false,
-        "hydrating":null,"archive":null,"disk":"d1","generation":0,"membership":"member"}],
+        "hydrating":null,"archive":null,"disk":"d1","generation":0,"membership":"member","writer":"","writerSilentMs":0}],
         "disk":{"total":100,"free":50,"state":"ample","message":""}}
         """;
 

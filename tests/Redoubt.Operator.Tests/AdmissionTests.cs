@@ -1,8 +1,6 @@
 using System.Text.RegularExpressions;
 using Redoubt.Control.Postgres;
 using Redoubt.Operator.Tests.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests;
 
@@ -41,7 +39,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{postgres: {parameters: {archive_mode: 'on'}}}", "remove them")]
     [InlineData("{postgres: {parameters: {include: /etc/passwd}}}", "write each parameter")]
     [InlineData("{postgres: {parameters: {io_method: io_uring}}}", "write worker")]
-    [InlineData("{postgres: {parameters: {fsync: false}}}", "integer or string")]
+    [InlineData("{postgres: {parameters: {fsync: false}}}", "must be of type integer,string")]
     [InlineData("{postgres: {parameters: {wal_sync_method: fsync}}}", "remove it")]
     [InlineData("{postgres: {parameters: {recovery_target_time: now}}}", "remove them")]
     [InlineData("{postgres: {parameters: {logging_collector: 'on'}}}", "kubectl logs")]
@@ -54,7 +52,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{bootstrap: {initdb: {localeProvider: icu}}}", "write both or remove both")]
     [InlineData("{bootstrap: {initdb: {localeProvider: java}}}", "builtin")]
     [InlineData("{roles: [{name: pg_me}]}", "write another name")]
-    [InlineData("{roles: [{name: a}, {name: a}]}", "Duplicate")]
+    [InlineData("{roles: [{name: a}, {name: a}]}", "duplicate entries")]
     [InlineData("{databases: [{name: template1}]}", "write another name")]
     [InlineData("{objectStore: {url: 's3://backups/a'}}", "write region for Amazon S3")]
     [InlineData("{objectStore: {url: 'https://backups/a', region: eu}}", "s3://")]

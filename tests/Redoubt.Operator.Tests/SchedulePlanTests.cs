@@ -23,7 +23,7 @@ public sealed class SchedulePlanTests
     };
 
     private static SchedulePlan Plan(DateTime now, SnapshotSchedule schedule, params DatabaseSnapshot[] snapshots) =>
-        SchedulePlan.Of(new SnapshotsView("n", "demo", null, snapshots, [schedule], now));
+        SchedulePlan.Of(new SnapshotsView("n", "demo", new DatabaseCluster { Metadata = new V1ObjectMeta() }, snapshots, [schedule], now));
 
     [Theory]
     [InlineData(2, null, null)]
@@ -45,6 +45,43 @@ public sealed class SchedulePlanTests
         var plan = Plan(
             Monday, Schedule("@daily"), Snapshot("nightly-1", "Ready"), Snapshot("nightly-2", "Ready"), Snapshot("nightly-3", "Ready"), Snapshot("nightly-4", "Waiting"), Snapshot("a", "Ready", null));
         Assert.Equal("nightly-1", Assert.Single(plan.Delete).Metadata.Name);
+    }
+
+    [Fact]
+    public void Snapshots_that_are_gone_are_deleted_once_enough_newer_ones_are_ready()
+    {
+        DatabaseSnapshot[] some = [Snapshot("nightly-1", "Gone"), Snapshot("nightly-2", "Gone"), Snapshot("nightly-3", "Ready")];
+        Assert.Empty(Plan(Monday, Schedule("@daily"), some).Delete);
+        Assert.Equal(["nightly-2", "nightly-1"], Plan(Monday, Schedule("@daily"), [.. some, Snapshot("nightly-4", "Ready")]).Delete.Select(s => s.Metadata.Name));
+    }
+
+    [Fact]
+    public void A_schedule_without_its_cluster_makes_none_and_says_so()
+    {
+        var plan = SchedulePlan.Of(new SnapshotsView("n", "demo", null, [], [Schedule("@daily")], Monday.AddDays(3)));
+        Assert.Empty(plan.Create);
+        var status = Assert.Single(plan.Statuses).Status;
+        Assert.Null(status.NextTime);
+        Assert.Contains("There is no DatabaseCluster demo", status.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(63)]
+    [InlineData(64)]
+    [InlineData(200)]
+    public void A_long_name_gives_a_valid_label_that_tells_its_snapshots_from_those_of_a_similar_name(int length)
+    {
+        var (mine, similar) = (Schedule("@daily", keep: 1), Schedule("@daily"));
+        (mine.Metadata.Name, similar.Metadata.Name) = (new string('a', length), new string('a', length - 1) + "b");
+        DatabaseSnapshot[] made = [.. new[] { (mine, 1), (mine, 2), (similar, 1) }.Select(s => Plan(Monday.AddDays(s.Item2), s.Item1).Create.Single())];
+        foreach (var snapshot in made)
+        {
+            snapshot.Status = new DatabaseSnapshotStatus { Phase = "Ready" };
+            Assert.Matches("^[a-z0-9]([-_.a-z0-9]{0,61}[a-z0-9])?$", snapshot.Metadata.Labels[Names.ScheduleLabel]);
+        }
+
+        Assert.Equal(length <= 63, made[0].Metadata.Labels[Names.ScheduleLabel] == mine.Metadata.Name);
+        Assert.Same(made[0], Assert.Single(Plan(Monday, mine, made).Delete));
     }
 
     [Theory]

@@ -31,6 +31,6 @@ internal static class CondaForge
         return Path.Combine(prefix, "bin", program);
     }
 
-    private static string? OnPath(string program) =>
+    public static string? OnPath(string program) =>
         Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 }

@@ -6,7 +6,7 @@ using Redoubt.Cli.Local;
 
 namespace Redoubt.Shared;
 
-/// <summary>A real server that speaks S3, MinIO or SeaweedFS from conda-forge, on loopback with one bucket.</summary>
+/// <summary>A real server that speaks S3, MinIO or SeaweedFS from conda-forge, with one bucket.</summary>
 internal sealed class S3Server : IAsyncDisposable
 {
     public const string Bucket = "backups";
@@ -18,9 +18,9 @@ internal sealed class S3Server : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-s3").FullName;
     private Process? _process;
 
-    private S3Server(int port)
+    private S3Server(string host, int port)
     {
-        Endpoint = $"http://127.0.0.1:{port}";
+        Endpoint = $"http://{host}:{port}";
         Client = new AmazonS3Client(
             new BasicAWSCredentials(Key, Key),
             new AmazonS3Config { ServiceURL = Endpoint, ForcePathStyle = true, AuthenticationRegion = "us-east-1", MaxErrorRetry = 0 });
@@ -37,17 +37,18 @@ internal sealed class S3Server : IAsyncDisposable
     /// <summary>Starts it; skips the test where it cannot be had.</summary>
     /// <param name="product"><c>minio</c> or <c>seaweedfs</c>.</param>
     /// <param name="locked">Whether the bucket has versioning, and Object Lock with a default retention.</param>
-    public static async Task<S3Server> StartAsync(string product = "minio", bool locked = false)
+    /// <param name="host">The address that MinIO listens on.</param>
+    public static async Task<S3Server> StartAsync(string product = "minio", bool locked = false, string host = "127.0.0.1")
     {
         string program = product == "minio" ? await CondaForge.RequireAsync("minio", "minio", "minio-server", "minio-client")
             : await CondaForge.RequireAsync("weed", "seaweedfs", "seaweedfs");
         int[] ports = FreePorts.Take(8);
-        string arguments = product == "minio" ? $"server --quiet --certs-dir certs --address 127.0.0.1:{ports[0]} data"
+        string arguments = product == "minio" ? $"server --quiet --certs-dir certs --address {host}:{ports[0]} data"
             : $"server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=64 "
             + $"-volume.max=32 -volume.minFreeSpace=1MiB -s3 -s3.port={ports[0]} -s3.port.grpc={ports[1]} -s3.port.iceberg=0 "
             + $"-master.port={ports[2]} -master.port.grpc={ports[3]} -volume.port={ports[4]} -volume.port.grpc={ports[5]} "
             + $"-filer.port={ports[6]} -filer.port.grpc={ports[7]} -filer.localSocket=filer.sock -s3.localSocket=s3.sock";
-        var server = new S3Server(ports[0]);
+        var server = new S3Server(host, ports[0]);
         try
         {
             server.Start(program, arguments);

@@ -2,6 +2,9 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: databasesnapshots.redoubt.dev
+  annotations:
+    # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
+    redoubt.dev/revision: "1"
 spec:
   group: redoubt.dev
   scope: Namespaced

@@ -1,4 +1,5 @@
 # Alerts in Prometheus' own form: `promtool check rules` reads this file, the chart wraps it into a PrometheusRule. RUNBOOKS/ is replaced by the chart's value.
+# redoubt_cluster names the database. cluster does too, unless Thanos or Grafana Cloud has put the Kubernetes cluster there; alerts group by both.
 groups:
   - name: redoubt
     rules:
@@ -14,7 +15,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Commits in {{ $labels.namespace }}/{{ $labels.cluster }} have been waiting for a write quorum for {{ $value | humanizeDuration }}"
+          summary: "Commits in {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} have been waiting for a write quorum for {{ $value | humanizeDuration }}"
           runbook_url: RUNBOOKS/RedoubtCommitsWait.md
       - alert: RedoubtNoLeader
         expr: (sum(redoubt_operator_leader) or vector(0)) < 1
@@ -45,9 +46,9 @@ groups:
           runbook_url: RUNBOOKS/RedoubtDiskLies.md
       - alert: RedoubtCopySlow
         expr: |
-          sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
-          > on (namespace, cluster) group_left clamp_min(
-            5 * quantile by (namespace, cluster) (0.5, sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
+          sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
+          > on (namespace, cluster, redoubt_cluster) group_left clamp_min(
+            5 * quantile by (namespace, cluster, redoubt_cluster) (0.5, sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
             0.02)
         for: 15m
         labels: {severity: warning}
@@ -59,28 +60,28 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind the primary"
+          summary: "Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind the primary"
           runbook_url: RUNBOOKS/RedoubtReplicaLags.md
       - alert: RedoubtConnectionsRunOut
-        expr: sum by (namespace, cluster, pod) (pg_stat_activity_count) / on (namespace, cluster, pod) pg_settings_max_connections > 0.85
+        expr: sum by (namespace, cluster, redoubt_cluster, pod) (pg_stat_activity_count) / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections > 0.85
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.cluster }} uses {{ $value | humanizePercentage }} of max_connections"
+          summary: "{{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} uses {{ $value | humanizePercentage }} of max_connections"
           runbook_url: RUNBOOKS/RedoubtConnectionsRunOut.md
       - alert: RedoubtTransactionIdsRunOut
         expr: pg_database_xid_age > 1e9
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster }} has a transaction ID age of {{ $value | humanize }} and risks wraparound"
+          summary: "Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} has a transaction ID age of {{ $value | humanize }} and risks wraparound"
           runbook_url: RUNBOOKS/RedoubtTransactionIdsRunOut.md
       - alert: RedoubtLongTransaction
-        expr: max by (namespace, cluster, datname) (pg_stat_activity_max_tx_duration) > 3600
+        expr: max by (namespace, cluster, redoubt_cluster, datname) (pg_stat_activity_max_tx_duration) > 3600
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A transaction in {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster }} has been open for {{ $value | humanizeDuration }}"
+          summary: "A transaction in {{ $labels.datname }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} has been open for {{ $value | humanizeDuration }}"
           runbook_url: RUNBOOKS/RedoubtLongTransaction.md
       - alert: RedoubtArchiveVerifyFailed
         expr: redoubt_cluster_verify_failed == 1 or redoubt_cluster_verify_deadline_timestamp_seconds < time()
@@ -97,29 +98,29 @@ groups:
           summary: "The certificate of {{ $labels.namespace }}/{{ $labels.pod }} expires in {{ $value | humanizeDuration }} and has not been renewed"
           runbook_url: RUNBOOKS/RedoubtCertificateExpires.md
       - alert: RedoubtArchiveBehind
-        expr: min by (namespace, cluster, group) (redoubt_storage_archive_lag_seconds) > 300
+        expr: min by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_lag_seconds) > 300
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "WAL archiving of {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind"
+          summary: "WAL archiving of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind"
           runbook_url: RUNBOOKS/RedoubtArchiveBehind.md
       - alert: RedoubtArchiveNotRestorable
-        expr: max by (namespace, cluster, group) (redoubt_storage_archive_restorable) == 0
+        expr: max by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_restorable) == 0
         for: 30m
         labels: {severity: critical}
         annotations:
-          summary: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} may be unable to restore the newest commits"
+          summary: "The archive of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} may be unable to restore the newest commits"
           runbook_url: RUNBOOKS/RedoubtArchiveNotRestorable.md
       - alert: RedoubtArchiveLosesObjects
-        expr: sum by (namespace, cluster) (increase(redoubt_storage_archive_losses_total[6h])) > 0
+        expr: sum by (namespace, cluster, redoubt_cluster) (increase(redoubt_storage_archive_losses_total[6h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The archive of {{ $labels.namespace }}/{{ $labels.cluster }} has lost objects"
+          summary: "The archive of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} has lost objects"
           runbook_url: RUNBOOKS/RedoubtArchiveLosesObjects.md
       - alert: RedoubtFollowBehind
         expr: redoubt_follow_lag_seconds > 300
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Standby cluster {{ $labels.namespace }}/{{ $labels.cluster }} is {{ $value | humanizeDuration }} behind the archive that it follows"
+          summary: "Standby cluster {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind the archive that it follows"
           runbook_url: RUNBOOKS/RedoubtFollowBehind.md

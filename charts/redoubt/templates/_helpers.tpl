@@ -3,12 +3,12 @@
 {{- end }}
 
 {{- define "redoubt.serviceAccount" -}}
-{{ .Values.serviceAccount.name | default (include "redoubt.name" .) }}
+{{ .Values.serviceAccount.name | default (include "redoubt.name" .) | toYaml }}
 {{- end }}
 
 {{- define "redoubt.selector" -}}
 app.kubernetes.io/name: redoubt-operator
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ toYaml .Release.Name }}
 {{- end }}
 
 {{- define "redoubt.labels" -}}
@@ -33,4 +33,17 @@ runAsUser: {{ . | int64 }}
 runAsGroup: {{ . | int64 }}
 {{- end }}
 seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* Labels or annotations. Their values must be strings; Helm reads a number in a values file as a float, which would print as 1e+06. */}}
+{{- define "redoubt.strings" -}}
+{{- $strings := dict }}
+{{- range $key, $value := . }}
+{{- if and (kindIs "float64" $value) (eq (float64 $value) (floor $value)) }}
+{{- $_ := set $strings $key (int64 $value | toString) }}
+{{- else if not (kindIs "invalid" $value) }}
+{{- $_ := set $strings $key (toString $value) }}
+{{- end }}
+{{- end }}
+{{- toYaml $strings }}
 {{- end }}

@@ -2,11 +2,11 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "redoubt.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ .Values.replicas | int }}
   selector:
     matchLabels:
       {{- include "redoubt.selector" . | nindent 6 }}
@@ -16,7 +16,7 @@ spec:
         {{- include "redoubt.labels" . | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- include "redoubt.strings" . | nindent 8 }}
       {{- end }}
     spec:
       serviceAccountName: {{ include "redoubt.serviceAccount" . }}
@@ -25,7 +25,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ toYaml . }}
       {{- end }}
       securityContext:
         {{- include "redoubt.podSecurity" . | nindent 8 }}
@@ -61,10 +61,10 @@ spec:
             - name: REDOUBT_LEASE_NAME
               value: {{ include "redoubt.name" . }}
             - name: REDOUBT_RUN_AS_USER
-              value: {{ .Values.runAsUser | default "none" | toString | quote }}
+              value: {{ with .Values.runAsUser }}{{ . | int64 | quote }}{{ else }}"none"{{ end }}
             {{- with .Values.excludeNamespaces }}
             - name: REDOUBT_EXCLUDE_NAMESPACES
-              value: {{ join "," . }}
+              value: {{ join "," . | toYaml }}
             {{- end }}
             {{- with .Values.clusterSelector }}
             - name: REDOUBT_CLUSTER_SELECTOR
@@ -72,10 +72,14 @@ spec:
             {{- end }}
             {{- with .Values.watchNamespace }}
             - name: REDOUBT_WATCH_NAMESPACE
-              value: {{ . }}
+              value: {{ toYaml . }}
             {{- end }}
             {{- with .Values.otlpEndpoint }}
             - name: OTEL_EXPORTER_OTLP_ENDPOINT
+              value: {{ toYaml . }}
+            {{- end }}
+            {{- with .Values.otlpProtocol }}
+            - name: OTEL_EXPORTER_OTLP_PROTOCOL
               value: {{ . }}
             {{- end }}
             - name: DOTNET_EnableDiagnostics
@@ -112,7 +116,7 @@ spec:
           emptyDir: {sizeLimit: 64Mi}
       {{- with .Values.nodeSelector }}
       nodeSelector:
-        {{- toYaml . | nindent 8 }}
+        {{- include "redoubt.strings" . | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations:

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "redoubt.name" . }}-metrics
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 spec:
@@ -20,11 +20,11 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "redoubt.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
     {{- with .Values.monitoring.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "redoubt.strings" . | nindent 4 }}
     {{- end }}
 spec:
   selector:
@@ -42,11 +42,11 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "redoubt.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
     {{- with .Values.monitoring.podMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "redoubt.strings" . | nindent 4 }}
     {{- end }}
 spec:
   selector:
@@ -64,11 +64,11 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "redoubt.name" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
     {{- with .Values.monitoring.rules.labels }}
-    {{- toYaml . | nindent 4 }}
+    {{- include "redoubt.strings" . | nindent 4 }}
     {{- end }}
 spec:
   {{- .Files.Get "monitoring/rules.yaml" | replace "RUNBOOKS/" .Values.monitoring.rules.runbooks | fromYaml | toYaml | nindent 2 }}
@@ -80,10 +80,10 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "redoubt.name" $ }}-dashboard-{{ base $path | trimSuffix ".json" }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ toYaml $.Release.Namespace }}
   labels:
     {{- include "redoubt.labels" $ | nindent 4 }}
-    {{- toYaml $.Values.monitoring.dashboards.labels | nindent 4 }}
+    {{- include "redoubt.strings" $.Values.monitoring.dashboards.labels | nindent 4 }}
 data:
   redoubt-{{ base $path }}: |-
     {{- $.Files.Get $path | nindent 4 }}

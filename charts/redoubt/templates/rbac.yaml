@@ -6,7 +6,7 @@ kind: {{ if $namespaced }}Role{{ else }}ClusterRole{{ end }}
 metadata:
   name: {{ $name }}-clusters
   {{- if $namespaced }}
-  namespace: {{ .Values.watchNamespace }}
+  namespace: {{ toYaml .Values.watchNamespace }}
   {{- end }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
@@ -20,7 +20,7 @@ rules:
     verbs: [patch]
   - apiGroups: [redoubt.dev]
     resources: [databasesnapshots]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
@@ -31,21 +31,20 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/finalizers]
     verbs: [update]
+  # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
+  # a cluster adopts what an earlier one of its name has left.
   - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
+    resources: [pods, persistentvolumeclaims, services, configmaps, secrets, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
-  - apiGroups: [""]
-    resources: [services, configmaps, secrets, serviceaccounts]
-    verbs: [get, list, watch, create, patch]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
@@ -58,7 +57,7 @@ kind: {{ if $namespaced }}RoleBinding{{ else }}ClusterRoleBinding{{ end }}
 metadata:
   name: {{ $name }}-clusters
   {{- if $namespaced }}
-  namespace: {{ .Values.watchNamespace }}
+  namespace: {{ toYaml .Values.watchNamespace }}
   {{- end }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
@@ -69,7 +68,7 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "redoubt.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ toYaml .Release.Namespace }}
 ---
 # Zones come from nodes; whether volumes can be made and grow, from storage classes. Helm never upgrades a definition: the operator does.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -103,14 +102,14 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "redoubt.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ toYaml .Release.Namespace }}
 ---
 # Leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}-leader
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 rules:
@@ -126,7 +125,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}-leader
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
 roleRef:
@@ -136,4 +135,4 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "redoubt.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ toYaml .Release.Namespace }}

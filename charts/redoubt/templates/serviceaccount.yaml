@@ -2,10 +2,10 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "redoubt.serviceAccount" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     {{- include "redoubt.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}
   annotations:
-    {{- toYaml . | nindent 4 }}
+    {{- include "redoubt.strings" . | nindent 4 }}
   {{- end }}

@@ -4,10 +4,10 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ include "redoubt.name" . }}-uninstall
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ toYaml .Release.Namespace }}
   labels:
     app.kubernetes.io/name: redoubt-uninstall
-    app.kubernetes.io/instance: {{ .Release.Name }}
+    app.kubernetes.io/instance: {{ toYaml .Release.Name }}
     app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
     app.kubernetes.io/managed-by: {{ .Release.Service }}
     helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
@@ -22,7 +22,7 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: redoubt-uninstall
-        app.kubernetes.io/instance: {{ .Release.Name }}
+        app.kubernetes.io/instance: {{ toYaml .Release.Name }}
     spec:
       serviceAccountName: {{ include "redoubt.serviceAccount" . }}
       restartPolicy: Never
@@ -48,11 +48,11 @@ spec:
             {{- end }}
             {{- with .Values.watchNamespace }}
             - name: REDOUBT_WATCH_NAMESPACE
-              value: {{ . }}
+              value: {{ toYaml . }}
             {{- end }}
             {{- with .Values.excludeNamespaces }}
             - name: REDOUBT_EXCLUDE_NAMESPACES
-              value: {{ join "," . }}
+              value: {{ join "," . | toYaml }}
             {{- end }}
             - name: DOTNET_EnableDiagnostics
               value: "0"
@@ -72,7 +72,7 @@ spec:
           emptyDir: {sizeLimit: 64Mi}
       {{- with .Values.nodeSelector }}
       nodeSelector:
-        {{- toYaml . | nindent 8 }}
+        {{- include "redoubt.strings" . | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations:

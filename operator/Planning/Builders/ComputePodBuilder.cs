@@ -13,7 +13,8 @@ public static class ComputePodBuilder
 {
     private const string ServerTlsFolder = "/etc/redoubt/server-tls";
     private const string RolesFolder = "/etc/redoubt/roles";
-    private const string PodFolder = "/etc/redoubt/pod";
+    internal const string PodFolder = "/etc/redoubt/pod";
+    internal const string PodVolume = "pod";
     private const string AgentFolder = "/redoubt";
     private const string AgentVolume = Names.Agent;
 
@@ -94,7 +95,7 @@ public static class ComputePodBuilder
                             PodParts.Mount("superuser", "/etc/redoubt/superuser", readOnly: true),
                             PodParts.Mount("app", "/etc/redoubt/app", readOnly: true),
                             PodParts.Mount("roles", RolesFolder, readOnly: true),
-                            PodParts.Mount("pod", PodFolder, readOnly: true),
+                            PodParts.Mount(PodVolume, PodFolder, readOnly: true),
                             PodParts.Mount("tmp", "/tmp"),
                             PodParts.Mount("shm", "/dev/shm"),
                             .. followedKeys.Select(v => PodParts.Mount(v.Name, ObjectStoreParts.SourceFolder, readOnly: true)),
@@ -117,7 +118,7 @@ public static class ComputePodBuilder
                     PodParts.RolePasswords(cluster),
                     new V1Volume
                     {
-                        Name = "pod",
+                        Name = PodVolume,
                         DownwardAPI = new V1DownwardAPIVolumeSource
                         {
                             DefaultMode = 0x124, // 0444

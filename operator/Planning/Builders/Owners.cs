@@ -6,10 +6,24 @@ namespace Redoubt.Operator.Planning.Builders;
 /// <summary>Metadata of the objects of a cluster.</summary>
 public static class Owners
 {
+    /// <summary>
+    /// Annotations of objects without an owner. With label tracking, Argo CD takes such an object for part of the Application that its label
+    /// <c>app.kubernetes.io/instance</c> names, and would prune it, delete it with the Application, and report it as out of sync.
+    /// </summary>
+    public static IReadOnlyDictionary<string, string> NotPruned { get; } = new Dictionary<string, string>
+    {
+        ["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous",
+        ["argocd.argoproj.io/sync-options"] = "Prune=false,Delete=false",
+    };
+
+    /// <summary>Whether the cluster is among the owners of an object.</summary>
+    public static bool Include(V1ObjectMeta metadata, DatabaseCluster cluster) => metadata.OwnerReferences?.Any(o => o.Uid == cluster.Metadata.Uid) == true;
+
     /// <summary>Metadata of an object that goes with the cluster when it is deleted.</summary>
     public static V1ObjectMeta Owned(DatabaseCluster cluster, string name, string? role = null)
     {
         var metadata = Kept(cluster, name, role);
+        metadata.Annotations = null;
         metadata.OwnerReferences =
         [
             new V1OwnerReference
@@ -31,5 +45,6 @@ public static class Owners
         Name = name,
         NamespaceProperty = cluster.Metadata.NamespaceProperty,
         Labels = Names.Labels(cluster.Metadata.Name, role),
+        Annotations = new Dictionary<string, string>(NotPruned),
     };
 }

@@ -86,7 +86,9 @@ public static class PolicyBuilder
                     new PodMetricsEndpoint
                     {
                         Port = "http",
-                        Relabelings = [new Dictionary<string, object> { ["targetLabel"] = "cluster", ["replacement"] = cluster.Metadata.Name }],
+
+                        // Thanos and Grafana Cloud overwrite "cluster" with the Kubernetes cluster; it stays for queries that use it.
+                        Relabelings = [.. ((string[])["redoubt_cluster", "cluster"]).Select(l => new Dictionary<string, object> { ["targetLabel"] = l, ["replacement"] = cluster.Metadata.Name })],
                     },
                 ],
             },

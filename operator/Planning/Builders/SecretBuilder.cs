@@ -52,7 +52,11 @@ public static class SecretBuilder
             Spec = new CertificateSpec
             {
                 SecretName = name,
-                SecretTemplate = new Dictionary<string, IDictionary<string, string>> { ["labels"] = Names.Labels(cluster.Metadata.Name) },
+                SecretTemplate = new Dictionary<string, IDictionary<string, string>>
+                {
+                    ["labels"] = Names.Labels(cluster.Metadata.Name),
+                    ["annotations"] = new Dictionary<string, string>(Owners.NotPruned),
+                },
                 IssuerRef = issuer,
                 DnsNames = [.. hosts[false]],
                 IpAddresses = [.. hosts[true]],
@@ -95,7 +99,8 @@ public static class SecretBuilder
 
     private static V1ObjectMeta Annotated(V1ObjectMeta metadata, params (string Name, string? Value)[] annotations)
     {
-        metadata.Annotations = annotations.Where(a => a.Value is not null).ToDictionary(a => a.Name, a => a.Value!);
+        metadata.Annotations = annotations.Where(a => a.Value is not null).Select(a => KeyValuePair.Create(a.Name, a.Value!))
+            .Concat(metadata.Annotations ?? new Dictionary<string, string>()).ToDictionary();
         return metadata;
     }
 

@@ -18,7 +18,8 @@ public static class ServiceBuilder
             Selector = Names.Selector(cluster.Metadata.Name, Names.Storage),
             Ports =
             [
-                new V1ServicePort { Name = "grpc", Port = Ports.StorageGrpc, TargetPort = "grpc", Protocol = "TCP" },
+                // A service mesh would go by the name; the port carries TLS and raw streams.
+                new V1ServicePort { Name = "grpc", Port = Ports.StorageGrpc, TargetPort = "grpc", Protocol = "TCP", AppProtocol = "tcp" },
                 new V1ServicePort { Name = "http", Port = Ports.StorageHttp, TargetPort = "http", Protocol = "TCP" },
             ],
         },
@@ -31,7 +32,11 @@ public static class ServiceBuilder
     {
         var selector = Names.Selector(cluster.Metadata.Name, Names.Compute);
         selector[Names.PodLabel] = computePod ?? "none";
-        return Postgres(cluster, Names.ReadWriteService(cluster.Metadata.Name), selector);
+        var service = Postgres(cluster, Names.ReadWriteService(cluster.Metadata.Name), selector);
+
+        // The operator chooses the one pod. Its readiness would only add the kubelet's delay and the node controller's guesses.
+        service.Spec.PublishNotReadyAddresses = true;
+        return service;
     }
 
     /// <summary>Leads to replicas, without those that lag far behind.</summary>
@@ -53,7 +58,7 @@ public static class ServiceBuilder
         {
             Type = "ClusterIP",
             Selector = selector,
-            Ports = [new V1ServicePort { Name = "postgres", Port = Ports.Postgres, TargetPort = "postgres", Protocol = "TCP" }],
+            Ports = [new V1ServicePort { Name = "postgres", Port = Ports.Postgres, TargetPort = "postgres", Protocol = "TCP", AppProtocol = "tcp" }],
         },
     };
 }

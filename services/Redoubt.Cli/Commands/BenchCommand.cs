@@ -18,6 +18,7 @@ internal static class BenchCommand
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Repair(), Snapshot(), Archive(), Replica(),
+        BenchFailoverCommand.Create(),
     };
 
     private static Command Traffic()

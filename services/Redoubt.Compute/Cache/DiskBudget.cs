@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Control.Environments;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Cache;
@@ -13,16 +14,18 @@ internal sealed class DiskBudget
 
     private readonly string _folder;
     private readonly string? _sizeFile;
+    private readonly int _keepFreePercent;
     private long _given;
     private long _there;
 
     /// <param name="folder">On the disk.</param>
     /// <param name="sizeFile">As <see cref="ReadGiven"/> takes it.</param>
+    /// <param name="keepFreePercent">Share of the file system to leave free, so that a kubelet evicts nobody.</param>
     /// <exception cref="ConfigurationException">That says no size.</exception>
-    public DiskBudget(string folder, string? sizeFile)
+    public DiskBudget(string folder, string? sizeFile, int keepFreePercent)
     {
-        (_folder, _sizeFile, _given) = (folder, sizeFile, ReadGiven(sizeFile));
-        _there = NativeFile.Room(folder).Free;
+        (_folder, _sizeFile, _keepFreePercent, _given) = (folder, sizeFile, keepFreePercent, ReadGiven(sizeFile));
+        _there = Usable(0);
     }
 
     /// <summary>Bytes that the folder may take, with the reserve.</summary>
@@ -55,7 +58,20 @@ internal sealed class DiskBudget
     /// <summary>What may still come when so much is there.</summary>
     public long RoomFor(long allocated)
     {
-        _there = NativeFile.Room(_folder).Free + allocated;
+        _there = Usable(allocated);
         return Size - Reserve - allocated;
+    }
+
+    /// <summary>Bytes that a folder may take of a file system. PostgreSQL must run, so a least size comes before the free share.</summary>
+    /// <param name="available">What is free, and what the folder has.</param>
+    /// <param name="size">Of the file system.</param>
+    /// <param name="keepFreePercent">Share of that to leave free.</param>
+    public static long Usable(long available, long size, int keepFreePercent) =>
+        Math.Max(available - (size / 100 * keepFreePercent), Math.Min(available, (long)ComputeEnvironment.AssuredDiskMb << 20));
+
+    private long Usable(long allocated)
+    {
+        var (free, size, _) = NativeFile.Room(_folder);
+        return Usable(free + allocated, size, _keepFreePercent);
     }
 }

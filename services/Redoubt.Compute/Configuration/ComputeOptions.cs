@@ -20,6 +20,9 @@ public sealed record ComputeOptions
     /// <summary>File that says the role where it may change while the process runs; null: it is told once.</summary>
     public string? RoleFile { get; init; }
 
+    /// <summary>Its number among the primaries of its cluster.</summary>
+    public PrimaryTurn Turn { get; init; } = new(file: null, cluster: null);
+
     /// <summary>A replica shows the volume as it was there and does not go on: an LSN or a time; null: it follows.</summary>
     public Moment? AsOf { get; init; }
 
@@ -85,6 +88,9 @@ public sealed record ComputeOptions
     /// <summary>Says what the data directory may take of the disk, MiB, and may change; null: all that is free.</summary>
     public string? DiskSizeFile { get; init; }
 
+    /// <summary>Share of the file system that the cache leaves free, in percent.</summary>
+    public int DiskKeepFreePercent { get; init; }
+
     /// <summary>Memory for log that some segment has not acknowledged, MiB.</summary>
     public required int LogWindowMb { get; init; }
 
@@ -144,6 +150,7 @@ public sealed record ComputeOptions
             Name = s.Optional(Variables.Name) ?? "compute",
             IsReplica = isReplica,
             RoleFile = roleFile,
+            Turn = new PrimaryTurn(s.ExistingFile(Variables.TurnFile), s.Optional(Variables.ClusterUid)),
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,
             FollowFile = followFile,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
@@ -177,6 +184,7 @@ public sealed record ComputeOptions
             JsonLogs = s.JsonLogs,
             CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),
             DiskSizeFile = s.Optional(Variables.DiskSizeFile),
+            DiskKeepFreePercent = s.Number(Variables.DiskKeepFreePercent, 0, 100, 0),
             LogWindowMb = s.Number("REDOUBT_LOG_WINDOW_MB", 4, 1 << 16, 64),
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),

@@ -107,13 +107,14 @@ internal sealed class ArchiveFollower(
     /// <summary>Opens the volume and writes until something fails.</summary>
     private async Task FollowAsync(CancellationToken stop)
     {
+        var me = options.Turn.Writer(options.Name);
         GrpcSegment[] segments =
         [
             .. from process in processes
                from g in Enumerable.Range(0, options.Shape.Groups)
-               select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
+               select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
         ];
-        var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => _progress.Fail(missing), logger), TimeProvider.System);
+        var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => _progress.Fail(missing), logger), TimeProvider.System) { Writer = me };
         var volume = await opener.OpenAsync(_mine, stop).ConfigureAwait(false);
         _mine = opener.HighestAsked;
         using var failed = CancellationTokenSource.CreateLinkedTokenSource(stop);

@@ -40,7 +40,7 @@ public static class StatusEndpoints
         return string.Create(CultureInfo.InvariantCulture, $"waiting for a quorum since {DateTime.UtcNow - age:HH:mm:ss} UTC ({Plural.Of(waiting.Commits, "commit")})");
     }
 
-    private static ComputeReport Document(string name, AgentStatus status, AgentMetrics metrics)
+    internal static ComputeReport Document(string name, AgentStatus status, AgentMetrics metrics)
     {
         var writer = status.Writer;
         var parameters = status.Parameters; // Once: it may be replaced meanwhile.
@@ -56,6 +56,8 @@ public static class StatusEndpoints
             ReplayLsn = status.Replica?.ReplayLsn.ToString(),
             LagBytes = (long?)status.Replica?.LagBytes,
             LagMs = status.Replica?.LagMs,
+            Promotion = status.Promotion,
+            OrderNonce = status.Agent is null ? null : status.OrderNonce,
             Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) { Superseded = follow.Superseded } : null,
             PostgresPid = status.PostgresPid,
             StartedMs = status.StartedMs,

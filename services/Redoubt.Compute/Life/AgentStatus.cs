@@ -12,6 +12,15 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>Whether it answers reads only.</summary>
     public bool IsReplica { get; set; }
 
+    /// <summary>One of <see cref="Control.Status.PromotionStates"/>; null while none applies.</summary>
+    public string? Promotion => Agent?.Promotion;
+
+    /// <summary>The agent, while it is a replica's.</summary>
+    public ReplicaAgent? Agent { get; set; }
+
+    /// <summary>What orders must sign; null when it takes none.</summary>
+    public string? OrderNonce { get; init; }
+
     public ulong Epoch { get; set; }
 
     public int PostgresPid { get; set; }

@@ -76,15 +76,17 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             var clock = new StageClock();
             status.Set(ProcessStates.Recovering, status.State == ProcessStates.Failed ? status.Message : "opening the volume");
             logger.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
+            var me = options.Turn.Writer(options.Name);
             GrpcSegment[] segments =
             [
                 .. from process in processes
                    from g in Enumerable.Range(0, options.Shape.Groups)
-                   select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
+                   select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
             ];
             var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger), TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,
+                Writer = me,
             };
             var volume = await opener.OpenAsync(mine, stop).ConfigureAwait(false);
             mine = opener.HighestAsked;

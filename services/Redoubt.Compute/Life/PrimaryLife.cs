@@ -378,7 +378,7 @@ internal sealed class PrimaryLife(
     private async Task<LifeEnd?> HoldAsync(CancellationToken stop)
     {
         status.Set(ProcessStates.Recovering, "disabling the subscriptions of this copy");
-        _files.WriteConfiguration(_directory, settings, isOpen: false);
+        _files.WriteConfiguration(_directory, settings);
         var disabling = hold.DisableAsync(_files, _names!, stop);
         if (await Task.WhenAny(disabling, _fenced.Task, _follower!.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != disabling)
         {
@@ -395,7 +395,12 @@ internal sealed class PrimaryLife(
         _needs = new ReplicasNeeds(_writer!, volume.ReplicasXmin, new StandbyFeedback(_files.ServerSocket, () => login.Role), login, logger);
         _administration = new Administration(
             new Accounts(options), new Declarations(options, login), login, _files, _directory, settings, status, logger);
-        _files.WriteConfiguration(_directory, settings, isOpen: !IsClosedAtFirst);
+        _files.WriteConfiguration(_directory, settings);
+        if (IsClosedAtFirst)
+        {
+            _files.RefuseClients();
+        }
+
         if (!await LaunchAsync(stop).ConfigureAwait(false))
         {
             return; // the watch sees it

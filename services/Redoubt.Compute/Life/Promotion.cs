@@ -26,14 +26,15 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
     /// <exception cref="FencedException">Another one has taken the volume meanwhile.</exception>
     public async Task<(ControlState Control, ShutdownCheckpoint Checkpoint)?> RunAsync(ReplicaProgress progress, TimeSpan patience, CancellationToken stop)
     {
+        var me = options.Turn.Writer(options.Name);
         GrpcSegment[] segments =
         [
             .. from process in processes
                from g in Enumerable.Range(0, options.Shape.Groups)
-               select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, options.Name),
+               select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
         ];
         var events = new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger);
-        var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true }
+        var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true, Writer = me }
             .OpenAsync(0, stop).ConfigureAwait(false);
         status.Epoch = volume.Epoch;
         await using var writer = new VolumeWriter(

@@ -24,10 +24,21 @@ public sealed class ReplicaAgent(
     ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, AgentMetrics metrics, AgentStatus status, ILogger logger, ILogger serverLog) : IAgent
 {
     private const int QuickDeathMs = 10_000;
+
+    /// <summary>After so long a replica that was prepared has dirty pages again.</summary>
+    private const int PreparedForMs = 30_000;
+    private readonly Lock _gate = new();
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly StandbyMinimums _minimums = new(options.PgVersion);
     private readonly CancellationTokenSource _promoted = new();
     private ReplicaLife? _life;
+    private Task _preparing = Task.CompletedTask;
+    private long _preparedUntil;
+
+    /// <summary>One of <see cref="PromotionStates"/>; null while none applies.</summary>
+    public string? Promotion => PromotedTo is not null ? PromotionStates.Promoting
+        : !_preparing.IsCompleted ? PromotionStates.Preparing
+        : Environment.TickCount64 < Volatile.Read(ref _preparedUntil) ? PromotionStates.Prepared : null;
 
     /// <summary>Where the primary shall listen that this replica becomes; null: it was not asked to.</summary>
     public int? PromotedTo { get; private set; }
@@ -48,8 +59,37 @@ public sealed class ReplicaAgent(
     /// <param name="port">Where that shall listen.</param>
     public void Promote(int port)
     {
-        PromotedTo = port;
-        _promoted.Cancel();
+        lock (_gate)
+        {
+            if (PromotedTo is not null)
+            {
+                return;
+            }
+
+            // Before the status says so: from then on writers are sent here, and a hot standby would fail their statements.
+            _life?.RefuseClients();
+            PromotedTo = port;
+        }
+
+        _ = _promoted.CancelAsync();
+    }
+
+    /// <summary>Writes the dirty pages that a promotion would have to write while clients wait.</summary>
+    public Task PrepareAsync()
+    {
+        lock (_gate)
+        {
+            if (Promotion is null && _life is { } life)
+            {
+                _preparing = Task.Run(async () =>
+                {
+                    await life.WritePagesAsync(_promoted.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    Volatile.Write(ref _preparedUntil, Environment.TickCount64 + PreparedForMs);
+                });
+            }
+
+            return _preparing;
+        }
     }
 
     /// <inheritdoc/>

@@ -27,6 +27,11 @@ internal sealed class ReplicaLife(
     ILogger serverLog) : IAsyncDisposable
 {
     private const int AskAgainMs = 500;
+
+    /// <summary>So little WAL since the start or the last checkpoint has made too few pages dirty to ask the primary for another.</summary>
+    private const ulong LittleLog = 1 << 20;
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan CheckpointPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan ReplayPatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
@@ -90,7 +95,7 @@ internal sealed class ReplicaLife(
         await MakeDirectoryAsync(stop).ConfigureAwait(false);
         _sender = new WalSender(
             _files.SocketFolder, account, receiver => new WalSenderSession(receiver, start, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay(), minimums), logger);
-        _files.WriteConfiguration(_directory, settings, isOpen: true, Parameters());
+        _files.WriteConfiguration(_directory, settings, Parameters());
         status.Set(ProcessStates.Recovering, "starting postgres");
         _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
@@ -153,7 +158,7 @@ internal sealed class ReplicaLife(
             if (_server is not null && ReadyAt != 0
                 && await settings.ChangeAsync(() => Task.FromResult<RejectedParameter?>(null), cancellationToken).ConfigureAwait(false))
             {
-                _files.WriteConfiguration(_directory, settings, isOpen: true, Parameters());
+                _files.WriteConfiguration(_directory, settings, Parameters());
                 _server.Reload();
             }
 
@@ -202,6 +207,48 @@ internal sealed class ReplicaLife(
         _files.RemoveMemory();
         status.PostgresPid = 0;
         ProcessTree.BeginKillIn(options.PgData);
+    }
+
+    /// <summary>New connections get SQLSTATE 57P03 from now on; sessions go on.</summary>
+    public void RefuseClients()
+    {
+        try
+        {
+            _files.RefuseClients();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // No PostgreSQL runs yet, or any more.
+        }
+    }
+
+    /// <summary>Has the primary make a checkpoint, replays it, and makes a restartpoint of it, while both serve.</summary>
+    /// <exception cref="OperationCanceledException">That took too long; the promotion then has more to write.</exception>
+    public async Task WritePagesAsync(CancellationToken stop)
+    {
+        if (_checkpoints is not { } checkpoints || _volume.Vdl < _control!.Lsn.Value + LittleLog)
+        {
+            return;
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(WriteTimeout);
+        await _volume.LookAsync(limit.Token).ConfigureAwait(false);
+        ulong began = _volume.Vdl;
+        for (bool isAsked = false; ; isAsked = true)
+        {
+            var control = await _volume.ControlAsync(_volume.Vdl, limit.Token).ConfigureAwait(false);
+            if (control is not null && control.LastOnlineCheckpointRedo.Value + LittleLog >= began)
+            {
+                break;
+            }
+
+            await _volume.LookAsync(limit.Token, wantsCheckpoint: !isAsked).ConfigureAwait(false);
+            await Task.Delay(CheckpointPause, limit.Token).ConfigureAwait(false);
+        }
+
+        await CatchUpAsync(_progress!, limit.Token).ConfigureAwait(false);
+        await checkpoints.RunAsync(limit.Token).ConfigureAwait(false);
     }
 
     /// <summary>Ends as what a primary can go on with: everything replayed, stopped, and on its files.</summary>

@@ -47,8 +47,7 @@ public sealed class Administration(
                 try
                 {
                     string problem = await accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
-                    files.WriteConfiguration(directory, settings, isOpen: true);
-                    await ReloadAndWaitAsync(server, connection, cancellationToken).ConfigureAwait(false);
+                    files.AdmitClients();
                     status.AdministrationProblem = problem;
                     return true;
                 }
@@ -103,7 +102,7 @@ public sealed class Administration(
         {
             await using var connection = await KnockAsync(server, cancellationToken).ConfigureAwait(false);
             bool taken = await settings.ChangeAsync(() => HbaComplaintAsync(connection, cancellationToken), cancellationToken).ConfigureAwait(false);
-            files.WriteConfiguration(directory, settings, isOpen: true);
+            files.WriteConfiguration(directory, settings);
             await ReloadAndWaitAsync(server, connection, cancellationToken).ConfigureAwait(false);
             if (taken)
             {
@@ -181,7 +180,7 @@ public sealed class Administration(
     /// <summary>Writes the files that would be in force and asks what PostgreSQL has against pg_hba.conf, before the postmaster reads it.</summary>
     private async Task<RejectedParameter?> HbaComplaintAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        files.WriteConfiguration(directory, settings, isOpen: true);
+        files.WriteConfiguration(directory, settings);
         await using var ask = new NpgsqlCommand("SELECT error FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL ORDER BY line_number LIMIT 1", connection);
         return await ask.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is string error ? new RejectedParameter("pg_hba.conf", "", error) : null;
     }

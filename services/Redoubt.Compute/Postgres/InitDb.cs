@@ -66,6 +66,7 @@ public sealed class InitDb(ComputeOptions options, OsAccount account)
         List<string> arguments =
         [
             "--pgdata", data, $"--username={Superuser}", "--auth=trust", $"--encoding={options.InitDbEncoding ?? "UTF8"}", $"--locale={locale}", "--no-sync", "--no-instructions",
+            "--set=huge_pages=off", // see HugePageLimit
         ];
         if (options.InitDbProvider is { } provider)
         {

@@ -15,15 +15,16 @@ internal static class MachineMemory
         FirstNumber("/sys/fs/cgroup/memory/memory.limit_in_bytes") >> 20,
     }.Min();
 
-    /// <summary>All huge pages that the kernel may give out, used or not, in MiB.</summary>
+    /// <summary>All huge pages that the kernel may give to this container, used or not, in MiB.</summary>
     public static long HugePagesMib() => (Directory.Exists(HugePages) ? Directory.GetDirectories(HugePages) : []).Sum(pool =>
     {
         var pages = FirstNumber(Path.Combine(pool, "nr_hugepages")) + FirstNumber(Path.Combine(pool, "nr_overcommit_hugepages"));
-        return (pages * Digits(Path.GetFileName(pool)) >> 10) ?? 0; // hugepages-2048kB
+        long kib = Digits(Path.GetFileName(pool)) ?? 0; // hugepages-2048kB
+        return Math.Min((pages * kib >> 10) ?? 0, HugePageLimit.Mib(kib) ?? long.MaxValue);
     });
 
-    private static long? FirstNumber(string path) => File.Exists(path) ? Digits(File.ReadLines(path).FirstOrDefault("")) : null;
+    public static long? FirstNumber(string path) => File.Exists(path) ? Digits(File.ReadLines(path).FirstOrDefault("")) : null;
 
-    private static long? Digits(string text) =>
+    public static long? Digits(string text) =>
         long.TryParse(string.Concat(text.Where(char.IsAsciiDigit)), CultureInfo.InvariantCulture, out var number) ? number : null;
 }

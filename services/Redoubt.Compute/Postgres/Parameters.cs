@@ -89,6 +89,7 @@ public static class Parameters
     public static string Own(IReadOnlyDictionary<string, string> user, IEnumerable<(string Name, string Value)> more) => Lines(
         [
             .. user.ContainsKey(InPlace) ? [] : new[] { (InPlace, "off") },
+            .. HugePageLimit.Forbids(user) ? new[] { ("huge_pages", "off") } : [],
             .. FixedParameters.All.Where(p => p.Value is not null).Select(p => (p.Name, p.Value!)),
             .. more,
         ]);

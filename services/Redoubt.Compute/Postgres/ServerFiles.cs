@@ -81,6 +81,8 @@ public sealed class ServerFiles
     /// and which may be full.</summary>
     private string MemoryFolder { get; }
 
+    private string Closed => Path.Combine(MemoryFolder, "pgshim.closed");
+
     /// <summary>The shim's lock table.</summary>
     public string Locks => Path.Combine(MemoryFolder, "pgshim.locks");
 
@@ -131,7 +133,7 @@ public sealed class ServerFiles
         _inUse.Write(Encoding.UTF8.GetBytes(_options.DataDir));
         _inUse.Flush();
         NativeFile.CreateZeroed(Locks, LockSlots * 64, _account);
-        Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile);
+        Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile, _options.DiskKeepFreePercent);
         NativeFile.CreateZeroed(CachePage, Cache.CachePage.LengthFor(Budget.Size), _account);
         long length = Cache.ChangedPages.LengthFor(Budget.Size);
         NativeFile.CreateZeroed(ChangedPages, length, _account);
@@ -146,6 +148,12 @@ public sealed class ServerFiles
 
         NativeFile.CreateZeroed(LogPage, Shipping.LogPage.Length, _account);
     }
+
+    /// <summary>From now on new TCP connections get SQLSTATE 57P03 from pgshim; the agent gets in over the socket in its own folder.</summary>
+    public void RefuseClients() => File.WriteAllBytes(Closed, []);
+
+    /// <summary>Undoes <see cref="RefuseClients"/>.</summary>
+    public void AdmitClients() => File.Delete(Closed);
 
     /// <summary>PostgreSQL is dead: the next life may look at what is in the shared memory, and makes it anew.</summary>
     public void Release() => _inUse?.Dispose();
@@ -202,10 +210,9 @@ public sealed class ServerFiles
     /// <summary>Writes postgresql.conf, pg_hba.conf, pg_ident.conf and what PostgreSQL shows its clients.</summary>
     /// <param name="directory">Where.</param>
     /// <param name="settings">What is in force.</param>
-    /// <param name="isOpen">False: only the agent gets in, over the socket in a folder that nobody else may enter.</param>
     /// <param name="more">What else the agent sets.</param>
     /// <exception cref="ConfigurationException">The file of the disk's size says none.</exception>
-    public void WriteConfiguration(DataDirectory directory, ServerSettings settings, bool isOpen, IEnumerable<(string Name, string Value)>? more = null)
+    public void WriteConfiguration(DataDirectory directory, ServerSettings settings, IEnumerable<(string Name, string Value)>? more = null)
     {
         Budget?.Reread();
         long disk = Budget?.Size ?? long.MaxValue;
@@ -229,7 +236,7 @@ public sealed class ServerFiles
             + $"include_if_exists = '{OwnParameters}'\ninclude_if_exists = '{Guard}'\n"));
         directory.WriteFile(Guard, Encoding.UTF8.GetBytes("redoubt_alone_starts_this_server = on # pg_ctl would start it without its storage\n"));
         const string own = "local all all trust\nlocal replication all trust\n";
-        directory.WriteFile("pg_hba.conf", Encoding.UTF8.GetBytes(isOpen ? own + settings.Hba : own));
+        directory.WriteFile("pg_hba.conf", Encoding.UTF8.GetBytes(own + settings.Hba));
         directory.WriteFile("pg_ident.conf", []);
     }
 }

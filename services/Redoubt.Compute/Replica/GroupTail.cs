@@ -77,10 +77,15 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
         }
     }
 
-    /// <summary>The descriptor is not readable: a copy that says nothing for long while others have more is left.</summary>
+    /// <summary>The descriptor is not readable: a copy that is lost, or says nothing for long while others have more, is left.</summary>
     public void NoteSilence()
     {
-        if (volume.DurableEnd(group) <= Math.Max(Position, VdlRecovery.FirstRecord))
+        if (_segment is not null && volume.IsLost(_segment))
+        {
+            // Also while there is no log to miss: a promotion would wait for this copy.
+            Leave("it does not answer");
+        }
+        else if (volume.DurableEnd(group) <= Math.Max(Position, VdlRecovery.FirstRecord))
         {
             _inTimeAt = Environment.TickCount64;
         }

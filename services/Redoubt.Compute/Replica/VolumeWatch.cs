@@ -147,6 +147,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         return heard.Length == 0 ? null : heard[(int)(((uint)_options.Name.Sum(c => c) + (uint)after) % (uint)heard.Length)].Segment;
     }
 
+    /// <summary>Whether a copy does not answer while another one of its group does.</summary>
+    public bool IsLost(GrpcSegment segment) => !_copies[segment.Group][segment.Copy].IsHeard && _copies[segment.Group].Any(c => c.IsHeard);
+
     /// <summary>Asks all copies once; slow ones are not waited for.</summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="wantsCheckpoint">Has the primary make a checkpoint, if there is one.</param>

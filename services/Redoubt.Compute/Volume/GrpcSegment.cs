@@ -14,6 +14,8 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
 {
     public string Name => process.Name;
 
+    public string? HostName => Uri.CheckHostName(process.Host) == UriHostNameType.Dns ? process.Host : null;
+
     public int Copy => process.Copy;
 
     public int Group => group;

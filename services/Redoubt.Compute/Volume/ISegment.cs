@@ -10,6 +10,9 @@ public interface ISegment
     /// <summary>The storage process: <c>storage-0</c>.</summary>
     string Name { get; }
 
+    /// <summary>The DNS name at which it is asked; null when it is asked at an IP address.</summary>
+    string? HostName => null;
+
     /// <summary>Which copy, from 0.</summary>
     int Copy { get; }
 

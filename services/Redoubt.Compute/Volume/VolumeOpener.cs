@@ -38,6 +38,9 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     /// <summary>The volume is known to have had a database: empty copies are lost disks, and are not opened as a new volume.</summary>
     public bool MustExist { get; init; }
 
+    /// <summary>Who opens; it yields to a later primary of its cluster, even if it never had the volume.</summary>
+    public WriterId? Writer { get; init; }
+
     /// <summary>The highest epoch that was asked for.</summary>
     public ulong HighestAsked { get; private set; }
 
@@ -49,7 +52,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     /// <exception cref="VolumeMismatchException">The segments hold another shape or version.</exception>
     /// <exception cref="TruncationRefusedException">A copy knows log to be durable that recovery would cut off.</exception>
     /// <exception cref="VolumeLostException">See <see cref="MustExist"/>.</exception>
-    /// <exception cref="FencedException">A newer writer than <paramref name="mine"/> has the volume.</exception>
+    /// <exception cref="FencedException">A newer writer than <paramref name="mine"/>, or a later one than <see cref="Writer"/>, has the volume.</exception>
     public async Task<OpenedVolume> OpenAsync(ulong mine, CancellationToken cancellationToken)
     {
         HighestAsked = mine;
@@ -84,7 +87,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         {
             _silence = null;
             var states = await AskAllAsync(segments, (s, ct) => s.GetStateAsync(_configuration, ct), CallTimeout, cancellationToken).ConfigureAwait(false);
-            if (mine != 0 && states.FirstOrDefault(s => s.State.Epoch > HighestAsked) is { Segment: not null } newer)
+            if (states.FirstOrDefault(s => (mine != 0 && s.State.Epoch > HighestAsked) || IsReplacedOn(s.State)) is { Segment: not null } newer)
             {
                 throw new FencedException(mine, newer.State.Epoch, newer.Segment.Name);
             }
@@ -333,6 +336,13 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         }
 
         cancellationToken.ThrowIfCancellationRequested();
+
+        // A DNS server that is down makes a lookup outlast the call, which then has no error to tell.
+        if (timeout.IsCancellationRequested && whom.FirstOrDefault(s => s.HostName is not null && !answers.Exists(a => a.Item1 == s)) is { } named)
+        {
+            _silence ??= $"no answer from {named.HostName}; check DNS and network policies";
+        }
+
         return stale is null || IsQuorum(answers, out _) ? answers : throw stale;
     }
 
@@ -344,6 +354,8 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             segment.Follow(state.Configuration);
         }
     }
+
+    private bool IsReplacedOn(SegmentState state) => Writer?.IsReplacedBy(WriterId.Parse(state.Writer)) == true;
 
     private Quorum QuorumOf(int group) => new(_configuration, shape, group);
 

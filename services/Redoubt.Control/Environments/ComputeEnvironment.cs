@@ -5,6 +5,9 @@ namespace Redoubt.Control.Environments;
 /// <summary>The settings of one compute. A null member leaves its variable unset.</summary>
 public sealed record ComputeEnvironment
 {
+    /// <summary>What the cache may take in spite of <see cref="Variables.DiskKeepFreePercent"/>, in MiB.</summary>
+    public const int AssuredDiskMb = 512;
+
     /// <summary>Name of the process; a pod takes it from its own name instead.</summary>
     public string? Name { get; init; }
 

@@ -40,6 +40,8 @@ public static class Variables
     // Compute
     public const string Role = "REDOUBT_ROLE";
     public const string RoleFile = "REDOUBT_ROLE_FILE";
+    public const string TurnFile = "REDOUBT_TURN_FILE";
+    public const string ClusterUid = "REDOUBT_CLUSTER_UID";
     public const string AsOf = "REDOUBT_AS_OF";
     public const string CopyId = "REDOUBT_COPY_ID";
     public const string FollowFile = "REDOUBT_FOLLOW_FILE";
@@ -61,6 +63,7 @@ public static class Variables
     public const string RolePasswordsDir = "REDOUBT_ROLE_PASSWORDS_DIR";
     public const string CacheSizeMb = "REDOUBT_CACHE_SIZE_MB";
     public const string DiskSizeFile = "REDOUBT_DISK_SIZE_FILE";
+    public const string DiskKeepFreePercent = "REDOUBT_DISK_KEEP_FREE_PERCENT";
     public const string VolumeMarkerFile = "REDOUBT_VOLUME_MARKER_FILE";
     public const string LeaseMs = "REDOUBT_LEASE_MS";
     public const string InitDbEncoding = "REDOUBT_INITDB_ENCODING";

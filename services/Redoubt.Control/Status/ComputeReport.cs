@@ -32,6 +32,12 @@ public sealed record ComputeReport
     /// <summary>Replica only: replication lag by commit times, in milliseconds.</summary>
     public double? LagMs { get; init; }
 
+    /// <summary>Replica only: one of <see cref="PromotionStates"/>; null while none applies.</summary>
+    public string? Promotion { get; init; }
+
+    /// <summary>Replica only: a random text of this process that every order must sign; null when it takes no orders.</summary>
+    public string? OrderNonce { get; init; }
+
     /// <summary>The archive that a standby cluster follows; null in other clusters.</summary>
     public FollowReport? Follow { get; init; }
 

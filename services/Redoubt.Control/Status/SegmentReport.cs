@@ -41,4 +41,10 @@ public sealed record SegmentReport
 
     /// <summary>One of <see cref="MembershipStates"/>; null from a release without configurations.</summary>
     public string? Membership { get; init; }
+
+    /// <summary>Who got the last epoch here (<see cref="Protocol.WriterId"/>); null from release 33c64ee.</summary>
+    public string? Writer { get; init; }
+
+    /// <summary>Milliseconds for which the segment has heard nothing from any writer; null from release 33c64ee.</summary>
+    public long? WriterSilentMs { get; init; }
 }

@@ -7,7 +7,7 @@ using Redoubt.Kubectl.Tools;
 namespace Redoubt.Kubectl.Operations;
 
 /// <summary>A port-forward to one of a cluster's Services, and the libpq environment that connects through it with TLS.</summary>
-internal sealed partial class DatabaseTunnel : IDisposable
+internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string service) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kubectl-redoubt");
     private readonly Dictionary<string, string> _environment = new() { ["PGHOST"] = "localhost", ["PGHOSTADDR"] = "127.0.0.1" };
@@ -17,11 +17,11 @@ internal sealed partial class DatabaseTunnel : IDisposable
     public static async Task<DatabaseTunnel> OpenAsync(
         ClusterApi api, KubectlProgram kubectl, string secret, string service, Deadline deadline)
     {
-        var tunnel = new DatabaseTunnel();
+        var tunnel = new DatabaseTunnel(kubectl, $"service/{service}");
         try
         {
             tunnel.UseCredentials(secret, (await api.SecretAsync(secret)).Data ?? new Dictionary<string, byte[]>());
-            await tunnel.ForwardAsync(kubectl, $"service/{service}", deadline);
+            await tunnel.ForwardAsync(deadline);
             return tunnel;
         }
         catch
@@ -50,9 +50,7 @@ internal sealed partial class DatabaseTunnel : IDisposable
 
     public void Dispose()
     {
-        _forward?.StandardInput.Close();
-        _forward?.WaitForExit(TimeSpan.FromSeconds(5));
-        _forward?.Dispose();
+        StopForwarding();
         _folder.Delete(recursive: true);
     }
 
@@ -78,8 +76,18 @@ internal sealed partial class DatabaseTunnel : IDisposable
         }
     }
 
-    private async Task ForwardAsync(KubectlProgram kubectl, string service, Deadline deadline)
+    private void StopForwarding()
     {
+        _forward?.StandardInput.Close();
+        _forward?.WaitForExit(TimeSpan.FromSeconds(5));
+        _forward?.Dispose();
+        _forward = null;
+    }
+
+    /// <summary>Starts a port-forward to the pod that the Service selects now, in place of an earlier one.</summary>
+    public async Task ForwardAsync(Deadline deadline)
+    {
+        StopForwarding();
         _forward = DetachedProcess.Start(kubectl.Command(["port-forward", "--address", "127.0.0.1", service, ":5432"]));
         var errors = _forward.StandardError.ReadToEndAsync(CancellationToken.None);
         try

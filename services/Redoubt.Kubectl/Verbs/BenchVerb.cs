@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using k8s.Models;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
@@ -9,7 +10,8 @@ namespace Redoubt.Kubectl.Verbs;
 internal sealed class BenchVerb : Verb
 {
     private const string Remedy = "install it: apt-get install postgresql, or brew install libpq";
-    private static readonly TimeSpan CleanupLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CleanupLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     public override string Name => "bench";
 
@@ -40,16 +42,25 @@ internal sealed class BenchVerb : Verb
         var api = await invocation.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, $"{name}-superuser", $"{name}-rw", deadline);
         string database = $"redoubt_bench_{Guid.NewGuid():N}";
-        var created = await ChildProcess.CaptureAsync(
-            tunnel.Client(psql, ["-qX", "-c", $"CREATE DATABASE {database}"]), $"CREATE DATABASE {database}", deadline);
-        if (created.ExitCode != 0)
+        string[] create = ["-qX", "-c", $"CREATE DATABASE {database}"];
+
+        // A superuser who cannot connect has created nothing; after any later failure the database may exist.
+        var connected = await ChildProcess.CaptureAsync(tunnel.Client(psql, ["-qXw", "-c", ""]), "a connection", deadline);
+        if (connected.ExitCode != 0)
         {
-            await Console.Error.WriteAsync(created.Errors);
-            return created.ExitCode;
+            await Console.Error.WriteAsync(connected.Errors);
+            return connected.ExitCode;
         }
 
         try
         {
+            var created = await ChildProcess.CaptureAsync(Named(tunnel.Client(psql, create), database), create[^1], deadline);
+            if (created.ExitCode != 0)
+            {
+                await Console.Error.WriteAsync(created.Errors);
+                return created.ExitCode;
+            }
+
             var loaded = await ChildProcess.CaptureAsync(
                 tunnel.Client(pgbench, ["--initialize", "--quiet", "--scale=10"], database), "pgbench --initialize", deadline);
             Console.WriteLine(loaded.ExitCode == 0 ? loaded.LastError : throw new PluginException(loaded.LastError, loaded.ExitCode));
@@ -58,13 +69,63 @@ internal sealed class BenchVerb : Verb
         }
         finally
         {
-            using var cleanup = new Deadline(CleanupLimit, CancellationToken.None);
-            string drop = $"DROP DATABASE {database} WITH (FORCE)";
-            var dropped = await ChildProcess.CaptureAsync(tunnel.Client(psql, ["-qX", "-c", drop], "postgres"), drop, cleanup);
-            if (dropped.ExitCode != 0)
+            if (await DropAsync(tunnel, psql, database) is { } error)
             {
-                await Console.Error.WriteLineAsync($"The database is left behind ({dropped.LastError}); as the superuser, run {drop}");
+                await Console.Error.WriteLineAsync(
+                    $"The database may be left behind ({error}); as the superuser, run DROP DATABASE IF EXISTS {database} WITH (FORCE)");
             }
         }
+    }
+
+    private static ProcessStartInfo Named(ProcessStartInfo client, string application)
+    {
+        client.Environment["PGAPPNAME"] = application;
+        return client;
+    }
+
+    /// <summary>Drops the database, through a new port-forward if need be: the run's one ends with its pod, as in a failover.</summary>
+    /// <returns>The last error; null when the database is gone.</returns>
+    private static async Task<string?> DropAsync(DatabaseTunnel tunnel, string psql, string database)
+    {
+        // A CREATE DATABASE goes on after its client was killed, and would commit after the DROP.
+        string end = $"SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE application_name = '{database}'";
+        string drop = $"DROP DATABASE IF EXISTS {database} WITH (FORCE)";
+        string[] arguments = ["-qXw", "-v", "ON_ERROR_STOP=1", "-c", end, "-c", drop];
+        using var cleanup = new Deadline(CleanupLimit, CancellationToken.None);
+        string? error = null;
+        for (int attempt = 0; !cleanup.HasPassed; attempt++)
+        {
+            try
+            {
+                if (attempt > 0)
+                {
+                    await Task.Delay(RetryDelay, CancellationToken.None);
+                    await tunnel.ForwardAsync(cleanup);
+                }
+
+                var dropped = await ChildProcess.CaptureAsync(tunnel.Client(psql, arguments, "postgres"), drop, cleanup);
+                if (dropped.ExitCode == 0)
+                {
+                    return null;
+                }
+
+                error = dropped.LastError;
+            }
+            catch (PluginException e) when (!cleanup.HasPassed)
+            {
+                error = e.Message;
+            }
+            catch (PluginException)
+            {
+                break;
+            }
+
+            if (attempt == 1)
+            {
+                await Console.Error.WriteLineAsync($"Waiting for the primary, to drop database {database}.");
+            }
+        }
+
+        return error ?? "the primary does not answer";
     }
 }

@@ -90,6 +90,14 @@ public sealed class CertificateAuthority : IDisposable
         return Issue(hosts[0].Length <= 64 ? hosts[0] : "postgres", names, [ServerUsage], now, lifetime);
     }
 
+    /// <summary>Signs a message with ECDSA and SHA-256, for <see cref="TlsCredentials.IsSignedByAuthority"/>.</summary>
+    /// <exception cref="TlsFilesException">The key is of another kind.</exception>
+    public byte[] Sign(ReadOnlySpan<byte> message)
+    {
+        using var key = _certificate.GetECDsaPrivateKey() ?? throw new TlsFilesException("the certificate authority has no ECDSA key");
+        return key.SignData(message, HashAlgorithmName.SHA256);
+    }
+
     public void Dispose() => _certificate.Dispose();
 
     private IssuedCertificate Issue(string name, SubjectAlternativeNameBuilder names, IEnumerable<string> usageIds, DateTimeOffset now, TimeSpan lifetime)

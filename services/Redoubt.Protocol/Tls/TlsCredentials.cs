@@ -60,6 +60,13 @@ public sealed class TlsCredentials
         }
     }
 
+    /// <summary>Whether one of the trusted authorities has signed a message (<see cref="CertificateAuthority.Sign"/>).</summary>
+    public bool IsSignedByAuthority(byte[] message, byte[] signature) => _authorities.Any(authority =>
+    {
+        using var key = authority.GetECDsaPublicKey();
+        return key?.VerifyData(message, signature, HashAlgorithmName.SHA256) == true;
+    });
+
     /// <summary>For the side that was connected to.</summary>
     /// <param name="refused">Gets why a peer is refused, for people.</param>
     public SslServerAuthenticationOptions ForServer(Action<string> refused) => new()

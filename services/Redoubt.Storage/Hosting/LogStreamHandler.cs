@@ -31,6 +31,7 @@ internal static class LogStreamHandler
             var frames = new List<PendingAppend>();
             while (reader.Receive())
             {
+                using var batch = segment.Silence.Serve();
                 bool any = false, isAsked = false;
                 long bytes = 0;
                 ulong vdl = 0, groupVdl = 0, gcHorizon = 0;

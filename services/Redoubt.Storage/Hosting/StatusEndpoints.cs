@@ -150,6 +150,8 @@ internal static class StatusEndpoints
             Disk = s.Disk,
             Generation = (long)s.Membership,
             Membership = StandingOf(s),
+            Writer = s.Writer,
+            WriterSilentMs = (long)segment.Silence.Duration.TotalMilliseconds,
         };
     }
 

@@ -12,6 +12,7 @@ using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments.FullDisk;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Witness;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -80,6 +81,7 @@ internal sealed partial class Segment : IDisposable
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             metrics.Of(group), disk, drills, logger)
         { Trust = trust, Takeover = takeover, Time = options.Time, Disk = new RealDisk(disk.Ballast) };
+        Silence = new WriterSilence(options.Time);
         _ledger = new SegmentLedger(_context, kick);
         _admission = new LogAdmission(disk, () => _ledger.Epoch);
         _ledger.Log.Admits = _admission.Admits;
@@ -112,6 +114,8 @@ internal sealed partial class Segment : IDisposable
     public int Group => _context.Group;
 
     public SegmentLog Log => _ledger.Log;
+
+    public WriterSilence Silence { get; }
 
     public DrillState Drills => _context.Drills;
 
@@ -146,6 +150,7 @@ internal sealed partial class Segment : IDisposable
     {
         var session = new AppendSession(epoch);
         _ledger.Enter(session, greeted);
+        Silence.Heard();
         return session;
     }
 
@@ -210,6 +215,7 @@ internal sealed partial class Segment : IDisposable
 
         await _joining.RequireAsync(cancellation).ConfigureAwait(false);
         var state = _ledger.Grant(request.Epoch, request.Writer, request.Generation);
+        Silence.Heard();
         ExpectWriter();
         return WithStore(state);
     }

@@ -462,6 +462,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             RecordEnd = chain.RecordEnd,
             LastStart = chain.RecordStart,
             Joined = CountsLocked,
+            Writer = _file.Writer,
             PgVersion = (uint)_file.PgVersion,
             Copies = (uint)_file.Copies,
             WriteQuorum = (uint)_file.WriteQuorum,

@@ -85,14 +85,18 @@ public sealed class ManifestOracleTests : IDisposable
     {
         using var server = new KubeApiServer();
         await server.StartAsync();
-        await server.UntilAsync("create", "-f", Path.Combine(RepositoryLayout.Root, "crds", "databaseclusters.redoubt.dev.yaml"));
-        await server.UntilAsync("create", "--dry-run=server", "-f", Path.Combine(RepositoryLayout.Root, "examples", "minimal.yaml"));
+        string kubectl = await KubernetesPrograms.RequireAsync("kubectl");
+        Task<ToolResult> CreateAsync(params string[] options) => Tool.RunAsync(kubectl, [.. server.KubectlOptions(), "create", .. options]);
+        var defined = await CreateAsync("-f", Path.Combine(RepositoryLayout.Root, "crds", "databaseclusters.redoubt.dev.yaml"));
+        Assert.True(defined.ExitCode == 0, defined.Error);
+        await server.UntilAsync(
+            () => server.Serves("apis/redoubt.dev/v1alpha1") && server.Serves("openapi/v3/apis/redoubt.dev/v1alpha1"), "the CRD is served");
         foreach (var (name, text) in texts)
         {
             await File.WriteAllTextAsync(Path.Combine(_folder, name + ".yaml"), text);
         }
 
-        var created = await server.KubectlAsync("create", "--dry-run=server", "--validate=strict", "-o", "json", "-f", _folder);
+        var created = await CreateAsync("--dry-run=server", "--validate=strict", "-o", "json", "-f", _folder);
         using var output = new MemoryStream(Encoding.UTF8.GetBytes(created.Output));
         return await JsonSerializer.DeserializeAsyncEnumerable<JsonElement>(output, topLevelValues: true)
             .Select(json => KubernetesJson.Deserialize<DatabaseCluster>(json.GetRawText()))

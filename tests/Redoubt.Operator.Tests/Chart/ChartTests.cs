@@ -3,14 +3,12 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 using Redoubt.Operator.Tests.Golden;
 using Redoubt.Operator.Tests.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Chart;
 
 /// <summary>
-/// The chart through the real helm: lint, rendering against expected files, and every rendered object against Kubernetes'
-/// own schemas and against an API server that refuses unknown fields.
+/// The chart through the real helm: lint, rendering against expected files, and every rendered object against a real API server
+/// that refuses unknown fields.
 /// </summary>
 public sealed class ChartTests
 {
@@ -47,18 +45,7 @@ public sealed class ChartTests
     [MemberData(nameof(Cases))]
     public async Task Rendered_objects_fit_the_schemas_of_Kubernetes(string name)
     {
-        var objects = YamlText.ReadAll(await RenderAsync(name));
-        await FitSchemasAsync(objects);
-        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        foreach (var ns in (string[])["redoubt-system", "apps"])
-        {
-            harness.Registry.Create(BuiltInTypes.Namespaces, "", Yaml.Documents($"{{apiVersion: v1, kind: Namespace, metadata: {{name: {ns}}}}}").Single(), new WriteOptions("test"));
-        }
-
-        foreach (var value in objects.Select(o => o.AsObject()).Where(o => !o.Text("apiVersion")!.StartsWith("monitoring.", StringComparison.Ordinal)))
-        {
-            harness.Registry.Create(harness.Registry.FindKind(value.Text("apiVersion"), value.Text("kind"))!, value.Namespace(), value.Clone(), new WriteOptions("helm"));
-        }
+        await FitSchemasAsync(YamlText.ReadAll(await RenderAsync(name)));
     }
 
     [Fact]
@@ -86,7 +73,7 @@ public sealed class ChartTests
     [Fact]
     public async Task Alerts_fire_when_they_should_and_have_a_page_each()
     {
-        var promtool = KubernetesTools.OnPath("promtool");
+        var promtool = CondaForge.OnPath("promtool");
         Assert.SkipWhen(promtool is null, "promtool is not installed: apt-get install prometheus");
         var rules = Path.Combine(Chart, "monitoring", "rules.yaml");
         foreach (var arguments in (string[][])[["check", "rules", rules], ["test", "rules", Path.Combine(Folder, "rules.test.yaml")]])
@@ -105,29 +92,17 @@ public sealed class ChartTests
     [Fact]
     public async Task The_rights_of_the_chart_suffice_for_the_operator()
     {
-        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        harness.Registry.Create(BuiltInTypes.Namespaces, "", Yaml.Documents("{apiVersion: v1, kind: Namespace, metadata: {name: redoubt-system}}").Single(), new WriteOptions("test"));
-        foreach (var value in YamlText.ReadAll(await File.ReadAllTextAsync(Path.Combine(Folder, "defaults.expected.yaml"))).Select(o => o.AsObject()))
-        {
-            if (value.Text("apiVersion")!.StartsWith("rbac.", StringComparison.Ordinal) || value.Text("kind") == "ServiceAccount")
-            {
-                harness.Registry.Create(harness.Registry.FindKind(value.Text("apiVersion"), value.Text("kind"))!, value.Namespace(), value.Clone(), new WriteOptions("helm"));
-            }
-        }
-
-        harness.Token = harness.Server.Authorizer.Issue("redoubt-system", "redoubt");
-        harness.StartOperator();
+        await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}, monitoring: {podMonitor: false}, deletionPolicy: Delete}");
         await harness.ReadyAsync();
         harness.Apply("{storage: {copies: 3, size: 20Gi}, postgres: {parameters: {work_mem: 8MB}}, deletionPolicy: Delete}");
         harness.Node.Kill("demo-compute-1", 137);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "compute is replaced");
         await harness.ReadyAsync();
-        Assert.NotEmpty(harness.Registry.List(BuiltInTypes.Events, "default"));
-        Assert.Empty(harness.Refusals);
+        Assert.NotEmpty(harness.Events());
         harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());
         await harness.UntilAsync(() => harness.Cluster() is null, () => "the cluster is gone");
-        Assert.Empty(harness.Refusals);
+        Assert.Empty(harness.Server.Complaints);
     }
 
     /// <summary>Who has the role admin or view of Kubernetes in a namespace may make clusters there, or see them.</summary>
@@ -135,16 +110,13 @@ public sealed class ChartTests
     public async Task The_roles_of_people_cover_clusters()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        foreach (var value in YamlText.ReadAll(await File.ReadAllTextAsync(Path.Combine(Folder, "defaults.expected.yaml"))).Select(o => o.AsObject()).Where(o => o.Text("kind") == "ClusterRole"))
-        {
-            harness.Registry.Create(BuiltInTypes.ClusterRoles, "", value.Clone(), new WriteOptions("helm"));
-        }
-
         foreach (var role in (string[])["admin", "edit", "view"])
         {
             harness.Create($"{{apiVersion: v1, kind: ServiceAccount, metadata: {{name: {role}, namespace: default}}}}");
             harness.Create($"{{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {{name: {role}, namespace: default}}, roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {role}}}, subjects: [{{kind: ServiceAccount, name: {role}, namespace: default}}]}}");
-            harness.Token = harness.Server.Authorizer.Issue("default", role);
+            await harness.UntilAsync(
+                () => harness.Registry.Allows("default", role, role == "view" ? "list" : "create", harness.ClusterType), () => $"the role {role} has the chart's rules");
+            harness.Token = harness.Registry.TokenOf("default", role);
             using var client = harness.Client();
             var api = new KubeApi(client);
             Assert.NotNull(await api.ListAsync<Redoubt.Control.Resources.DatabaseCluster>("default", null, CancellationToken.None) is var (items, _) ? items : null);
@@ -160,15 +132,25 @@ public sealed class ChartTests
         }
     }
 
+    /// <summary>A dry run of each object, but for the Prometheus operator's kinds, which are not served.</summary>
     private static async Task FitSchemasAsync(IEnumerable<JsonNode> objects)
     {
-        var list = new JsonArray([.. objects.Select(o => o.DeepClone())]);
-        var models = await Tools.KubernetesModelsAsync();
-        var (exitCode, output, errors) = await Tools.RunAsync("node", Folder, list.ToJsonString(), Path.Combine(Folder, "validate.mjs"), models);
-        Assert.True(exitCode == 0, errors);
-        var faults = output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Where(l => !(l.StartsWith("monitoring.coreos.com/", StringComparison.Ordinal) && l.EndsWith("no schema", StringComparison.Ordinal)));
-        Assert.Empty(faults);
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        var values = objects.Select(o => o.AsObject()).Where(o => !o.Text("apiVersion")!.StartsWith("monitoring.", StringComparison.Ordinal)).ToList();
+        var accounts = values.Select(v => (Namespace: v.Namespace(), Name: v.Text("spec", "serviceAccountName") ?? "default"));
+        foreach (var (ns, account) in accounts.Where(a => a.Namespace != "").Distinct())
+        {
+            harness.Registry.Apply(BuiltInTypes.Namespaces, "", ns, Yaml.Documents("{apiVersion: v1, kind: Namespace}").Single(), "", new WriteOptions("test"));
+            harness.Registry.Apply(BuiltInTypes.ServiceAccounts, ns, account, Yaml.Documents("{apiVersion: v1, kind: ServiceAccount}").Single(), "", new WriteOptions("test"));
+        }
+
+        foreach (var name in values.Select(v => v.Text("spec", "priorityClassName")).OfType<string>().Distinct())
+        {
+            harness.Create($"{{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {{name: '{name}'}}, value: 1}}");
+        }
+
+        Assert.All(values, value => harness.Registry.Apply(
+            harness.Registry.FindKind(value.Text("apiVersion"), value.Text("kind"))!, value.Namespace(), value.Name(), value, "", new WriteOptions("helm") { DryRun = true, Force = true }));
     }
 
     private static async Task<string> RenderAsync(string name)

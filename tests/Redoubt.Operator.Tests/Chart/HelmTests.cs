@@ -1,15 +1,16 @@
 using System.Diagnostics;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Runtime;
 using Redoubt.Operator.Tests.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Chart;
 
 /// <summary>The chart's life on an API server with the real helm: install, upgrade, roll back, uninstall.</summary>
+[Full]
 public sealed class HelmTests
 {
     private const string Namespace = "redoubt-system";
+    private const string Now = "'2026-03-01T03:00:00Z'";
 
     [Fact]
     public async Task The_chart_is_installed_upgraded_rolled_back_and_uninstalled()
@@ -34,7 +35,8 @@ public sealed class HelmTests
                     {
                         (var succeeds, said) = await RunAsync(job, harness, folder.FullName);
                         harness.Registry.SetStatusForTest(BuiltInTypes.Jobs, job, Yaml.Documents(succeeds
-                            ? "{succeeded: 1, conditions: [{type: Complete, status: 'True'}]}" : "{failed: 1, conditions: [{type: Failed, status: 'True', reason: BackoffLimitExceeded}]}").Single());
+                            ? $"{{succeeded: 1, startTime: {Now}, completionTime: {Now}, conditions: [{{type: SuccessCriteriaMet, status: 'True'}}, {{type: Complete, status: 'True'}}]}}"
+                            : $"{{failed: 1, startTime: {Now}, conditions: [{{type: FailureTarget, status: 'True'}}, {{type: Failed, status: 'True', reason: BackoffLimitExceeded}}]}}").Single());
                     }
 
                     await Task.Delay(100);
@@ -85,7 +87,8 @@ public sealed class HelmTests
             Assert.Null(harness.Cluster());
             await stop.CancelAsync();
             await jobs;
-            foreach (var type in BuiltInTypes.All.Where(t => t != BuiltInTypes.CustomResourceDefinitions && t != BuiltInTypes.Namespaces))
+            var rendered = Yaml.Documents(await HelmAsync("template", Repository.PathOf("charts", "redoubt"), "--set", "networkPolicy.enabled=true"));
+            foreach (var type in rendered.Select(o => harness.Registry.FindKind(o.Text("apiVersion"), o.Text("kind"))!).Distinct())
             {
                 Assert.DoesNotContain(harness.Registry.List(type), IsOfTheChart);
             }
@@ -113,7 +116,7 @@ public sealed class HelmTests
     {
         var pod = job.Object("spec", "template", "spec")!;
         var kubeconfig = Path.Combine(folder, "hook");
-        await File.WriteAllTextAsync(kubeconfig, harness.Server.Kubeconfig(harness.Server.Authorizer.Issue(Namespace, pod.Text("serviceAccountName")!)));
+        await File.WriteAllTextAsync(kubeconfig, harness.Server.Kubeconfig(harness.Registry.TokenOf(Namespace, pod.Text("serviceAccountName")!)));
         var container = pod.Objects("containers").Single();
         var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Redoubt.Operator.dll"), .. container.Strings("command").Skip(1)])
         {

@@ -25,4 +25,30 @@ public sealed class ImageScriptTests
             folder.Delete(recursive: true);
         }
     }
+
+    /// <summary>podman and buildah put a name without a registry under localhost; a kubelet looks for it under docker.io.</summary>
+    [Theory]
+    [InlineData("podman", "", "docker.io/library/")]
+    [InlineData("buildah", "team/", "docker.io/team/")]
+    [InlineData("podman", "registry.example.com/db", "registry.example.com/db/")]
+    [InlineData("podman", "localhost:5000", "localhost:5000/")]
+    public async Task Images_get_the_names_that_the_kubelet_looks_for(string builder, string prefix, string qualified)
+    {
+        var folder = Directory.CreateTempSubdirectory("redoubt-docker");
+        try
+        {
+            var program = Path.Combine(folder.FullName, builder);
+            await File.WriteAllTextAsync(program, "#!/bin/sh\necho \"$*\" >>\"$0.log\"\n");
+            File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+            var (exitCode, output, errors) = await Tools.RunAsync("env", folder.FullName, null, $"DOCKER={program}", Repository.PathOf("images", "build.sh"), prefix, "1");
+            Assert.True(exitCode == 0, output + errors);
+            Assert.Equal(
+                [qualified + "redoubt:1", qualified + "redoubt-compute:1-pg17", qualified + "redoubt-compute:1-pg18"],
+                (await File.ReadAllLinesAsync(program + ".log")).Select(l => l.Split(' ')[^2]));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
 }

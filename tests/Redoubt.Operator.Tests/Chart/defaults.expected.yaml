@@ -11,7 +11,6 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: redoubt-0.1.0
-
 ---
 # Source: redoubt/templates/rbac.yaml
 # What the operator may do to clusters and the objects that it makes for them.
@@ -35,7 +34,7 @@ rules:
     verbs: [patch]
   - apiGroups: [redoubt.dev]
     resources: [databasesnapshots]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
@@ -46,21 +45,20 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/finalizers]
     verbs: [update]
+  # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
+  # a cluster adopts what an earlier one of its name has left.
   - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
+    resources: [pods, persistentvolumeclaims, services, configmaps, secrets, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
-  - apiGroups: [""]
-    resources: [services, configmaps, secrets, serviceaccounts]
-    verbs: [get, list, watch, create, patch]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
@@ -129,7 +127,6 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasesnapshots, snapshotschedules]
     verbs: [create, update, patch, delete, deletecollection]
-
 ---
 # Source: redoubt/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -213,7 +210,6 @@ subjects:
   - kind: ServiceAccount
     name: redoubt
     namespace: redoubt-system
-
 ---
 # Source: redoubt/templates/deployment.yaml
 apiVersion: apps/v1
@@ -383,4 +379,3 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
-

@@ -23,7 +23,6 @@ spec:
       ports:
         - port: 8080
           protocol: TCP
-
 ---
 # Source: redoubt/templates/serviceaccount.yaml
 apiVersion: v1
@@ -39,7 +38,6 @@ metadata:
     helm.sh/chart: redoubt-0.1.0
   annotations:
     a: b
-
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: v1
@@ -64,26 +62,26 @@ data:
       "editable": true,
       "refresh": "30s",
       "time": {"from": "now-1h", "to": "now"},
-      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, cluster)", "refresh": 2, "sort": 1}]},
+      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, redoubt_cluster)", "refresh": 2, "sort": 1}]},
       "panels": [
-        {"id": 1, "title": "Accepting writes", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(redoubt_ready{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": ""}]},
-        {"id": 2, "title": "Sessions", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 6, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(pg_stat_activity_count{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": ""}]},
-        {"id": 3, "title": "max_connections", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(pg_settings_max_connections{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": ""}]},
-        {"id": 4, "title": "Size", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 18, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}))", "legendFormat": ""}]},
-        {"id": 5, "title": "Transactions per second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (datname) (rate(pg_stat_database_xact_commit{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} committed"}, {"refId": "B", "expr": "sum by (datname) (rate(pg_stat_database_xact_rollback{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} rolled back"}]},
-        {"id": 6, "title": "Sessions by state", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (state) (pg_stat_activity_count{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{state}}"}]},
-        {"id": 7, "title": "Buffer cache hit ratio", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) / (sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) + sum(rate(pg_stat_database_blks_read{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "hits"}]},
-        {"id": 8, "title": "Locks", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (mode) (pg_locks_count{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{mode}}"}]},
-        {"id": 9, "title": "Oldest transaction", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_stat_activity_max_tx_duration{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
-        {"id": 10, "title": "Database sizes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
-        {"id": 11, "title": "Transaction ID age", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_xid_age{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
-        {"id": 12, "title": "Free space on the cache disk", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_cache_disk_free_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 13, "title": "Replication lag", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_seconds{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 14, "title": "Replication lag in bytes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 15, "title": "Top statements by total time (active sessions)", "description": "Requires pg_stat_statements in shared_preload_libraries and the extension in the database postgres. To see a statement's text: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{datname}} {{queryid}}"}]},
-        {"id": 16, "title": "Mean time of the top statements", "description": "Requires pg_stat_statements in shared_preload_libraries and the extension in the database postgres. To see a statement's text: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) / (sum by (datname, queryid) (rate(pg_stat_statements_calls_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])) > 0))", "legendFormat": "{{datname}} {{queryid}}"}]},
-        {"id": 17, "title": "Dead rows by table", "description": "The ten tables with the most dead rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
-        {"id": 18, "title": "Dead row ratio by table", "description": "Autovacuum starts at 20% by default. A ratio that stays higher suggests that a transaction or a replication slot retains old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]}
+        {"id": 1, "title": "Accepting writes", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(redoubt_ready{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": ""}]},
+        {"id": 2, "title": "Sessions", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 6, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(pg_stat_activity_count{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": ""}]},
+        {"id": 3, "title": "max_connections", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "max(pg_settings_max_connections{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": ""}]},
+        {"id": 4, "title": "Size", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 18, "y": 0, "w": 6, "h": 4}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": ""}]},
+        {"id": 5, "title": "Transactions per second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (datname) (rate(pg_stat_database_xact_commit{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} committed"}, {"refId": "B", "expr": "sum by (datname) (rate(pg_stat_database_xact_rollback{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{datname}} rolled back"}]},
+        {"id": 6, "title": "Sessions by state", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (state) (pg_stat_activity_count{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{state}}"}]},
+        {"id": 7, "title": "Buffer cache hit ratio", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) / (sum(rate(pg_stat_database_blks_hit{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) + sum(rate(pg_stat_database_blks_read{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "hits"}]},
+        {"id": 8, "title": "Locks", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (mode) (pg_locks_count{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{mode}}"}]},
+        {"id": 9, "title": "Oldest transaction", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 12, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_stat_activity_max_tx_duration{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
+        {"id": 10, "title": "Database sizes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_size_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
+        {"id": 11, "title": "Transaction ID age", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname) (pg_database_xid_age{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}}"}]},
+        {"id": 12, "title": "Free space on the cache disk", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 20, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_cache_disk_free_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 13, "title": "Replication lag", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_seconds{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 14, "title": "Replication lag in bytes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 28, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_replica_lag_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 15, "title": "Top statements by total time (active sessions)", "description": "Requires pg_stat_statements in shared_preload_libraries and the extension in the database postgres. To see a statement's text: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{datname}} {{queryid}}"}]},
+        {"id": 16, "title": "Mean time of the top statements", "description": "Requires pg_stat_statements in shared_preload_libraries and the extension in the database postgres. To see a statement's text: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) / (sum by (datname, queryid) (rate(pg_stat_statements_calls_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) > 0))", "legendFormat": "{{datname}} {{queryid}}"}]},
+        {"id": 17, "title": "Dead rows by table", "description": "The ten tables with the most dead rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
+        {"id": 18, "title": "Dead row ratio by table", "description": "Autovacuum starts at 20% by default. A ratio that stays higher suggests that a transaction or a replication slot retains old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]}
       ]
     }
 ---
@@ -110,16 +108,16 @@ data:
       "editable": true,
       "refresh": "30s",
       "time": {"from": "now-1h", "to": "now"},
-      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, cluster)", "refresh": 2, "sort": 1}]},
+      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, redoubt_cluster)", "refresh": 2, "sort": 1}]},
       "panels": [
-        {"id": 1, "title": "Commit stages, p50", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.5, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
-        {"id": 2, "title": "Commit stages, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
-        {"id": 3, "title": "Commits waiting for a quorum", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_commits_waiting{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 4, "title": "Longest quorum wait", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_quorum_wait_seconds{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 5, "title": "Segment lag", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_segment_lag_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{segment}}"}]},
-        {"id": 6, "title": "WAL sent to all copies", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_log_bytes_sent{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "sent"}]},
-        {"id": 7, "title": "WAL acknowledgement latency, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_ack_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]},
-        {"id": 8, "title": "WAL fdatasync latency, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_fsync_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]}
+        {"id": 1, "title": "Commit stages, p50", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.5, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
+        {"id": 2, "title": "Commit stages, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, stage) (rate(redoubt_commit_stage_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{stage}}"}]},
+        {"id": 3, "title": "Commits waiting for a quorum", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_commits_waiting{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 4, "title": "Longest quorum wait", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 8, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_quorum_wait_seconds{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 5, "title": "Segment lag", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_segment_lag_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{segment}}"}]},
+        {"id": 6, "title": "WAL sent to all copies", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_log_bytes_sent{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "sent"}]},
+        {"id": 7, "title": "WAL acknowledgement latency, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_ack_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]},
+        {"id": 8, "title": "WAL fdatasync latency, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le, pod) (rate(redoubt_storage_fsync_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{pod}}"}]}
       ]
     }
 ---
@@ -153,8 +151,8 @@ data:
         {"id": 3, "title": "Operator leaders", "type": "stat", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 0, "w": 8, "h": 4}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"reduceOptions": {"calcs": ["lastNotNull"]}}, "targets": [{"refId": "A", "expr": "sum(redoubt_operator_leader)", "legendFormat": ""}]},
         {"id": 4, "title": "Ready by cluster", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_cluster_ready", "legendFormat": "{{namespace}}/{{name}}"}]},
         {"id": 5, "title": "Incomplete segments", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 4, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (namespace, name) (redoubt_cluster_segments{state!=\"complete\"})", "legendFormat": "{{namespace}}/{{name}}"}]},
-        {"id": 6, "title": "Commits per second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (namespace, cluster) (rate(pg_stat_database_xact_commit[$__rate_interval]))", "legendFormat": "{{namespace}}/{{cluster}}"}]},
-        {"id": 7, "title": "Fullest storage volume", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "1 - min by (namespace, cluster) (redoubt_storage_disk_free_bytes / redoubt_storage_disk_bytes)", "legendFormat": "{{namespace}}/{{cluster}}"}]},
+        {"id": 6, "title": "Commits per second", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (namespace, redoubt_cluster) (rate(pg_stat_database_xact_commit[$__rate_interval]))", "legendFormat": "{{namespace}}/{{redoubt_cluster}}"}]},
+        {"id": 7, "title": "Fullest storage volume", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 12, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "1 - min by (namespace, redoubt_cluster) (redoubt_storage_disk_free_bytes / redoubt_storage_disk_bytes)", "legendFormat": "{{namespace}}/{{redoubt_cluster}}"}]},
         {"id": 8, "title": "Operator API requests", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 20, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "reqps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (verb) (rate(redoubt_operator_api_requests_total[$__rate_interval]))", "legendFormat": "{{verb}}"}]},
         {"id": 9, "title": "Reconciliation time, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 20, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le) (rate(redoubt_operator_reconcile_seconds_bucket[$__rate_interval])))", "legendFormat": "p99"}]}
       ]
@@ -183,21 +181,19 @@ data:
       "editable": true,
       "refresh": "30s",
       "time": {"from": "now-1h", "to": "now"},
-      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, cluster)", "refresh": 2, "sort": 1}]},
+      "templating": {"list": [{"name": "datasource", "type": "datasource", "query": "prometheus"}, {"name": "namespace", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready, namespace)", "refresh": 2, "sort": 1}, {"name": "cluster", "type": "query", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "query": "label_values(redoubt_ready{namespace=\"$namespace\"}, redoubt_cluster)", "refresh": 2, "sort": 1}]},
       "panels": [
-        {"id": 1, "title": "Free space on the volumes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_storage_disk_free_bytes{namespace=\"$namespace\",cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
-        {"id": 2, "title": "WAL and page store size", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_log_file_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} log"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_page_store_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} pages"}]},
-        {"id": 3, "title": "Apply lag", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_apply_lag_bytes{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
-        {"id": 4, "title": "Fetched from peers", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_gossip_bytes_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]},
-        {"id": 5, "title": "Copies being repaired", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_repairing{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
-        {"id": 6, "title": "Pages served to PostgreSQL", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_pages_served_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "pages"}]},
-        {"id": 7, "title": "Page read latency in storage, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le) (rate(redoubt_storage_get_pages_seconds_bucket{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "p99"}]},
-        {"id": 8, "title": "Corruption found and repaired", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_corruption_found_total{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} found"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_corruption_repaired_total{namespace=\"$namespace\",cluster=\"$cluster\"})", "legendFormat": "{{pod}} repaired"}]},
-        {"id": 9, "title": "Scrub rate", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_scrubbed_bytes_total{namespace=\"$namespace\",cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]}
+        {"id": 1, "title": "Free space on the volumes", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "redoubt_storage_disk_free_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}", "legendFormat": "{{pod}}"}]},
+        {"id": 2, "title": "WAL and page store size", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 0, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_log_file_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} log"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_page_store_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} pages"}]},
+        {"id": 3, "title": "Apply lag", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_apply_lag_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
+        {"id": 4, "title": "Fetched from peers", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_gossip_bytes_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]},
+        {"id": 5, "title": "Copies being repaired", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 8, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_repairing{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}}"}]},
+        {"id": 6, "title": "Pages served to PostgreSQL", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum(rate(redoubt_pages_served_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "pages"}]},
+        {"id": 7, "title": "Page read latency in storage, p99", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 16, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "histogram_quantile(0.99, sum by (le) (rate(redoubt_storage_get_pages_seconds_bucket{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "p99"}]},
+        {"id": 8, "title": "Corruption found and repaired", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (redoubt_storage_corruption_found_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} found"}, {"refId": "B", "expr": "sum by (pod) (redoubt_storage_corruption_repaired_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{pod}} repaired"}]},
+        {"id": 9, "title": "Scrub rate", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 24, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "Bps", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (pod) (rate(redoubt_storage_scrubbed_bytes_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval]))", "legendFormat": "{{pod}}"}]}
       ]
     }
-    
-
 ---
 # Source: redoubt/templates/rbac.yaml
 # Zones come from nodes; whether volumes can be made and grow, from storage classes. Helm never upgrades a definition: the operator does.
@@ -260,7 +256,6 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters, databasesnapshots, snapshotschedules]
     verbs: [create, update, patch, delete, deletecollection]
-
 ---
 # Source: redoubt/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -305,7 +300,7 @@ rules:
     verbs: [patch]
   - apiGroups: [redoubt.dev]
     resources: [databasesnapshots]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
@@ -316,21 +311,20 @@ rules:
   - apiGroups: [redoubt.dev]
     resources: [databaseclusters/finalizers]
     verbs: [update]
+  # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
+  # a cluster adopts what an earlier one of its name has left.
   - apiGroups: [""]
-    resources: [pods, persistentvolumeclaims]
+    resources: [pods, persistentvolumeclaims, services, configmaps, secrets, serviceaccounts]
     verbs: [get, list, watch, create, patch, delete]
-  - apiGroups: [""]
-    resources: [services, configmaps, secrets, serviceaccounts]
-    verbs: [get, list, watch, create, patch]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors]
     verbs: [get, create, patch, delete]
@@ -401,7 +395,6 @@ subjects:
   - kind: ServiceAccount
     name: keeper
     namespace: redoubt-system
-
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: v1
@@ -552,7 +545,6 @@ spec:
             - matchExpressions:
               - key: h
                 operator: Exists
-
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -605,8 +597,8 @@ spec:
     - alert: RedoubtCommitsWait
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtCommitsWait.md
-        summary: Commits in {{ $labels.namespace }}/{{ $labels.cluster }} have been
-          waiting for a write quorum for {{ $value | humanizeDuration }}
+        summary: Commits in {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster
+          }} have been waiting for a write quorum for {{ $value | humanizeDuration }}
       expr: redoubt_quorum_wait_seconds > 5
       for: 30s
       labels:
@@ -651,9 +643,9 @@ spec:
         summary: Storage pod {{ $labels.namespace }}/{{ $labels.pod }} takes {{ $value
           | humanizeDuration }} to acknowledge WAL, more than five times the median
       expr: |
-        sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
-        > on (namespace, cluster) group_left clamp_min(
-          5 * quantile by (namespace, cluster) (0.5, sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
+        sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))
+        > on (namespace, cluster, redoubt_cluster) group_left clamp_min(
+          5 * quantile by (namespace, cluster, redoubt_cluster) (0.5, sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))),
           0.02)
       for: 15m
       labels:
@@ -661,8 +653,8 @@ spec:
     - alert: RedoubtReplicaLags
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtReplicaLags.md
-        summary: Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.cluster
-          }} is {{ $value | humanizeDuration }} behind the primary
+        summary: Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} is {{ $value | humanizeDuration }} behind the primary
       expr: redoubt_replica_lag_seconds > 10
       for: 2m
       labels:
@@ -670,18 +662,20 @@ spec:
     - alert: RedoubtConnectionsRunOut
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtConnectionsRunOut.md
-        summary: '{{ $labels.namespace }}/{{ $labels.cluster }} uses {{ $value | humanizePercentage
-          }} of max_connections'
-      expr: sum by (namespace, cluster, pod) (pg_stat_activity_count) / on (namespace,
-        cluster, pod) pg_settings_max_connections > 0.85
+        summary: '{{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster
+          }} uses {{ $value | humanizePercentage }} of max_connections'
+      expr: sum by (namespace, cluster, redoubt_cluster, pod) (pg_stat_activity_count)
+        / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections
+        > 0.85
       for: 5m
       labels:
         severity: warning
     - alert: RedoubtTransactionIdsRunOut
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtTransactionIdsRunOut.md
-        summary: Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ $labels.cluster
-          }} has a transaction ID age of {{ $value | humanize }} and risks wraparound
+        summary: Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} has a transaction ID age of {{ $value | humanize }} and
+          risks wraparound
       expr: pg_database_xid_age > 1e9
       for: 10m
       labels:
@@ -690,8 +684,9 @@ spec:
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtLongTransaction.md
         summary: A transaction in {{ $labels.datname }} of {{ $labels.namespace }}/{{
-          $labels.cluster }} has been open for {{ $value | humanizeDuration }}
-      expr: max by (namespace, cluster, datname) (pg_stat_activity_max_tx_duration)
+          or $labels.redoubt_cluster $labels.cluster }} has been open for {{ $value
+          | humanizeDuration }}
+      expr: max by (namespace, cluster, redoubt_cluster, datname) (pg_stat_activity_max_tx_duration)
         > 3600
       for: 5m
       labels:
@@ -718,9 +713,9 @@ spec:
     - alert: RedoubtArchiveBehind
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtArchiveBehind.md
-        summary: WAL archiving of {{ $labels.namespace }}/{{ $labels.cluster }} is {{
-          $value | humanizeDuration }} behind
-      expr: min by (namespace, cluster, group) (redoubt_storage_archive_lag_seconds)
+        summary: WAL archiving of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} is {{ $value | humanizeDuration }} behind
+      expr: min by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_lag_seconds)
         > 300
       for: 5m
       labels:
@@ -728,9 +723,9 @@ spec:
     - alert: RedoubtArchiveNotRestorable
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtArchiveNotRestorable.md
-        summary: The archive of {{ $labels.namespace }}/{{ $labels.cluster }} may be
-          unable to restore the newest commits
-      expr: max by (namespace, cluster, group) (redoubt_storage_archive_restorable)
+        summary: The archive of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} may be unable to restore the newest commits
+      expr: max by (namespace, cluster, redoubt_cluster, group) (redoubt_storage_archive_restorable)
         == 0
       for: 30m
       labels:
@@ -738,17 +733,18 @@ spec:
     - alert: RedoubtArchiveLosesObjects
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtArchiveLosesObjects.md
-        summary: The archive of {{ $labels.namespace }}/{{ $labels.cluster }} has lost
-          objects
-      expr: sum by (namespace, cluster) (increase(redoubt_storage_archive_losses_total[6h]))
+        summary: The archive of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} has lost objects
+      expr: sum by (namespace, cluster, redoubt_cluster) (increase(redoubt_storage_archive_losses_total[6h]))
         > 0
       labels:
         severity: warning
     - alert: RedoubtFollowBehind
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtFollowBehind.md
-        summary: Standby cluster {{ $labels.namespace }}/{{ $labels.cluster }} is {{
-          $value | humanizeDuration }} behind the archive that it follows
+        summary: Standby cluster {{ $labels.namespace }}/{{ or $labels.redoubt_cluster
+          $labels.cluster }} is {{ $value | humanizeDuration }} behind the archive that
+          it follows
       expr: redoubt_follow_lag_seconds > 300
       for: 5m
       labels:
@@ -853,4 +849,3 @@ spec:
       tolerations:
         - key: g
           operator: Exists
-

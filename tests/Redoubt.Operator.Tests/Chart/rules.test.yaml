@@ -76,3 +76,16 @@ tests:
           - {labels: '{alertname="RedoubtArchiveLosesObjects"}', value: 1}
           - {labels: '{alertname="RedoubtFollowBehind"}', value: 1}
       - {expr: 'count_over_time(ALERTS{alertstate="firing", name="good"}[2h]) or count_over_time(ALERTS{alertstate="firing", cluster="good"}[2h])', eval_time: 2h, exp_samples: []}
+  # Thanos has overwritten the label cluster: a healthy archive must not hide a broken one.
+  - interval: 1m
+    input_series:
+      - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="eu", redoubt_cluster="bad", group="0"}', values: '400x60'}
+      - {series: 'redoubt_storage_archive_lag_seconds{namespace="n", cluster="eu", redoubt_cluster="good", group="0"}', values: '1x60'}
+    alert_rule_test:
+      - alertname: RedoubtArchiveBehind
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: "n", cluster: eu, redoubt_cluster: bad, group: "0"}
+            exp_annotations:
+              summary: WAL archiving of n/bad is 6m 40s behind
+              runbook_url: RUNBOOKS/RedoubtArchiveBehind.md

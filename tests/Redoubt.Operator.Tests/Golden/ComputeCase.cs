@@ -18,6 +18,12 @@ internal sealed class ComputeCase : PodCase
     /// <summary>Of a replica that became the primary: whether its process has heard of it.</summary>
     [JsonPropertyName("turn")] public long? Turn { get; init; }
     [JsonPropertyName("promoted")] public bool Promoted { get; init; } = true;
+    [JsonPropertyName("promotedSeconds")] public int? PromotedSeconds { get; init; }
+    [JsonPropertyName("promotion")] public string? Promotion { get; init; }
+
+    /// <summary>False: the agent of release 33c64ee.</summary>
+    [JsonPropertyName("takesOrders")] public bool TakesOrders { get; init; }
+    [JsonPropertyName("leaseMs")] public string? LeaseMs { get; init; }
     [JsonPropertyName("superseded")] public string? Superseded { get; init; }
     [JsonPropertyName("attempt")] public int Attempt { get; init; }
     [JsonPropertyName("epoch")] public long Epoch { get; init; } = 1;

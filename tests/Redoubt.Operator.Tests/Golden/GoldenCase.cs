@@ -26,6 +26,9 @@ internal sealed class GoldenCase
 
     /// <summary>Whether objects are shown in full in the expected output.</summary>
     [JsonPropertyName("showObjects")] public bool ShowObjects { get; init; }
+
+    /// <summary>Whether the expected output says where writers are led, and which nodes new pods avoid.</summary>
+    [JsonPropertyName("showRouting")] public bool ShowRouting { get; init; }
     [JsonPropertyName("nodes")] public List<NodeCase> Nodes { get; init; } = [new("w1", "a"), new("w2", "b"), new("w3", "c")];
     [JsonPropertyName("storageClasses")] public List<StorageClassCase> StorageClasses { get; init; } = [new("standard") { Default = true, Expands = true }];
     [JsonPropertyName("storage")] public List<StorageCase> Storage { get; init; } = [];
@@ -77,7 +80,7 @@ internal sealed class GoldenCase
 
             if (description.VolumeNode is { } home)
             {
-                claim.Metadata.Annotations = new Dictionary<string, string> { ["volume.kubernetes.io/selected-node"] = home };
+                claim.Metadata.Annotations["volume.kubernetes.io/selected-node"] = home;
             }
 
             if (description.Volume != "none")
@@ -106,7 +109,7 @@ internal sealed class GoldenCase
                         Segments = [.. Enumerable.Range(0, cluster.Spec.Storage.Groups).Select(g => new SegmentReport
                         {
                             Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, Quarantined = description.Quarantined,
-                            Membership = description.Membership,
+                            Membership = description.Membership, Writer = description.Writer, WriterSilentMs = description.WriterSilentMs,
                             Archive = cluster.Spec.ObjectStore is null ? null
                                 : description.Archive is { } archive ? archive.Report(Now)
                                 : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000", EstimatedRestoreSeconds = 7 }
@@ -115,7 +118,12 @@ internal sealed class GoldenCase
                     },
                     null,
                     description.SilentSeconds is { } silent ? Now.AddSeconds(-silent) : null,
-                    AckMs: description.AckMs);
+                    AckMs: description.AckMs)
+                { BackSince = description.BackSeconds is { } back ? Now.AddSeconds(-back) : null };
+            }
+            else if (description.SilentSeconds is { } never)
+            {
+                reports[pod.Metadata.Name] = new PodReport(null, null, Now.AddSeconds(-never));
             }
         }
 
@@ -141,6 +149,16 @@ internal sealed class GoldenCase
                 pod.Metadata.Annotations[Names.TurnAnnotation] = turn.ToString(System.Globalization.CultureInfo.InvariantCulture);
             }
 
+            if (description.PromotedSeconds is { } promoted)
+            {
+                pod.Metadata.Annotations[Names.PromotedAnnotation] = Now.AddSeconds(-promoted).ToString("O");
+            }
+
+            if (description.LeaseMs is { } lease)
+            {
+                pod.Spec.Containers[0].Env.Add(PodParts.Env("REDOUBT_LEASE_MS", lease));
+            }
+
             if (Secrets)
             {
                 pod.Metadata.Annotations[Names.SecretsHashAnnotation] = PodParts.Hash("kept\0kept");
@@ -155,6 +173,8 @@ internal sealed class GoldenCase
                     new ComputeReport
                     {
                         Role = description.Replica || !description.Promoted ? "replica" : "primary",
+                        Promotion = description.Promotion,
+                        OrderNonce = description.TakesOrders ? "nonce" : null,
                         ReplayLsn = description.ReplayLsn,
                         LagMs = description.LagMs,
                         Follow = description.Superseded is { } warning ? new FollowReport(null, 0, warning) { Superseded = warning } : null,
@@ -175,6 +195,10 @@ internal sealed class GoldenCase
                     },
                     description.SilentSeconds is { } silent ? Now.AddSeconds(-silent) : null,
                     EarlierVdl: "0/1FFFF00");
+            }
+            else if (description.SilentSeconds is { } never)
+            {
+                reports[pod.Metadata.Name] = new PodReport(null, null, Now.AddSeconds(-never));
             }
         }
 

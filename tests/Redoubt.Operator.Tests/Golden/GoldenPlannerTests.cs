@@ -22,7 +22,7 @@ public sealed class GoldenPlannerTests
     {
         var input = GoldenCase.Read(Path.Combine(Folder, name + ".input.yaml"));
         var plan = ClusterPlanner.Plan(input.Snapshot());
-        Repository.MatchesGolden(YamlText.Write(Show(plan, input.ShowObjects)), Path.Combine(Folder, name + ".expected.yaml"));
+        Repository.MatchesGolden(YamlText.Write(Show(plan, input.ShowObjects, input.ShowRouting)), Path.Combine(Folder, name + ".expected.yaml"));
     }
 
     /// <summary>An operator that builds pods differently replaces all of them when it is upgraded. That may have to be, and is then said in docs/operating/upgrade.md.</summary>
@@ -58,7 +58,7 @@ public sealed class GoldenPlannerTests
         }
     }
 
-    private static JsonObject Show(ClusterPlan plan, bool showObjects)
+    private static JsonObject Show(ClusterPlan plan, bool showObjects, bool showRouting = false)
     {
         var steps = new JsonArray();
         var upkeep = new JsonArray();
@@ -67,12 +67,20 @@ public sealed class GoldenPlannerTests
         {
             switch (step)
             {
+                case PlanStep.Apply { Object: V1Service service } when showRouting && service.Metadata.Name.EndsWith("-rw", StringComparison.Ordinal):
+                    steps.Add($"lead writers to {service.Spec.Selector[Names.PodLabel]}");
+                    break;
+                case PlanStep.Order order:
+                    steps.Add($"{(order.IfPreviousDone == true ? "if that is done, " : "")}order {Name(order.Pod)}: {order.What.Path}");
+                    break;
                 case PlanStep.Apply { Object: var o }:
                     upkeep.Add(Name(o));
                     objects.Add(Full(o));
                     break;
                 case PlanStep.Create { Object: var o }:
-                    steps.Add($"create {Name(o)}: {step.Why}");
+                    var avoided = (o as V1Pod)?.Spec.Affinity?.NodeAffinity?.PreferredDuringSchedulingIgnoredDuringExecution?[^1].Preference.MatchFields;
+                    var where = showRouting && avoided is not null ? $" away from {string.Join(", ", avoided.Select(f => f.Values[0]))}" : "";
+                    steps.Add($"{(step.IfPreviousDone == false ? "if that is refused, " : "")}create {Name(o)}{where}: {step.Why}");
                     objects.Add(Full(o));
                     break;
                 case PlanStep.Delete d:
@@ -83,6 +91,12 @@ public sealed class GoldenPlannerTests
                     break;
                 case PlanStep.MarkPod m:
                     steps.Add($"mark Pod {m.Key.Name} with {string.Join(", ", m.Labels.Concat(m.Annotations).Select(p => $"{p.Key}={p.Value}"))}: {m.Why}");
+                    break;
+                case PlanStep.Annotate a:
+                    steps.Add($"annotate {a.Type.Kind} {a.Key.Name} with {string.Join(", ", a.Annotations.Select(p => $"{p.Key}={p.Value}"))}: {a.Why}");
+                    break;
+                case PlanStep.Disown d:
+                    steps.Add($"disown {d.Type.Kind} {d.Key.Name}: {d.Why}");
                     break;
                 case PlanStep.CheckPod c:
                     steps.Add($"check {Name(c.Pod)}");
@@ -98,7 +112,7 @@ public sealed class GoldenPlannerTests
         {
             shown["objects"] = objects;
         }
-        else
+        else if (!showRouting)
         {
             shown["upkeep"] = upkeep;
         }

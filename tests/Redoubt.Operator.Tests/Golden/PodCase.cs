@@ -15,6 +15,12 @@ internal abstract class PodCase
     /// <summary>State in the process's own report; null: it was never asked.</summary>
     [JsonPropertyName("state")] public string? State { get; init; }
     [JsonPropertyName("silentSeconds")] public int? SilentSeconds { get; init; }
+
+    /// <summary>Since when it answers again.</summary>
+    [JsonPropertyName("backSeconds")] public int? BackSeconds { get; init; }
+
+    /// <summary>Since when its container runs.</summary>
+    [JsonPropertyName("runsSeconds")] public int? RunsSeconds { get; init; }
     [JsonPropertyName("exitCode")] public int? ExitCode { get; init; }
     [JsonPropertyName("livedSeconds")] public int LivedSeconds { get; init; } = 600;
     [JsonPropertyName("endReason")] public string? EndReason { get; init; }
@@ -39,6 +45,10 @@ internal abstract class PodCase
         {
             var ended = GoldenCase.Now.AddSeconds(-EndedSecondsAgo);
             state.Terminated = new V1ContainerStateTerminated { ExitCode = code, StartedAt = ended.AddSeconds(-LivedSeconds), FinishedAt = ended, Reason = EndReason, Message = EndMessage };
+        }
+        else if (RunsSeconds is { } runs)
+        {
+            state.Running = new V1ContainerStateRunning { StartedAt = GoldenCase.Now.AddSeconds(-runs) };
         }
         else if (Waiting is not null)
         {

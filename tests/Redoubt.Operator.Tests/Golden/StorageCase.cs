@@ -35,6 +35,10 @@ internal sealed class StorageCase : PodCase
     /// <summary>Null: the program of release 33c64ee, which does not say.</summary>
     [JsonPropertyName("membership")] public string? Membership { get; init; }
 
+    /// <summary>Who has the last epoch, and how long the copy has heard no writer; null: the program of release 33c64ee.</summary>
+    [JsonPropertyName("writer")] public string? Writer { get; init; }
+    [JsonPropertyName("writerSilentMs")] public long? WriterSilentMs { get; init; }
+
     public IEnumerable<StorageCase> Expand(int copies)
     {
         for (var i = Index; i <= Math.Min(To ?? Index, copies - 1); i++)

@@ -8,6 +8,7 @@ internal sealed record StorageClassCase([property: JsonPropertyName("name")] str
 {
     [JsonPropertyName("default")] public bool Default { get; init; }
     [JsonPropertyName("expands")] public bool Expands { get; init; }
+    [JsonPropertyName("binding")] public string Binding { get; init; } = "WaitForFirstConsumer";
 
     public V1StorageClass Build() => new()
     {
@@ -18,5 +19,6 @@ internal sealed record StorageClassCase([property: JsonPropertyName("name")] str
         },
         Provisioner = "test",
         AllowVolumeExpansion = Expands,
+        VolumeBindingMode = Binding,
     };
 }

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>An API server that answers, but not with what was asked for: every request fails, rights are taken away, or every watch is too old.</summary>
+[Full]
 public sealed class ApiFaultTests
 {
     private static readonly TimeSpan Span = TimeSpan.FromSeconds(6);
@@ -22,8 +21,7 @@ public sealed class ApiFaultTests
         await harness.ReadyAsync();
         var before = Requests();
         harness.Server.Faults.FailNext(int.MaxValue, code);
-        harness.Registry.Store.DropWatches();
-        harness.Node.Reconnect();
+        harness.Server.Faults.DropWatches();
         harness.Node.Kill("demo-compute-1", 1);
         harness.Apply("{storage: {copies: 3}, postgres: {parameters: {work_mem: 9MB}}}");
         await Task.Delay(Span); // a span that is observed
@@ -43,8 +41,7 @@ public sealed class ApiFaultTests
         var requests = new ConcurrentQueue<string>();
         harness.Server.Requested += (_, path) => requests.Enqueue(path);
         harness.Server.Faults.WatchesExpire = true;
-        harness.Registry.Store.DropWatches();
-        harness.Node.Reconnect();
+        harness.Server.Faults.DropWatches();
         harness.Node.Kill("demo-compute-1", 1);
         harness.Apply("{storage: {copies: 3}, postgres: {parameters: {work_mem: 9MB}}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "lists are enough to go on");

@@ -1,8 +1,6 @@
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Reconcile;
 using Redoubt.Operator.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 

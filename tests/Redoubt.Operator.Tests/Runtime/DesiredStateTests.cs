@@ -2,8 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -80,9 +78,7 @@ public sealed class DesiredStateTests
         await harness.ReadyAsync();
         string Value(string key) => Encoding.UTF8.GetString(Convert.FromBase64String(harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Text("data", key)!));
         var (uri, hash) = (Value("uri"), Hash());
-        var secret = harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Clone();
-        secret["data"]!["password"] = Convert.ToBase64String("p@ss/w#rd%20:x?y\n"u8);
-        harness.Registry.Update(BuiltInTypes.Secrets, "default", "demo-app", secret, "", new WriteOptions("somebody"));
+        harness.Registry.Change(BuiltInTypes.Secrets, "default", "demo-app", s => s["data"]!["password"] = Convert.ToBase64String("p@ss/w#rd%20:x?y\n"u8));
         await harness.UntilAsync(() => Hash() != hash, () => $"the pod is told: {harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").ToJsonString()} {harness.Pods(Names.Compute).Single()["metadata"]!.ToJsonString()}");
         Assert.Equal(uri, Value("uri"));
         await harness.UntilAsync(() => Value("uri") != uri, () => "the connection string follows");
@@ -117,13 +113,18 @@ public sealed class DesiredStateTests
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         var before = Data();
-        foreach (var damage in (Action<JsonObject>[])[d => d.Remove("password"), d => d["password"] = "", d => d["password"] = Convert.ToBase64String("\r\n"u8), d => (d["username"], d["uri"]) = ("", ""), d => d.Clear()])
+        foreach (var damage in (Action<JsonObject>[])[d => d.Remove("password"), d => d["password"] = "", d => d["password"] = Convert.ToBase64String("\r\n"u8), d => (d["username"], d["uri"]) = ("", ""), LeaveOnlyAName])
         {
-            var secret = harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Clone();
-            damage(secret["data"]!.AsObject());
-            var damaged = harness.Registry.Update(BuiltInTypes.Secrets, "default", "demo-app", secret, "", new WriteOptions("somebody"))["data"];
+            var damaged = harness.Registry.Change(BuiltInTypes.Secrets, "default", "demo-app", s => damage(s["data"]!.AsObject()))["data"];
             Assert.False(JsonNode.DeepEquals(before, damaged));
             await harness.UntilAsync(() => JsonNode.DeepEquals(before, Data()), () => $"{damaged} is put right: {Data()}");
+        }
+
+        // The server takes no Secret of this type that has neither a name nor a password.
+        static void LeaveOnlyAName(JsonObject data)
+        {
+            data.Clear();
+            data["username"] = "";
         }
 
         JsonNode? Data() => harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app")["data"];
@@ -165,23 +166,20 @@ public sealed class DesiredStateTests
     }
 
     [Theory]
-    [InlineData("compute: {resources: {requests: {cpu: 2}, limits: {cpu: 1}}}")]
-    [InlineData("storage: {copies: 3, resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}")]
-    public async Task A_change_that_the_server_would_refuse_leaves_the_pods_alone(string change)
+    [InlineData("compute: {resources: {requests: {cpu: 2}, limits: {cpu: 1}}}", "refused")]
+    [InlineData("storage: {copies: 3, resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}", "refused")]
+    [InlineData("compute: {resources: {limits: {cpu: 1}}}", "webhook")]
+    [InlineData("storage: {copies: 3, resources: {limits: {memory: 1Gi}}}", "webhook")]
+    public async Task A_change_that_the_server_would_refuse_leaves_the_pods_alone(string change, string word)
     {
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}}");
         await harness.ReadyAsync();
         var uids = harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order().ToList();
-        harness.Registry.Webhook = (type, value) =>
-        {
-            if (type == BuiltInTypes.Pods && value.Objects("spec", "containers").Any(c => c.At("resources", "limits") is not null))
-            {
-                throw ApiException.Denied("policy.example.com", "requests must not be above limits");
-            }
-        };
+        harness.Webhook.Refuse((_, value) =>
+            value.Objects("spec", "containers").Any(c => c.At("resources", "limits") is not null) ? "no limits are allowed here" : null);
         harness.Apply(change.StartsWith("storage", StringComparison.Ordinal) ? $"{{{change}}}" : $"{{storage: {{copies: 3}}, {change}}}");
-        await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Degraded: webhook", () => $"the refusal shows: {harness.Cluster()?.Status?.Phase}");
+        await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == $"Degraded: {word}", () => $"the refusal shows: {harness.Cluster()?.Status?.Phase}");
         await Task.Delay(1000); // a span that is observed
         Assert.Equal(uids, harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order());
         harness.Apply("{storage: {copies: 3}}");

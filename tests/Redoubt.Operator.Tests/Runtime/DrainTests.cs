@@ -1,12 +1,10 @@
 using Redoubt.Operator.Planning;
 using Redoubt.Protocol;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
-using Redoubt.TestCluster.Controllers;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>What <c>kubectl drain</c> meets: budgets that the disruption controller of Kubernetes counts.</summary>
+[Full]
 public sealed class DrainTests
 {
     [Theory]
@@ -77,8 +75,6 @@ public sealed class DrainTests
     /// <summary>What <c>kubectl drain</c> does to the storage pods of cordoned nodes, one round at a time.</summary>
     private sealed class Drain(OperatorHarness harness, params string[] nodes)
     {
-        private readonly DisruptionBudgets controller = new(harness.Registry);
-
         public int LeastReady { get; private set; } = int.MaxValue;
 
         public string Budgets => string.Join("; ", harness.Registry.List(BuiltInTypes.DisruptionBudgets, "default").Select(b => b.ToJsonString()));
@@ -86,7 +82,6 @@ public sealed class DrainTests
         /// <returns>Whether nothing is left on the nodes.</returns>
         public bool GoesOn()
         {
-            controller.Reconcile();
             LeastReady = Math.Min(LeastReady, harness.Pods(Names.Storage).Count(IsReady));
             foreach (var pod in Here().Where(p => p.At("metadata", "deletionTimestamp") is null))
             {
@@ -94,9 +89,9 @@ public sealed class DrainTests
                 {
                     harness.Registry.Evict("default", pod.Name(), new DeleteOptions());
                 }
-                catch (ApiException e) when (e.Code == 429)
+                catch (ApiException e) when (e.Code is 429 or 404)
                 {
-                    // kubectl drain tries again
+                    // kubectl drain tries again, unless the pod is gone
                 }
             }
 

@@ -1,9 +1,7 @@
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
-
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>The operator's events on a server that takes few of them.</summary>
+[Full]
 public sealed class EventTests
 {
     [Fact]
@@ -12,14 +10,14 @@ public sealed class EventTests
         var time = new ManualTime();
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         harness.Time = time;
-        harness.Server.EventLimit = new EventLimit(PerSecond: 0, Burst: 0);
+        harness.Server.Faults.FailNext(int.MaxValue, 429, (_, path) => IsEvent(path));
         harness.StartOperator();
         harness.Apply("{storage: {copies: 1}}");
         await WhileTimePassesAsync(() => OperatorHarness.Is(harness.Cluster(), "Ready"), "the cluster is ready without an event");
-        Assert.Empty(harness.Registry.List(BuiltInTypes.Events, "default"));
-        harness.Server.EventLimit = null;
+        Assert.Empty(harness.Events());
+        harness.Server.Faults.FailNext(0);
         await WhileTimePassesAsync(() => harness.Events("ComputeStarted").Count == 1 && harness.Events("Ready").Count == 1, "what happened is told after all");
-        Assert.All(harness.Registry.List(BuiltInTypes.Events, "default").GroupBy(e => e.Text("reason")), g => Assert.Single(g));
+        Assert.All(harness.Events().GroupBy(e => e.Text("reason")), g => Assert.Single(g));
 
         Task WhileTimePassesAsync(Func<bool> condition, string what) => harness.UntilAsync(
             () =>
@@ -36,7 +34,8 @@ public sealed class EventTests
         var time = new ManualTime();
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         harness.Time = time;
-        harness.Server.EventLimit = new EventLimit(PerSecond: 0.2, Burst: 20);
+        var (began, taken) = (time.GetUtcNow(), 0); // twenty at once, and one more every five seconds
+        harness.Server.Faults.FailNext(int.MaxValue, 429, (_, path) => IsEvent(path) && !Takes());
         harness.StartOperator();
         harness.Apply("{storage: {copies: 1}}");
         await harness.UntilAsync(() => OperatorHarness.Is(harness.Cluster(), "Ready") || Pass(), () => "the cluster is ready");
@@ -44,13 +43,16 @@ public sealed class EventTests
         {
             var pod = $"demo-compute-{i}";
             harness.Node.Kill(pod, 1, message: $"FATAL:  could not read block {i}");
-            await harness.UntilAsync(() => harness.Registry.TryGet(BuiltInTypes.Pods, "default", $"demo-compute-{i + 1}") is not null || Pass(), () => $"{pod} is replaced");
+            time.Advance(TimeSpan.FromMinutes(i == 15 ? 1 : 0)); // a count is written once a minute
+            await harness.UntilAsync(() => harness.Registry.TryGet(BuiltInTypes.Pods, "default", $"demo-compute-{i + 1}").Text("status", "phase") == "Running" || Pass(), () => $"{pod} is replaced");
         }
 
-        await harness.UntilAsync(() => harness.Events("ComputeEnded").Sum(e => e.Integer("count")) >= 10 || Pass(), () => "they are counted");
+        await harness.UntilAsync(() => harness.Events("ComputeEnded").Sum(e => e.Integer("count")) >= 10 || Pass(), () => $"they are counted: {string.Join(", ", harness.Events().Select(e => $"{e["reason"]} {e["count"]}"))}");
         Assert.InRange(harness.Events("ComputeEnded").Count, 1, 2);
         Assert.All(harness.Events("ComputeEnded").Where(e => e.Integer("count") > 1), e => Assert.DoesNotMatch(@"block 1\b", e.Text("message")!)); // the newest words, not the first
-        Assert.InRange(harness.Registry.List(BuiltInTypes.Events, "default").Count, 4, 25);
+        Assert.InRange(harness.Events().Count, 4, 25);
+
+        bool Takes() => taken < 20 + ((time.GetUtcNow() - began).TotalSeconds / 5) && Interlocked.Increment(ref taken) > 0;
 
         bool Pass()
         {
@@ -58,4 +60,6 @@ public sealed class EventTests
             return false;
         }
     }
+
+    private static bool IsEvent(string path) => path.Contains("/events", StringComparison.Ordinal);
 }

@@ -4,8 +4,6 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Api;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -24,19 +22,18 @@ public sealed class ExtrasTests
             - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}}}}
         """;
 
-    private static void Define(OperatorHarness harness, string group, string kind) => harness.Registry.Create(
-        BuiltInTypes.CustomResourceDefinitions, "",
-        Yaml.Documents(Definition.Replace("GROUP", group, StringComparison.Ordinal).Replace("PLURAL", kind.ToLowerInvariant() + "s", StringComparison.Ordinal)
-            .Replace("SINGULAR", kind.ToLowerInvariant(), StringComparison.Ordinal).Replace("KIND", kind, StringComparison.Ordinal)).Single(),
-        new WriteOptions("test"));
+    private static Task DefineAsync(OperatorHarness harness, string group, string kind)
+    {
+        harness.Create(Definition.Replace("GROUP", group, StringComparison.Ordinal).Replace("PLURAL", kind.ToLowerInvariant() + "s", StringComparison.Ordinal)
+            .Replace("SINGULAR", kind.ToLowerInvariant(), StringComparison.Ordinal).Replace("KIND", kind, StringComparison.Ordinal));
+        return harness.UntilAsync(() => harness.Registry.FindKind($"{group}/v1", kind) is not null, () => $"{kind} is served");
+    }
 
     [Fact]
     public async Task Containers_variables_and_volumes_of_the_spec_are_in_the_pods_of_a_restricted_namespace()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        var ns = harness.Registry.Get(BuiltInTypes.Namespaces, "", "default").Clone();
-        ns["metadata"]!["labels"] = new JsonObject { ["pod-security.kubernetes.io/enforce"] = "restricted" };
-        harness.Registry.Update(BuiltInTypes.Namespaces, "", "default", ns, "", new WriteOptions("test"));
+        await PodSecurity.EnforceAsync(harness, "restricted");
         const string More = """
             volumes: [{name: authorities, configMap: {name: corporate-ca}}], volumeMounts: [{name: authorities, mountPath: /etc/corporate}],
             env: [{name: SSL_CERT_FILE, value: /etc/corporate/ca.crt}, {name: DOTNET_EnableDiagnostics, value: '1'}, {name: SECRET, valueFrom: {secretKeyRef: {name: s, key: k}}}], envFrom: [{configMapRef: {name: proxy}}]
@@ -83,7 +80,7 @@ public sealed class ExtrasTests
         await harness.UntilAsync(() => harness.Condition(ConditionTypes.Degraded)?.Message.Contains("no cert-manager", StringComparison.Ordinal) == true, () => "what is missing is told");
         Assert.Equal("Degraded: certificates", harness.Cluster()!.Status!.Phase);
 
-        Define(harness, Certificate.Group, Certificate.KindName);
+        await DefineAsync(harness, Certificate.Group, Certificate.KindName);
         var type = harness.Registry.FindKind("cert-manager.io/v1", "Certificate")!;
         harness.Apply(WithIssuer.Replace("{copies: 1}", "{copies: 1}, postgres: {parameters: {work_mem: 5MB}}", StringComparison.Ordinal)); // at once: the spec is another
         await harness.UntilAsync(() => harness.Registry.TryGet(type, "default", "demo-server") is not null, () => "the certificate is asked for");
@@ -120,7 +117,7 @@ public sealed class ExtrasTests
     public async Task A_monitor_of_somebody_else_with_the_clusters_name_stays()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        Define(harness, PodMonitor.Group, PodMonitor.KindName);
+        await DefineAsync(harness, PodMonitor.Group, PodMonitor.KindName);
         var type = harness.Registry.FindKind("monitoring.coreos.com/v1", "PodMonitor")!;
         harness.Create("{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: demo, namespace: default}, spec: {selector: {}}}");
         harness.Apply("{storage: {copies: 1}}");

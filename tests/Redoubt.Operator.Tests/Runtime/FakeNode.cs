@@ -3,9 +3,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Threading.Channels;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -17,8 +17,9 @@ namespace Redoubt.Operator.Tests.Runtime;
 internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 {
     private readonly Registry registry;
-    private ObjectStore.Subscription subscription;
-    private Task running;
+    private readonly Channel<Action> work = Channel.CreateUnbounded<Action>();
+    private readonly WatchedObjects pods, nodes, claims;
+    private readonly Task running;
     private readonly ConcurrentDictionary<string, (string Namespace, string Name)> addresses = new();
     private readonly ConcurrentDictionary<string, long> epochs = new();
     private readonly ConcurrentDictionary<string, bool> replicas = new();
@@ -28,7 +29,9 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     public FakeNode(Registry registry)
     {
         this.registry = registry;
-        subscription = registry.Store.Subscribe(null, null);
+        pods = new(registry, BuiltInTypes.Pods, pod => work.Writer.TryWrite(() => Pod(pod.Namespace(), pod.Name())));
+        nodes = new(registry, BuiltInTypes.Nodes, _ => work.Writer.TryWrite(PlaceWaitingPods));
+        claims = new(registry, BuiltInTypes.Claims, claim => work.Writer.TryWrite(() => Claim(claim)));
         running = Task.Run(RunAsync);
     }
 
@@ -53,6 +56,12 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>More fields of the status of compute pods, by name of the pod; <c>*</c> is every one.</summary>
     public ConcurrentDictionary<string, JsonObject> More { get; } = new();
 
+    /// <summary>Whom every segment names as its writer, and how long it has not heard one; null: storage of release 33c64ee.</summary>
+    public (string Pod, long SilentMs)? Writer { get; set; }
+
+    /// <summary>Decides whether an agent takes an order.</summary>
+    public Func<HttpRequestMessage, HttpStatusCode> Ordered { get; set; } = _ => HttpStatusCode.NotFound;
+
     /// <summary>What every segment reports of its archive; null: nothing.</summary>
     public JsonObject? Archive { get; set; }
 
@@ -67,15 +76,6 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
     /// <summary>Called with the name of each pod that begins to run.</summary>
     public event Action<string>? Started;
-
-    /// <summary>Goes on after its watch was dropped with all others.</summary>
-    public void Reconnect()
-    {
-        subscription.Dispose();
-        running.GetAwaiter().GetResult();
-        subscription = registry.Store.Subscribe(null, null);
-        running = Task.Run(RunAsync);
-    }
 
     /// <summary>Ends the container of a pod.</summary>
     /// <param name="pod">Its name.</param>
@@ -109,40 +109,33 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         status["message"] = message;
     });
 
-    private void End(string pod, Action<JsonObject> how)
+    private void End(string pod, Action<JsonObject> how) => Report(pod, status =>
     {
-        lock (registry.Store.Lock)
-        {
-            var value = registry.Get(BuiltInTypes.Pods, "default", pod).Clone();
-            value["status"]!["phase"] = "Failed";
-            value["status"]!["conditions"] = new JsonArray(new JsonObject { ["type"] = "Ready", ["status"] = "False" });
-            how(value["status"]!.AsObject());
-            registry.Store.Put("pods", value);
-        }
-    }
+        status["phase"] = "Failed";
+        status["conditions"] = Readiness("False");
+        how(status);
+    });
 
     /// <summary>The kubelet's probe of a pod succeeds or fails from now on.</summary>
-    public void SetReady(string pod, bool ready)
-    {
-        lock (registry.Store.Lock)
-        {
-            var value = registry.Get(BuiltInTypes.Pods, "default", pod).Clone();
-            value["status"]!["conditions"] = new JsonArray(new JsonObject { ["type"] = "Ready", ["status"] = ready ? "True" : "False" });
-            registry.Store.Put("pods", value);
-        }
-    }
+    public void SetReady(string pod, bool ready) => Report(pod, status => status["conditions"] = Readiness(ready ? "True" : "False"));
 
     /// <summary>The node of a pod starts again: the same pod has another address.</summary>
     public void Reboot(string pod)
     {
-        lock (registry.Store.Lock)
-        {
-            var value = registry.Get(BuiltInTypes.Pods, "default", pod).Clone();
-            addresses.TryRemove(value.Text("status", "podIP")!, out _);
-            value["status"]!["podIP"] = NewAddress(value);
-            registry.Store.Put("pods", value);
-        }
+        var value = registry.Get(BuiltInTypes.Pods, "default", pod);
+        addresses.TryRemove(value.Text("status", "podIP")!, out _);
+        var address = NewAddress(value);
+        Report(pod, status => (status["podIP"], status["podIPs"]) = (address, null));
     }
+
+    /// <summary>Changes the status of a pod, as its kubelet does.</summary>
+    public void Report(string pod, Action<JsonObject> change) => pods.Note(registry.ChangeStatus(BuiltInTypes.Pods, "default", pod, change));
+
+    private static JsonArray Readiness(string status) => [new JsonObject { ["type"] = "Ready", ["status"] = status }];
+
+    /// <summary>The operator may hear that a pod runs before the copy here has it.</summary>
+    private JsonObject? Find(string ns, string name) =>
+        pods.TryGet(ns, name) is { } pod && pod.Text("status", "phase") != "Pending" ? pod : registry.TryGet(BuiltInTypes.Pods, ns, name);
 
     private string NewAddress(JsonObject pod)
     {
@@ -157,7 +150,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (!addresses.TryGetValue(request.RequestUri!.Host, out var id) || registry.TryGet(BuiltInTypes.Pods, id.Namespace, id.Name) is not { } value
+        if (!addresses.TryGetValue(request.RequestUri!.Host, out var id) || Find(id.Namespace, id.Name) is not { } value
             || value.Text("status", "phase") != "Running")
         {
             throw new HttpRequestException("Connection refused.");
@@ -172,6 +165,11 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         if (Slow.TryGetValue(value.Text("spec", "nodeName") ?? "", out var delay))
         {
             await Task.Delay(delay, cancellationToken);
+        }
+
+        if (request.Method == HttpMethod.Post && Ordered(request) is var answer and not HttpStatusCode.OK)
+        {
+            return new HttpResponseMessage(answer);
         }
 
         if (request.RequestUri.AbsolutePath == "/metrics")
@@ -229,6 +227,8 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                     ["vdl"] = "0/2000000",
                     ["state"] = SegmentStates.GetValueOrDefault(pod, "complete"),
                     ["archive"] = Archive?.DeepClone(),
+                    ["writer"] = Writer?.Pod,
+                    ["writerSilentMs"] = Writer?.SilentMs,
                 })]),
             };
         }
@@ -241,43 +241,28 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        subscription.Dispose();
-        await running;
+        work.Writer.Complete();
+        await using (pods)
+        await using (nodes)
+        await using (claims)
+        {
+            await running;
+        }
+
         Dispose();
     }
 
     private async Task RunAsync()
     {
-        await foreach (var change in subscription.Events.ReadAllAsync())
+        await foreach (var step in work.Reader.ReadAllAsync())
         {
-            if (change.Type == "DELETED")
+            try
             {
-                if (change.Resource == "pods")
-                {
-                    ReleaseVolume(change.Object.Namespace(), change.Object.Name());
-                }
-
-                continue;
+                step();
             }
-
-            lock (registry.Store.Lock)
+            catch (ApiException e) when (e.Code is 404 or 409)
             {
-                switch (change.Resource)
-                {
-                    case "pods" when registry.TryGet(BuiltInTypes.Pods, change.Object.Namespace(), change.Object.Name()) is { } pod:
-                        Pod(pod.Clone());
-                        break;
-                    case "nodes":
-                        foreach (var waiting in registry.List(BuiltInTypes.Pods).Where(p => p.Text("spec", "nodeName") is null && p.At("metadata", "deletionTimestamp") is null))
-                        {
-                            Pod(waiting.Clone());
-                        }
-
-                        break;
-                    case "persistentvolumeclaims" when registry.TryGet(BuiltInTypes.Claims, change.Object.Namespace(), change.Object.Name()) is { } claim:
-                        Claim(claim.Clone());
-                        break;
-                }
+                // The object has changed or gone meanwhile, and its watch will tell.
             }
         }
     }
@@ -286,34 +271,43 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     public void Lose(string node)
     {
         lostNodes[node] = true;
-        lock (registry.Store.Lock)
+        registry.ChangeStatus(BuiltInTypes.Nodes, "", node, status => status["conditions"] = Readiness("Unknown"));
+        foreach (var pod in registry.List(BuiltInTypes.Pods).Where(p => p.Text("spec", "nodeName") == node))
         {
-            var value = registry.Get(BuiltInTypes.Nodes, "", node).Clone();
-            value["status"]!["conditions"] = new JsonArray(new JsonObject { ["type"] = "Ready", ["status"] = "Unknown" });
-            registry.Store.Put("nodes", value);
-            foreach (var pod in registry.List(BuiltInTypes.Pods).Where(p => p.Text("spec", "nodeName") == node))
-            {
-                Silent[pod.Name()] = true;
-            }
+            Silent[pod.Name()] = true;
         }
     }
 
     private readonly ConcurrentDictionary<string, bool> lostNodes = new();
 
-    private void Pod(JsonObject pod)
+    private void PlaceWaitingPods()
     {
-        if (pod.At("metadata", "deletionTimestamp") is not null && lostNodes.ContainsKey(pod.Text("spec", "nodeName") ?? ""))
+        foreach (var pod in pods.All.Where(p => p.Text("spec", "nodeName") is null))
+        {
+            work.Writer.TryWrite(() => Pod(pod.Namespace(), pod.Name()));
+        }
+    }
+
+    private void Pod(string ns, string name)
+    {
+        if (pods.TryGet(ns, name) is not { } pod || lostNodes.ContainsKey(pod.Text("spec", "nodeName") ?? ""))
         {
             return;
         }
 
         if (pod.At("metadata", "deletionTimestamp") is not null)
         {
-            registry.Delete(BuiltInTypes.Pods, pod.Namespace(), pod.Name(), new DeleteOptions(0));
+            registry.Delete(BuiltInTypes.Pods, ns, name, new DeleteOptions(0, pod.Uid()));
             return;
         }
 
         if (pod.Text("status", "phase") != "Pending" || pod.Text("spec", "nodeName") is not null)
+        {
+            return;
+        }
+
+        // As the scheduler does, it waits for the claims that the pod names.
+        if (pod.Objects("spec", "volumes").Any(v => v.Text("persistentVolumeClaim", "claimName") is { } claim && claims.TryGet(ns, claim) is null))
         {
             return;
         }
@@ -327,35 +321,50 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
             };
             if (!pod.Objects("status", "conditions").Any(c => c.Text("reason") == "Unschedulable"))
             {
-                pod["status"]!["conditions"] = new JsonArray(unschedulable);
-                registry.Store.Put("pods", pod);
+                pods.Note(PatchStatus(BuiltInTypes.Pods, pod, new() { ["conditions"] = new JsonArray(unschedulable) }));
             }
 
             return;
         }
 
-        pod["spec"]!["nodeName"] = node;
+        registry.Post(BuiltInTypes.Pods, ns, name, "binding", new()
+        {
+            ["metadata"] = new JsonObject { ["name"] = name, ["uid"] = pod.Uid() }, ["target"] = new JsonObject { ["name"] = node },
+        });
         if (BrokenImages.ContainsKey(image))
         {
-            pod["status"]!["containerStatuses"] = new JsonArray(new JsonObject
+            pods.Note(PatchStatus(BuiltInTypes.Pods, pod, new()
             {
-                ["name"] = pod["spec"]!["containers"]![0]!["name"]!.DeepClone(),
-                ["image"] = image,
-                ["imageID"] = "",
-                ["ready"] = false,
-                ["restartCount"] = 0,
-                ["state"] = new JsonObject { ["waiting"] = new JsonObject { ["reason"] = "ErrImagePull", ["message"] = "not found" } },
-            });
-            registry.Store.Put("pods", pod);
+                ["containerStatuses"] = new JsonArray(new JsonObject
+                {
+                    ["name"] = pod["spec"]!["containers"]![0]!["name"]!.DeepClone(),
+                    ["image"] = image,
+                    ["imageID"] = "",
+                    ["ready"] = false,
+                    ["restartCount"] = 0,
+                    ["state"] = new JsonObject { ["waiting"] = new JsonObject { ["reason"] = "ErrImagePull", ["message"] = "not found" } },
+                }),
+            }));
             return;
         }
 
         epochs[pod.Name()] = Interlocked.Increment(ref lastEpoch);
-        pod["status"]!["phase"] = "Running";
-        pod["status"]!["podIP"] = NewAddress(pod);
-        pod["status"]!["conditions"] = new JsonArray(new JsonObject { ["type"] = "Ready", ["status"] = "True" });
-        registry.Store.Put("pods", pod);
+        pods.Note(PatchStatus(BuiltInTypes.Pods, pod, new() { ["phase"] = "Running", ["podIP"] = NewAddress(pod), ["conditions"] = Readiness("True") }));
         Started?.Invoke(pod.Name());
+    }
+
+    /// <summary>Of this very object: another one of its name is a conflict.</summary>
+    private JsonObject PatchStatus(ResourceType type, JsonObject of, JsonObject status)
+    {
+        var patch = new JsonObject { ["metadata"] = new JsonObject { ["uid"] = of.Uid() }, ["status"] = status };
+        try
+        {
+            return registry.Patch(type, of.Namespace(), of.Name(), Registry.MergePatch, patch, "status", new WriteOptions("kubelet"));
+        }
+        catch (ApiException e) when (e.Message.Contains("metadata.uid", StringComparison.Ordinal))
+        {
+            throw new ApiException(409, e.Message);
+        }
     }
 
     /// <summary>The node with the fewest pods that is not cordoned, is in the zone that the pod asks for and, for local volumes, has its volume.</summary>
@@ -365,8 +374,8 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
             .SelectMany(t => t.Objects("matchExpressions")).Where(e => e.Text("key") == "topology.kubernetes.io/zone").SelectMany(e => e.Strings("values")).ToList();
         var isStorage = pod.Text("metadata", "labels", Names.RoleLabel) == Names.Storage;
         var home = LocalVolumes && isStorage ? homes.GetValueOrDefault(pod.Name()) : null;
-        var load = registry.List(BuiltInTypes.Pods).ToLookup(p => p.Text("spec", "nodeName") ?? "");
-        var node = registry.List(BuiltInTypes.Nodes)
+        var load = pods.All.ToLookup(p => p.Text("spec", "nodeName") ?? "");
+        var node = nodes.All
             .Where(n => (pod.Object("spec", "nodeSelector") ?? []).All(s => n.Text("metadata", "labels", s.Key) == s.Value.Text()))
             .Where(n => n.Flag("spec", "unschedulable") is not true && !lostNodes.ContainsKey(n.Name()) && (home is null || n.Name() == home)
                 && (zones.Count == 0 || zones.Contains(n.Text("metadata", "labels", "topology.kubernetes.io/zone") ?? "")))
@@ -380,43 +389,16 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     }
 
     /// <summary>Takes a node out of service, or puts it back.</summary>
-    public void Cordon(string node, bool cordoned = true)
-    {
-        lock (registry.Store.Lock)
-        {
-            var value = registry.Get(BuiltInTypes.Nodes, "", node).Clone();
-            value.Child("spec")["unschedulable"] = cordoned;
-            registry.Store.Put("nodes", value);
-        }
-    }
+    public void Cordon(string node, bool cordoned = true) =>
+        nodes.Note(registry.Change(BuiltInTypes.Nodes, "", node, value => value.Child("spec")["unschedulable"] = cordoned));
 
     private void Claim(JsonObject claim)
     {
-        if (claim.At("metadata", "deletionTimestamp") is not null)
+        if (claim.Text("status", "phase") == "Pending" && claim.Text("spec", "storageClassName") == "standard")
         {
-            if (registry.TryGet(BuiltInTypes.Pods, claim.Namespace(), claim.Name()) is null)
-            {
-                Release(claim);
-            }
+            PatchStatus(BuiltInTypes.Claims, claim, new() { ["phase"] = "Bound" });
         }
-        else if (claim.Text("status", "phase") == "Pending" && claim.Text("spec", "storageClassName") == "standard")
-        {
-            claim["status"]!["phase"] = "Bound";
-            registry.Store.Put("persistentvolumeclaims", claim);
-        }
-    }
 
-    /// <summary>Volume protection: a claim goes only when the pod that uses it (it has the same name here) is gone.</summary>
-    private void ReleaseVolume(string ns, string pod)
-    {
-        lock (registry.Store.Lock)
-        {
-            if (registry.TryGet(BuiltInTypes.Claims, ns, pod) is { } claim && claim.At("metadata", "deletionTimestamp") is not null)
-            {
-                Release(claim.Clone());
-            }
-        }
+        PlaceWaitingPods();
     }
-
-    private void Release(JsonObject claim) => registry.Store.Remove("persistentvolumeclaims", claim);
 }

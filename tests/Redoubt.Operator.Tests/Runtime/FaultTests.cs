@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -12,6 +12,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Full]
     public async Task An_operator_killed_after_any_write_is_carried_on_by_the_next(bool answerLost)
     {
         var expected = await NamesAfterAsync(null);
@@ -47,12 +48,15 @@ public sealed class FaultTests
         for (var i = 0; i < 3; i++)
         {
             // While no watch is open something happens that none will ever tell.
-            harness.Server.Faults.FailNext(11, 503, (_, _) => true);
-            harness.Registry.Store.DropWatches();
-            harness.Node.Reconnect();
+            var lists = harness.Metrics.Relists.WithLabels("V1Pod").Value;
+            harness.Server.Faults.FailNext(int.MaxValue, 503);
+            harness.Server.Faults.DropWatches();
             var uid = harness.Registry.Get(BuiltInTypes.Pods, "default", "demo-storage-2").Uid();
             harness.Registry.Delete(BuiltInTypes.Pods, "default", "demo-storage-2", new DeleteOptions(0));
-            harness.Registry.Store.Compact();
+            harness.Create($"{{apiVersion: v1, kind: ConfigMap, metadata: {{name: a-later-write-{i}}}}}");
+            harness.Server.Faults.Compact();
+            harness.Server.Faults.FailNext(0);
+            await harness.UntilAsync(() => harness.Metrics.Relists.WithLabels("V1Pod").Value > lists, () => "pods are listed again");
             await harness.UntilAsync(
                 () => harness.Registry.TryGet(BuiltInTypes.Pods, "default", "demo-storage-2") is { } p && p.Uid() != uid, () => "the pod is made again");
             await harness.ReadyAsync();
@@ -63,13 +67,13 @@ public sealed class FaultTests
     public async Task A_write_that_the_server_refuses_for_good_shows_in_the_status()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        harness.Registry.Create(BuiltInTypes.ServiceAccounts, "default", Yaml.Documents("""
+        harness.Registry.Create(BuiltInTypes.ServiceAccounts, "default", Yaml.Documents($$"""
             apiVersion: v1
             kind: ServiceAccount
             metadata:
               name: demo
               labels: {app.kubernetes.io/managed-by: redoubt-operator, redoubt.dev/cluster: demo}
-              ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: other, uid: other, controller: true}]
+              ownerReferences: {{OtherOwner(harness).ToJsonString()}}
             """).Single(), new WriteOptions("somebody"));
         harness.Apply("{storage: {copies: 1}}");
         await harness.UntilAsync(
@@ -110,10 +114,8 @@ public sealed class FaultTests
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
-        var stranger = harness.Registry.Get(BuiltInTypes.DisruptionBudgets, "default", "demo-storage").Clone();
-        stranger["metadata"]!["ownerReferences"] = Yaml.Documents("{o: [{apiVersion: v1, kind: ConfigMap, name: other, uid: other, controller: true}]}").Single()["o"]!.DeepClone();
-        stranger["metadata"]!.AsObject().Remove("managedFields");
-        harness.Registry.Store.Put("poddisruptionbudgets.policy", stranger);
+        var owner = OtherOwner(harness);
+        harness.Registry.Change(BuiltInTypes.DisruptionBudgets, "default", "demo-storage", b => b["metadata"]!["ownerReferences"] = owner.DeepClone());
         await harness.UntilAsync(
             () => harness.Cluster()?.Status?.Conditions?.Any(c => c is { Type: "Degraded", Status: "True", Reason: "ApplyFailed" }) == true, () => "the refusal shows");
         harness.Node.Kill("demo-compute-1", 137);
@@ -124,24 +126,34 @@ public sealed class FaultTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Full]
     public async Task A_definition_older_than_the_operator_is_brought_up_to_date_or_told(bool mayChange)
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false, withDefinition: false);
         var definition = Yaml.Documents(await File.ReadAllTextAsync(Repository.PathOf("crds", "databaseclusters.redoubt.dev.yaml"))).Single();
         definition["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["status"]!["properties"]!.AsObject().Remove("segmentsReady");
         harness.Registry.Create(BuiltInTypes.CustomResourceDefinitions, "", definition, new WriteOptions("an older release"));
-        harness.Registry.UpdateWebhook = (type, _) =>
+        await harness.Plane.GrantOperatorAsync(value =>
         {
-            if (type == BuiltInTypes.CustomResourceDefinitions && !mayChange)
+            foreach (var rule in value.Objects("rules").Where(r => !mayChange && r.Strings("resources").Contains("customresourcedefinitions")))
             {
-                throw ApiException.Forbidden(type, "databaseclusters.redoubt.dev", "User \"operator\" cannot patch it");
+                rule["verbs"] = new JsonArray("get");
             }
-        };
+        });
+        foreach (var kind in mayChange ? [] : (string[])["databasesnapshots", "snapshotschedules"])
+        {
+            harness.Create(await File.ReadAllTextAsync(Repository.PathOf("crds", $"{kind}.redoubt.dev.yaml")));
+        }
+
+        await harness.UntilAsync(() => harness.Registry.FindKind("redoubt.dev/v1alpha1", "DatabaseCluster") is not null, () => "the kind is served");
         harness.StartOperator();
         harness.Apply("{storage: {copies: 1}}");
         if (!mayChange)
         {
             await harness.UntilAsync(() => harness.Events("DefinitionOld").Count > 0, () => "it is told");
+            await harness.StopOperatorAsync();
+            Assert.All(harness.Server.Complaints, c => Assert.Contains("cannot patch resource \"customresourcedefinitions\"", c, StringComparison.Ordinal));
+            harness.Server.Complaints.Clear();
             return;
         }
 
@@ -158,7 +170,8 @@ public sealed class FaultTests
         await harness.ReadyAsync();
         await harness.StopOperatorAsync();
         var before = harness.Cluster()!.Metadata.ResourceVersion;
-        using var changes = harness.Registry.Store.Subscribe("databaseclusters.redoubt.dev", null);
+        var changes = new ConcurrentQueue<JsonObject>();
+        await using var watch = new WatchedObjects(harness.Registry, harness.ClusterType, changes.Enqueue);
         harness.StartOperator();
 
         // A change that the new operator answers tells that it has looked.
@@ -166,16 +179,15 @@ public sealed class FaultTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.ObservedGeneration == 2, () => "the new operator has looked");
         await harness.ReadyAsync();
         Assert.NotEqual(before, harness.Cluster()!.Metadata.ResourceVersion);
-        var seen = 0;
-        while (changes.Events.TryRead(out var change))
+        await harness.UntilAsync(() => changes.Any(c => c.Integer("status", "observedGeneration") == 2), () => "the watch has come so far");
+        foreach (var change in changes)
         {
-            seen++;
-            var status = k8s.KubernetesJson.Deserialize<Redoubt.Control.Resources.DatabaseCluster>(change.Object).Status!;
+            var status = k8s.KubernetesJson.Deserialize<Redoubt.Control.Resources.DatabaseCluster>(change).Status!;
             Assert.Equal("3/3", status.SegmentsReady);
             Assert.Equal("Ready", status.Phase);
         }
 
-        Assert.True(seen >= 2, "the changes of the spec and of the status were seen");
+        Assert.True(changes.Count >= 2, "the changes of the spec and of the status were seen");
     }
 
     private static async Task<List<string>> NamesAfterAsync(CutAfter? cut)
@@ -192,11 +204,26 @@ public sealed class FaultTests
         }
 
         await harness.ReadyAsync();
+        ResourceType[] kinds =
+        [
+            BuiltInTypes.Pods, BuiltInTypes.Claims, BuiltInTypes.Services, BuiltInTypes.Secrets, BuiltInTypes.ConfigMaps, BuiltInTypes.ServiceAccounts,
+            BuiltInTypes.DisruptionBudgets, BuiltInTypes.NetworkPolicies,
+        ];
         return
         [
-            .. harness.Registry.Store.All()
-                .Where(o => o.Object.Text("metadata", "labels", Names.ManagedByLabel) == Names.ManagedBy)
-                .Select(o => $"{o.Resource} {o.Object.Name()}").Order(StringComparer.Ordinal),
+            .. kinds.SelectMany(kind => harness.Registry.List(kind, "default")
+                .Where(o => o.Text("metadata", "labels", Names.ManagedByLabel) == Names.ManagedBy)
+                .Select(o => $"{kind.Plural} {o.Name()}")).Order(StringComparer.Ordinal),
         ];
     }
+
+    /// <summary>Owner references to a controller that exists: the garbage collector deletes what has no owner.</summary>
+    private static JsonArray OtherOwner(OperatorHarness harness) =>
+    [
+        new JsonObject
+        {
+            ["apiVersion"] = "v1", ["kind"] = "ConfigMap", ["name"] = "other", ["controller"] = true,
+            ["uid"] = harness.Registry.Create("{apiVersion: v1, kind: ConfigMap, metadata: {name: other}}").Uid(),
+        },
+    ];
 }

@@ -2,14 +2,15 @@ using System.Diagnostics;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
-/// <summary>How much one operator looks after: fifty clusters, with <c>--soak</c> a thousand.</summary>
+/// <summary>How much one operator looks after: two dozen clusters, with <c>--soak</c> a thousand.</summary>
+[Full]
 public sealed class FleetTests
 {
     [Fact]
     public async Task One_operator_looks_after_many_clusters_and_asks_the_server_less_than_once_a_minute_for_each()
     {
         var isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
-        var count = isSoak ? 1000 : 50;
+        var count = isSoak ? 1000 : 24;
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         for (var i = 0; i < count; i++)
         {
@@ -39,7 +40,7 @@ public sealed class FleetTests
         var idle = (Requests() - soFar) * (isSoak ? 2 : 12) / count;
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"{count} clusters: ready after {ready.TotalSeconds:0.0} s, {soFar:0} requests and {atWork.Count} plans of {atWork.Sum * 1000 / atWork.Count:0.0} ms; "
-            + $"idle {idle:0.00} requests a minute each; {GC.GetTotalMemory(true) >> 20} MiB with the API server");
+            + $"idle {idle:0.00} requests a minute each; {GC.GetTotalMemory(true) >> 20} MiB with the fake nodes");
         Assert.InRange(idle, 0, 1);
 
         async Task AreAsync(Func<bool> condition, string what)

@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>A cluster is put back to an earlier moment of its own, once for each request. What the data are then is checked end to end.</summary>
+[Full]
 public sealed class InPlaceTests
 {
     /// <summary>Kills the operator after its n-th write since the request, with the answer lost or the write not sent, and starts another.</summary>
@@ -105,7 +105,7 @@ public sealed class InPlaceTests
         harness.Node.SegmentStates["trial-storage-0"] = "complete";
         await harness.UntilAsync(() => harness.Cluster("trial")!.Status!.Restore is { Copied: true } && harness.Pods(Names.Storage).Count == 4, () => "the trial has its pages, and the old copies end");
 
-        var type = harness.Registry.FindKind("redoubt.dev/v1alpha1", "DatabaseSnapshot")!;
+        var type = ResourceType.DatabaseSnapshots;
         harness.Registry.Delete(type, "default", "good", new DeleteOptions());
         harness.Apply("{storage: {copies: 3}, restoreTo: {id: new, snapshot: good}, postgres: {parameters: {work_mem: 9MB}}}");
         await harness.ReadyAsync();
@@ -154,14 +154,14 @@ public sealed class InPlaceTests
         [.. harness.Registry.List(BuiltInTypes.Claims, "default").Where(c => c.Text("metadata", "labels", Names.ClusterLabel) == "demo")];
 
     private static IReadOnlyList<JsonObject> Snapshots(OperatorHarness harness) =>
-        [.. harness.Registry.List(harness.Registry.FindKind("redoubt.dev/v1alpha1", "DatabaseSnapshot")!, "default")];
+        [.. harness.Registry.List(ResourceType.DatabaseSnapshots, "default")];
 
     private static bool IsDone(OperatorHarness harness, int n) => harness.Cluster()?.Status is { Phase: "Ready" } status && status.RestoredTo == $"request-{n}" && status.Restore?.Copied == true;
 
     /// <summary>Stands in for storage, which keeps a moment as soon as somebody asks for it.</summary>
     internal static async Task KeepSnapshotsAsync(OperatorHarness harness, CancellationToken stop)
     {
-        var type = harness.Registry.FindKind("redoubt.dev/v1alpha1", "DatabaseSnapshot")!;
+        var type = ResourceType.DatabaseSnapshots;
 
         // The operator asks storage too, in vain, and says so in the status: what is written again later is still of the same volume.
         var volumes = new Dictionary<string, string>();
@@ -173,7 +173,7 @@ public sealed class InPlaceTests
                 Keep(snapshot);
             }
 
-            await Task.Delay(20, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(100, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         void Keep(JsonObject snapshot)

@@ -1,12 +1,11 @@
 using System.Text;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Tests.Chart;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>What people see with the real kubectl while a cluster is made, breaks, heals and goes.</summary>
+[Full]
 public sealed class KubectlTests
 {
     [Fact]

@@ -1,12 +1,10 @@
 using k8s;
 using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Operator.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
-/// <summary>Leader election over the test API server.</summary>
+/// <summary>Leader election, with the rights that the chart gives for its Lease.</summary>
 public sealed class LeaderGuardTests
 {
     [Fact]
@@ -32,10 +30,10 @@ public sealed class LeaderGuardTests
         await secondStop.CancelAsync();
         await second.WaitAsync(TimeSpan.FromSeconds(20));
 
-        string? Holder() => harness.Registry.TryGet(BuiltInTypes.Leases, "default", OperatorHarness.Options.LeaseName).Text("spec", "holderIdentity");
+        string? Holder() => harness.Registry.TryGet(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName).Text("spec", "holderIdentity");
 
         LeaderGuard Guard(string identity) => new(
-            client, OperatorHarness.Options with { LeaderElection = true, Namespace = "default", Identity = identity },
+            client, OperatorHarness.Options with { LeaderElection = true, LeaseName = ControlPlane.OperatorName, Identity = identity },
             new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry()), NullLogger.Instance);
 
         static Func<CancellationToken, Task> Work(TaskCompletionSource leads) => async cancel =>
@@ -61,7 +59,7 @@ public sealed class LeaderGuardTests
         var leads = new SemaphoreSlim(0);
         var cancelled = new SemaphoreSlim(0);
         var guard = new LeaderGuard(
-            client, OperatorHarness.Options with { LeaderElection = true, Namespace = "default", Identity = "first" },
+            client, OperatorHarness.Options with { LeaderElection = true, LeaseName = ControlPlane.OperatorName, Identity = "first" },
             new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry()), NullLogger.Instance);
         var run = guard.RunAsync(
             async cancel =>
@@ -74,9 +72,7 @@ public sealed class LeaderGuardTests
             },
             stop.Token);
         Assert.True(await leads.WaitAsync(TimeSpan.FromSeconds(20)));
-        var lease = harness.Registry.Get(BuiltInTypes.Leases, "default", OperatorHarness.Options.LeaseName).Clone();
-        lease["spec"]!["holderIdentity"] = "usurper";
-        harness.Registry.Store.Put("leases.coordination.k8s.io", lease);
+        harness.Registry.Change(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName, l => l["spec"]!["holderIdentity"] = "usurper");
         Assert.True(await cancelled.WaitAsync(TimeSpan.FromSeconds(25)));
 
         // Nobody renews it, so it runs out.

@@ -1,17 +1,16 @@
 using System.Collections.Concurrent;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
-/// <summary>A hundred clusters whose pods are all refused, over half an hour of the operator's time: what the API server has of it.</summary>
+/// <summary>Ten clusters (with <c>--soak</c> a hundred) whose pods are all refused, over half an hour of the operator's time: what the API server has of it.</summary>
+[Full]
 public sealed class ManyRefusedTests
 {
-    private const int Clusters = 100;
+    private static readonly int Clusters = Tier.IsSoak ? 100 : 10;
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task A_hundred_clusters_that_are_refused_make_less_than_two_writes_a_minute_each_and_one_event()
+    public async Task Many_clusters_that_are_refused_make_less_than_two_writes_a_minute_each_and_one_event()
     {
         var time = new ManualTime();
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
@@ -41,7 +40,7 @@ public sealed class ManyRefusedTests
         // It does go on trying, or the quota could be raised and nothing would come of it.
         Assert.True(writes[("POST", "pods")] >= Minutes / 3 * Clusters, $"{all} writes: {string.Join(", ", writes)}");
         Assert.Empty(harness.Registry.List(BuiltInTypes.Pods, "default"));
-        var events = harness.Registry.List(BuiltInTypes.Events, "default");
+        var events = harness.Events();
         Assert.Equal(Clusters, events.Count(e => e.Text("reason") == "QuotaExceeded"));
         Assert.Equal(Clusters, events.Count);
 

@@ -1,4 +1,4 @@
-using System.Text;
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using k8s;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -6,12 +6,13 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Reconcile;
 using Redoubt.Operator.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
-/// <summary>The operator over real HTTP against the test API server, with a <see cref="FakeNode"/> under it.</summary>
+/// <summary>
+/// The operator with the chart's ServiceAccount on a real API server, through an <see cref="ApiProxy"/> and with a <see cref="FakeNode"/>
+/// under it. A test fails when the operator lacked a right or sent an unknown field.
+/// </summary>
 internal sealed class OperatorHarness : IAsyncDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
@@ -19,52 +20,46 @@ internal sealed class OperatorHarness : IAsyncDisposable
     private Task running = Task.CompletedTask;
     private ClusterController? controller;
 
-    private OperatorHarness(ApiServer server)
+    private OperatorHarness(ControlPlane plane)
     {
-        Server = server;
-        Node = new FakeNode(server.Registry);
+        Plane = plane;
+        Server = new ApiProxy(plane);
+        Webhook = new Webhook(plane.Registry);
+        Node = new FakeNode(plane.Registry);
     }
 
-    public ApiServer Server { get; }
+    public ControlPlane Plane { get; }
+    public ApiProxy Server { get; }
+    public Webhook Webhook { get; }
     public FakeNode Node { get; }
-    public Registry Registry => Server.Registry;
+    public Registry Registry => Plane.Registry;
     public OperatorMetrics Metrics { get; private set; } = new(Prometheus.Metrics.NewCustomRegistry());
 
+    /// <param name="withOperator">Whether an operator runs from the start.</param>
+    /// <param name="nodes">How many: w1, w2 and so on, in the zones a, b and c in turn.</param>
+    /// <param name="withDefinition">False: a server without CRDs, roles of the chart and controllers.</param>
     public static async Task<OperatorHarness> StartAsync(bool withOperator = true, int nodes = 3, bool withDefinition = true)
     {
-        var server = await ApiServer.StartAsync();
-        var harness = new OperatorHarness(server);
-        if (withDefinition)
+        var plane = await ControlPlanePool.RentAsync(withDefinition);
+        OperatorHarness harness;
+        try
         {
-            foreach (var file in Directory.GetFiles(Repository.PathOf("crds")))
+            for (var i = 0; i < nodes; i++)
             {
-                harness.Registry.Create(BuiltInTypes.CustomResourceDefinitions, "", Yaml.Documents(await File.ReadAllTextAsync(file)).Single(), new WriteOptions("test"));
+                plane.Registry.Create(BuiltInTypes.Nodes, "", Yaml.Documents($$"""
+                    metadata: {name: w{{i + 1}}, labels: {topology.kubernetes.io/zone: {{"abc"[i % 3]}} } }
+                    status: {allocatable: {cpu: '8', memory: 32Gi, pods: '110'}, conditions: [{type: Ready, status: 'True'}]}
+                    """).Single(), new WriteOptions("test"));
             }
-        }
 
-        for (var i = 0; i < nodes; i++)
+            harness = new OperatorHarness(plane);
+        }
+        catch
         {
-            harness.Registry.Create(BuiltInTypes.Nodes, "", Yaml.Documents($$"""
-                apiVersion: v1
-                kind: Node
-                metadata: {name: w{{i + 1}}, labels: {topology.kubernetes.io/zone: {{"abc"[i % 3]}} } }
-                """).Single(), new WriteOptions("test"));
-            var node = harness.Registry.Get(BuiltInTypes.Nodes, "", $"w{i + 1}").Clone();
-            node["status"] = new JsonObject
-            {
-                ["allocatable"] = new JsonObject { ["cpu"] = "8", ["memory"] = "32Gi", ["pods"] = "110" },
-                ["conditions"] = new JsonArray(new JsonObject { ["type"] = "Ready", ["status"] = "True" }),
-            };
-            harness.Registry.Store.Put("nodes", node);
+            await ControlPlanePool.ReturnAsync(plane);
+            throw;
         }
 
-        harness.Registry.Create(BuiltInTypes.StorageClasses, "", Yaml.Documents("""
-            apiVersion: storage.k8s.io/v1
-            kind: StorageClass
-            metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
-            provisioner: test
-            allowVolumeExpansion: true
-            """).Single(), new WriteOptions("test"));
         if (withOperator)
         {
             harness.StartOperator();
@@ -81,7 +76,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
     public void StartOperator(OperatorOptions options, params DelegatingHandler[] handlers)
     {
         Metrics = new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry());
-        var client = Client([.. handlers, new RefusalLog(Refusals)]);
+        var client = Client(handlers);
         controller = new ClusterController(
             options, new KubeApi(client, Metrics), Metrics, Time, NullLoggerFactory.Instance, Node);
         running = Task.WhenAll(running, RunAsync(controller, client, stop.Token));
@@ -93,25 +88,20 @@ internal sealed class OperatorHarness : IAsyncDisposable
     /// <summary>Writes that the operator has asked for.</summary>
     public double Writes => Metrics.ApiRequests.GetAllLabelValues().Where(l => l[0] is not ("watch" or "list" or "get")).Sum(l => Metrics.ApiRequests.WithLabels(l).Value);
 
-    public IReadOnlyList<JsonObject> Events(string reason, string ns = "default") => [.. Registry.List(BuiltInTypes.Events, ns).Where(e => e.Text("reason") == reason)];
+    /// <summary>The operator's events with a reason; null: with any. Kubernetes' controllers write events too.</summary>
+    public IReadOnlyList<JsonObject> Events(string? reason = null, string ns = "default") =>
+        [.. Registry.List(BuiltInTypes.Events, ns).Where(e => e.Text("source", "component") == KubeApi.FieldManager && (reason is null || e.Text("reason") == reason))];
 
     public k8s.Models.V1Condition? Condition(string type, string name = "demo") => Cluster(name)?.Status?.Conditions?.FirstOrDefault(c => c.Type == type);
 
     /// <summary>Makes an object from YAML.</summary>
-    public void Create(string yaml)
-    {
-        var value = Yaml.Documents(yaml).Single();
-        Registry.Create(Registry.FindKind(value.Text("apiVersion"), value.Text("kind"))!, value.Namespace(), value, new WriteOptions("test"));
-    }
+    public void Create(string yaml) => Registry.Create(yaml);
 
     /// <summary>The operator's clock.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
-    /// <summary>The operator's bearer token; the administrator's when null.</summary>
+    /// <summary>The bearer token of <see cref="Client"/>; when null, that of the chart's ServiceAccount, or the administrator's on a server without it.</summary>
     public string? Token { get; set; }
-
-    /// <summary>What the server forbade.</summary>
-    public System.Collections.Concurrent.ConcurrentQueue<string> Refusals { get; } = new();
 
     public static OperatorOptions Options { get; } = new()
     {
@@ -120,22 +110,20 @@ internal sealed class OperatorHarness : IAsyncDisposable
         LeaderElection = false,
     };
 
-    public Kubernetes Client(params DelegatingHandler[] handlers)
-    {
-        using var yaml = new MemoryStream(Encoding.UTF8.GetBytes(Server.Kubeconfig(Token)));
-        return new Kubernetes(KubernetesClientConfiguration.BuildConfigFromConfigFile(yaml), handlers);
-    }
+    public Kubernetes Client(params DelegatingHandler[] handlers) =>
+        new(new KubernetesClientConfiguration { Host = $"{Server.Address}", AccessToken = Token ?? Plane.OperatorToken ?? Plane.Server.AdminToken }, handlers);
 
     public async Task StopOperatorAsync()
     {
         await stop.CancelAsync();
         await running;
+        await Server.DrainAsync();
         running = Task.CompletedTask;
         stop.Dispose();
         stop = new CancellationTokenSource();
     }
 
-    public Redoubt.TestCluster.Api.ResourceType ClusterType => Registry.FindKind("redoubt.dev/v1alpha1", "DatabaseCluster")!;
+    public ResourceType ClusterType => ResourceType.DatabaseClusters;
 
     public void Apply(string spec, string name = "demo", string ns = "default") => Registry.Apply(
         ClusterType, ns, name, Yaml.Documents($$"""
@@ -157,28 +145,12 @@ internal sealed class OperatorHarness : IAsyncDisposable
         () => Cluster(name) is { Status: { Phase: "Ready", Epoch: > 0 } s } c && s.ObservedGeneration == c.Metadata.Generation && Is(c, ConditionTypes.Ready) && !Is(c, ConditionTypes.Progressing),
         () => $"cluster is ready, now: {(Cluster(name)?.Status is { } now ? KubernetesJson.Serialize(now) : "no status")}");
 
-    /// <summary>Waits until something is so; looks after every change in the store.</summary>
+    /// <summary>Waits until something is so. It polls, so a state that passes may go unseen.</summary>
     public async Task UntilAsync(Func<bool> condition, Func<string> what)
     {
-        using var changes = Registry.Store.Subscribe(null, null);
-        using var limit = new CancellationTokenSource(Deadline);
-        while (!condition())
+        for (var clock = Stopwatch.StartNew(); !condition(); await Task.Delay(Math.Clamp((int)clock.ElapsedMilliseconds / 5, 20, 200)))
         {
-            try
-            {
-                using var look = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
-                look.CancelAfter(TimeSpan.FromMilliseconds(200));
-                await changes.Events.WaitToReadAsync(look.Token);
-                while (changes.Events.TryRead(out _))
-                {
-                    // Only that something changed counts.
-                }
-            }
-            catch (OperationCanceledException) when (!limit.IsCancellationRequested)
-            {
-                // Look again: it may be about something outside the store.
-            }
-            catch (OperationCanceledException)
+            if (clock.Elapsed > Deadline)
             {
                 Assert.Fail($"Not within {Deadline}: {what()}");
             }
@@ -187,10 +159,22 @@ internal sealed class OperatorHarness : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await StopOperatorAsync();
-        await Node.DisposeAsync();
-        await Server.DisposeAsync();
-        stop.Dispose();
+        try
+        {
+            await using (Webhook)
+            await using (Node)
+            await using (Server)
+            {
+                await StopOperatorAsync();
+            }
+        }
+        finally
+        {
+            stop.Dispose();
+            await ControlPlanePool.ReturnAsync(Plane);
+        }
+
+        Assert.True(Server.Complaints.IsEmpty, $"The API server said to the operator: {string.Join('\n', Server.Complaints.Distinct())}");
     }
 
     private static async Task RunAsync(ClusterController controller, Kubernetes client, CancellationToken cancel)
@@ -198,20 +182,6 @@ internal sealed class OperatorHarness : IAsyncDisposable
         using (client)
         {
             await controller.RunAsync(cancel);
-        }
-    }
-
-    private sealed class RefusalLog(System.Collections.Concurrent.ConcurrentQueue<string> refusals) : DelegatingHandler
-    {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            var response = await base.SendAsync(request, cancellationToken);
-            if (response.StatusCode == System.Net.HttpStatusCode.Forbidden)
-            {
-                refusals.Enqueue($"{request.Method} {request.RequestUri}");
-            }
-
-            return response;
         }
     }
 }

@@ -2,12 +2,10 @@ using System.Collections.Concurrent;
 using System.Text;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
-/// <summary>The operator's behaviour, over HTTP, against an API server that is as strict as a real one.</summary>
+/// <summary>The operator's behaviour, on a real API server.</summary>
 public sealed class OperatorTests
 {
     [Fact]
@@ -243,9 +241,7 @@ public sealed class OperatorTests
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
-        var service = harness.Registry.Get(BuiltInTypes.Services, "default", "demo-rw").Clone();
-        service["spec"]!["selector"] = new System.Text.Json.Nodes.JsonObject { ["app"] = "other" };
-        harness.Registry.Update(BuiltInTypes.Services, "default", "demo-rw", service, "", new WriteOptions("somebody"));
+        harness.Registry.Change(BuiltInTypes.Services, "default", "demo-rw", s => s["spec"]!["selector"] = new System.Text.Json.Nodes.JsonObject { ["app"] = "other" });
         await harness.UntilAsync(
             () => harness.Registry.Get(BuiltInTypes.Services, "default", "demo-rw").Text("spec", "selector", Names.PodLabel) == "demo-compute-1", () => "the selector is put back");
         harness.Registry.Delete(BuiltInTypes.ConfigMaps, "default", "demo-postgres", new DeleteOptions());

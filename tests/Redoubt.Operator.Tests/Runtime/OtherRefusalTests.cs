@@ -1,11 +1,11 @@
+using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Quotas, limits, policies and typos of other kinds than those that were met first.</summary>
+[Full]
 public sealed class OtherRefusalTests
 {
     private const string Changed = "{storage: {copies: 1}, postgres: {parameters: {work_mem: 5MB}}}";
@@ -20,8 +20,8 @@ public sealed class OtherRefusalTests
         { Quota("requests.storage: 1Gi"), "Waiting: quota", "requests.storage=10" },
         { Quota("count/pods: '0'"), "Waiting: quota", "raise the quota" },
         { Quota("requests.memory: 1Gi"), "Waiting: quota", "must specify requests.memory" },
-        { Range("type: Container, max: {memory: 1Gi}"), "Waiting: limits", "No limit is specified" },
-        { Range("type: Container, min: {cpu: 100m}"), "Waiting: limits", "LimitRange" },
+        { Range("type: Pod, max: {memory: 1Gi}"), "Waiting: limits", "No limit is specified" },
+        { Range("type: Pod, min: {cpu: 100m}"), "Waiting: limits", "LimitRange" },
         { Range("type: PersistentVolumeClaim, max: {storage: 1Gi}"), "Waiting: limits", "maximum storage usage per PersistentVolumeClaim is 1Gi" },
     };
 
@@ -78,28 +78,60 @@ public sealed class OtherRefusalTests
     }
 
     [Theory]
-    [InlineData("pods \"demo-compute-1\" is forbidden: violates PodSecurity \"restricted:latest\": seccompProfile", 403, "pod security")]
-    [InlineData("pods \"demo-compute-1\" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no", 422, "webhook")]
-    [InlineData("Internal error occurred: failed calling webhook \"w.example.com\": failed to call webhook: Post \"https://w.x.svc/v\": context deadline exceeded", 500, "webhook")]
-    [InlineData("admission webhook \"w.example.com\" denied the request without explanation", 400, "webhook")]
-    [InlineData("the server is currently unable to handle the request", 503, "API server")]
-    public async Task A_policy_that_refuses_has_a_word_and_its_sentence(string words, int code, string word)
+    [InlineData("violates PodSecurity \"restricted:latest\"", "pod security")]
+    [InlineData("ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no", "webhook")]
+    [InlineData("Internal error occurred: failed calling webhook \"policy.example.com\"", "webhook")]
+    [InlineData("admission webhook \"policy.example.com\" denied the request without explanation", "webhook")]
+    [InlineData("injected fault", "API server")]
+    public async Task A_policy_that_refuses_has_a_word_and_its_sentence(string words, string word)
     {
         await using var harness = await OperatorHarness.StartAsync();
-        harness.Registry.Webhook = (type, value) =>
-        {
-            if (type == BuiltInTypes.Pods && value.Name().Contains("compute", StringComparison.Ordinal))
-            {
-                throw ApiException.Of(code, words);
-            }
-        };
-        harness.Apply("{storage: {copies: 1}}");
+        var (spec, lift) = await RefuseAsync(harness, words.Split(' ')[0]);
+        harness.Apply(spec);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == $"Waiting: {word}", () => $"it shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Contains(words, harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
         Assert.Null(harness.Cluster()!.Status!.ComputeGeneration);
-        harness.Registry.Webhook = null;
+        lift();
         harness.Apply(Changed);
         await harness.ReadyAsync();
+    }
+
+    /// <summary>Has the compute pod refused, by the means whose message begins with a word.</summary>
+    /// <returns>The spec that is refused, and what ends the refusal.</returns>
+    private static async Task<(string Spec, Action Lift)> RefuseAsync(OperatorHarness harness, string means)
+    {
+        const string Plain = "{storage: {copies: 1}}";
+        const string Probe = "{apiVersion: v1, kind: Pod, metadata: {name: compute}, spec: {containers: [{name: a, image: a}]}}";
+        static bool IsCompute(JsonObject value) => value.Text("kind") == "Pod" && value.Name().Contains("compute", StringComparison.Ordinal);
+        switch (means)
+        {
+            case "violates":
+                await PodSecurity.EnforceAsync(harness, "restricted");
+                return ("{storage: {copies: 1}, compute: {podTemplate: {containers: [{name: a, image: a, securityContext: {runAsUser: 0}}]}}}", () => { });
+            case "ValidatingAdmissionPolicy":
+                harness.Create("""
+                    apiVersion: admissionregistration.k8s.io/v1
+                    kind: ValidatingAdmissionPolicy
+                    metadata: {name: p}
+                    spec:
+                      matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}
+                      validations: [{expression: "!object.metadata.name.contains('compute')", message: 'no'}]
+                    """);
+                var binding = harness.Registry.Create(
+                    "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: b}, spec: {policyName: p, validationActions: [Deny]}}");
+                await harness.UntilAsync(() => harness.Registry.RefusalOf(Probe) is not null, () => "the policy is enforced");
+                return (Plain, () => harness.Registry.Delete(harness.Registry.FindKind(binding.Text("apiVersion"), binding.Text("kind"))!, "", "b", new DeleteOptions()));
+            case "Internal":
+                harness.Webhook.Fail((_, value) => IsCompute(value));
+                return (Plain, harness.Webhook.AllowAll);
+            case "admission":
+                harness.Webhook.Refuse((_, value) => IsCompute(value) ? "" : null);
+                return (Plain, harness.Webhook.AllowAll);
+            default:
+                var pods = 0; // the first is the storage pod
+                harness.Server.Faults.FailNext(int.MaxValue, 503, (method, path) => method == "POST" && path.EndsWith("/pods", StringComparison.Ordinal) && ++pods > 1);
+                return (Plain, () => harness.Server.Faults.FailNext(0));
+        }
     }
 
     [Fact]
@@ -108,19 +140,13 @@ public sealed class OtherRefusalTests
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}}");
         await harness.ReadyAsync();
-        harness.Registry.UpdateWebhook = (type, value) =>
-        {
-            if (type != harness.ClusterType && type != BuiltInTypes.Nodes)
-            {
-                throw ApiException.WebhookFailed("everything.example.com", "context deadline exceeded");
-            }
-        };
+        harness.Webhook.Fail((operation, value) => operation == "UPDATE" && value.Text("kind") != "DatabaseCluster");
         harness.Apply("{storage: {copies: 3}, postgres: {parameters: {work_mem: 9MB}}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Degraded: webhook", () => $"it shows: {harness.Cluster()?.Status?.Phase}");
         Assert.True(OperatorHarness.Is(harness.Cluster(), ConditionTypes.Ready));
         harness.Node.Kill("demo-compute-1", 1);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "a dead compute is replaced all the same");
-        harness.Registry.UpdateWebhook = null;
+        harness.Webhook.AllowAll();
         await harness.ReadyAsync();
     }
 
@@ -159,7 +185,7 @@ public sealed class OtherRefusalTests
     [InlineData("compute: {resources: {requests: {example.com/gpu: 1}}}", "Limit must be set")]
     [InlineData("scheduling: {tolerations: [{key: a, operator: Exists, value: b}]}", "value must be empty")]
     [InlineData("scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: []}}}", "at least one node selector term")]
-    [InlineData("scheduling: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: 'a b', whenUnsatisfiable: ScheduleAnyway}]}", "topologyKey")]
+    [InlineData("scheduling: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: a, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {a: 'b c'}}}]}", "labelSelector")]
     [InlineData("compute: {podTemplate: {volumeMounts: [{name: missing, mountPath: /x}]}}", "Not found: \"missing\"")]
     [InlineData("compute: {podTemplate: {volumes: [{name: cache, emptyDir: {}}]}}", "Duplicate value: \"cache\"")]
     [InlineData("compute: {podTemplate: {initContainers: [{name: a, image: a, readinessProbe: {httpGet: {port: 1}}}]}}", "without restartPolicy=Always")]

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -18,7 +16,7 @@ public sealed class OutageTests
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         var kubeconfig = Path.GetTempFileName();
-        await File.WriteAllTextAsync(kubeconfig, harness.Server.Kubeconfig());
+        await File.WriteAllTextAsync(kubeconfig, harness.Server.Kubeconfig(harness.Plane.OperatorToken));
         var ports = new[] { FreePort(), FreePort() };
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(2) };
         using var first = Start(kubeconfig, ports[0], "first");
@@ -28,8 +26,7 @@ public sealed class OutageTests
             await harness.UntilAsync(() => Leaders() == 1, () => "one leads");
             harness.Server.Faults.Outage = outage;
             harness.Server.Faults.Latency = outage is null ? TimeSpan.FromSeconds(6) : TimeSpan.Zero; // there, but slow
-            harness.Registry.Store.DropWatches();
-            harness.Node.Reconnect();
+            harness.Server.Faults.DropWatches();
             await harness.UntilAsync(() => Leaders() == 0, () => "none leads");
             await Task.Delay(TimeSpan.FromSeconds(8)); // the outage
             harness.Apply("{storage: {copies: 1}}");
@@ -82,7 +79,8 @@ public sealed class OutageTests
                 ["REDOUBT_COMPUTE_IMAGE_PG17"] = "redoubt-compute:1-pg17",
                 ["REDOUBT_COMPUTE_IMAGE_PG18"] = "redoubt-compute:1-pg18",
                 ["REDOUBT_HTTP_LISTEN"] = $"127.0.0.1:{port}",
-                ["POD_NAMESPACE"] = "default",
+                ["POD_NAMESPACE"] = ControlPlane.OperatorNamespace,
+                ["REDOUBT_LEASE_NAME"] = ControlPlane.OperatorName,
                 ["POD_NAME"] = name,
             },
         })!;

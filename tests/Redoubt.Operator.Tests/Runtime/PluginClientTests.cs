@@ -6,7 +6,7 @@ using Redoubt.Operator.Tests.Chart;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>
-/// <c>kubectl redoubt psql</c> and <c>bench</c> against a real PostgreSQL with TLS. The test API server forwards no ports, so a wrapper
+/// <c>kubectl redoubt psql</c> and <c>bench</c> against a real PostgreSQL with TLS. No kubelet forwards ports here, so a wrapper
 /// of kubectl answers <c>port-forward</c> with the server's port.
 /// </summary>
 [Full]

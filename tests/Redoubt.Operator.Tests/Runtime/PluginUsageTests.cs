@@ -48,6 +48,7 @@ public sealed class PluginUsageTests
     }
 
     [Fact]
+    [Full]
     public async Task A_server_that_refuses_or_is_gone_gets_one_sentence()
     {
         using var plugin = await PluginRunner.OfAsync(null);
@@ -92,7 +93,7 @@ public sealed class PluginUsageTests
     [InlineData("psql |", "demo")]
     [InlineData("psql -n default |", "demo")]
     [InlineData("psql -n kube-public |", "")]
-    [InlineData("psql -n |", "default kube-node-lease kube-public kube-system")]
+    [InlineData("psql -n |", "default kube-node-lease kube-public kube-system redoubt-system")]
     [InlineData("psql --context |", "test")]
     [InlineData("psql --context unknown |", "")]
     [InlineData("psql demo |", "")]

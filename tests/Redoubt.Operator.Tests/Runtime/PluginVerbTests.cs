@@ -1,8 +1,7 @@
 using k8s.Models;
+using Microsoft.AspNetCore.Http;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Tests.Chart;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -38,14 +37,13 @@ public sealed class PluginVerbTests
         Assert.Matches(@"demo-compute-2 +primary +w\d", page);
         Assert.Contains("ReplicaPromoted", page);
 
-        harness.Create("{apiVersion: v1, kind: Namespace, metadata: {name: redoubt-system}}");
         harness.Create("""
             apiVersion: v1
             kind: Pod
             metadata: {name: leads, namespace: redoubt-system, labels: {app.kubernetes.io/name: redoubt-operator}}
-            spec: {containers: [{name: operator, image: redoubt}]}
+            spec: {nodeName: w1, containers: [{name: operator, image: redoubt}]}
             """);
-        harness.Server.Logs = (ns, pod, _, _) => $"log of {ns}/{pod}\n";
+        await using var kubelet = ServeLogs(harness);
         Assert.Contains("log of default/demo-storage-0", await plugin.RunAsync(0, "logs", "--storage"));
         await plugin.RunAsync(0, "report", "demo", "report.tar.gz");
         await Tools.RunAsync("tar", plugin.Folder, null, "-xzf", "report.tar.gz");
@@ -158,6 +156,24 @@ public sealed class PluginVerbTests
             """);
         Assert.StartsWith("demo is not promoted. Why.", await plugin.ErrorAsync(1, "promote", "demo"));
         Assert.Null(harness.Cluster()!.Spec.Promote);
+    }
+
+    /// <summary>The API server asks the kubelet of a pod's node for /containerLogs/NAMESPACE/POD/CONTAINER.</summary>
+    private static LoopbackServer ServeLogs(OperatorHarness harness)
+    {
+        var kubelet = new LoopbackServer(
+            context => context.Response.WriteAsync($"log of {string.Join('/', context.Request.Path.Value!.Split('/')[2..4])}\n"));
+        var status = Yaml.Documents($$"""
+            status:
+              addresses: [{type: InternalIP, address: 127.0.0.1}]
+              daemonEndpoints: {kubeletEndpoint: {Port: {{kubelet.Https.Port}} } }
+            """).Single();
+        foreach (var node in harness.Registry.List(BuiltInTypes.Nodes))
+        {
+            harness.Registry.Patch(BuiltInTypes.Nodes, "", node.Name(), Registry.MergePatch, status, "status", new WriteOptions("kubelet"));
+        }
+
+        return kubelet;
     }
 
     private static string Ready => "{type: Ready, status: 'True', reason: Test, message: '', lastTransitionTime: '2020-03-01T13:00:00Z'}";

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -30,9 +29,9 @@ public sealed class ProcessTests
         var kubeconfig = Path.GetTempFileName();
         try
         {
-            await File.WriteAllTextAsync(kubeconfig, harness.Server.Kubeconfig());
+            await File.WriteAllTextAsync(kubeconfig, harness.Server.Kubeconfig(harness.Plane.OperatorToken));
             var port = FreePort();
-            using var process = Start(kubeconfig, port, ("POD_NAMESPACE", "default"), ("POD_NAME", "tested"));
+            using var process = Start(kubeconfig, port, ("POD_NAMESPACE", ControlPlane.OperatorNamespace), ("REDOUBT_LEASE_NAME", ControlPlane.OperatorName), ("POD_NAME", "tested"));
             _ = process.StandardError.ReadToEndAsync();
             try
             {
@@ -52,7 +51,7 @@ public sealed class ProcessTests
                 using var kill = Process.Start("kill", ["-TERM", process.Id.ToString()]);
                 await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
                 Assert.Equal(0, process.ExitCode);
-                Assert.Equal("", Redoubt.TestCluster.Json.Text(harness.Registry.Get(BuiltInTypes.Leases, "default", "redoubt-operator"), "spec", "holderIdentity") ?? "");
+                Assert.Equal("", harness.Registry.Get(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName).Text("spec", "holderIdentity") ?? "");
             }
             finally
             {

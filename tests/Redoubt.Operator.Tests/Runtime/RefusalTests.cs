@@ -1,9 +1,8 @@
+using System.Text.Json.Nodes;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Reconcile;
 using Redoubt.Operator.Runtime;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
@@ -52,17 +51,20 @@ public sealed class RefusalTests
     public async Task A_webhook_that_refuses_or_fails_is_told_and_waited_for(bool fails)
     {
         await using var harness = await OperatorHarness.StartAsync();
-        harness.Registry.Webhook = (type, value) =>
+        static bool IsCompute(JsonObject value) => value.Text("kind") == "Pod" && value.Name().Contains("compute", StringComparison.Ordinal);
+        if (fails)
         {
-            if (type == BuiltInTypes.Pods && value.Name().Contains("compute", StringComparison.Ordinal))
-            {
-                throw fails ? ApiException.WebhookFailed("policy.example.com") : ApiException.Denied("policy.example.com", "no");
-            }
-        };
+            harness.Webhook.Fail((_, value) => IsCompute(value));
+        }
+        else
+        {
+            harness.Webhook.Refuse((_, value) => IsCompute(value) ? "no" : null);
+        }
+
         harness.Apply("{storage: {copies: 3}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Waiting: webhook", () => $"the webhook shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Null(harness.Cluster()!.Status!.ComputeGeneration);
-        harness.Registry.Webhook = null;
+        harness.Webhook.AllowAll();
         await harness.ReadyAsync();
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);
     }

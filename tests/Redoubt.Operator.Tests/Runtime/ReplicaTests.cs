@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Planning;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
 
 namespace Redoubt.Operator.Tests.Runtime;
 

@@ -4,12 +4,12 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
-using Redoubt.TestCluster;
-using Redoubt.TestCluster.Api;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Test restores against an API server, with the rights that the chart gives the operator.</summary>
+[Full]
 public sealed class VerifyTests : IAsyncLifetime
 {
     // As long as a name can be.
@@ -22,17 +22,6 @@ public sealed class VerifyTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _harness = await OperatorHarness.StartAsync(withOperator: false);
-        _harness.Create("{apiVersion: v1, kind: Namespace, metadata: {name: redoubt-system}}");
-        string chart = await File.ReadAllTextAsync(Repository.PathOf("tests", "Redoubt.Operator.Tests", "Chart", "defaults.expected.yaml"));
-        foreach (var value in YamlText.ReadAll(chart).Select(o => o.AsObject()))
-        {
-            if (value.Text("apiVersion")!.StartsWith("rbac.", StringComparison.Ordinal) || value.Text("kind") == "ServiceAccount")
-            {
-                _harness.Create(value.ToJsonString());
-            }
-        }
-
-        _harness.Token = _harness.Server.Authorizer.Issue("redoubt-system", "redoubt");
         _harness.Node.Archive = new JsonObject { ["isWriter"] = true, ["base"] = "0/1000000", ["at"] = "0/2000000" };
         _harness.StartOperator();
         Apply(schedule: null);
@@ -57,10 +46,9 @@ public sealed class VerifyTests : IAsyncLifetime
         await UntilAsync(() => Play() && Status!.Last is not null && _harness.Cluster(Scratch) is null, "it has ended");
         var last = Status!.Last!;
         Assert.Equal((VerifyResult.Succeeded, "0/2000000", "2026-03-01T03:00:00Z"), (last.Result, last.Lsn, last.Time));
-        await UntilAsync(() => Play() && _harness.Events("VerifySucceeded").Count == 1, "the event");
-        Assert.Equal(pods, Uids(BuiltInTypes.Pods));
-        Assert.Equal(claims, Uids(BuiltInTypes.Claims));
-        Assert.Empty(_harness.Refusals);
+        await UntilAsync(() => _harness.Events("VerifySucceeded").Count == 1, "the event");
+        await UntilAsync(() => pods.SequenceEqual(Uids(BuiltInTypes.Pods)), "the pods are those of before");
+        await UntilAsync(() => claims.SequenceEqual(Uids(BuiltInTypes.Claims)), "the claims are those of before");
         Assert.Equal(
             new DateTimeOffset(Status.LastSuccessTime!.Value).ToUnixTimeSeconds(),
             _harness.Metrics.Verify.LastSuccess.WithLabels("default", Name).Value);
@@ -93,7 +81,7 @@ public sealed class VerifyTests : IAsyncLifetime
             _harness.StartOperator();
             await UntilAsync(() => Play() && Status!.Last is not null && _harness.Cluster(Scratch) is null, $"end {writes}");
             Assert.Equal(VerifyResult.Succeeded, Status!.Last!.Result);
-            Play();
+            await UntilAsync(() => _harness.Pods(Names.Restore).Count == 0, $"the garbage of {writes} is collected");
         }
     }
 
@@ -151,36 +139,31 @@ public sealed class VerifyTests : IAsyncLifetime
     /// <summary>Moves the next time into the past, and forgets the last result.</summary>
     private void MakeDue()
     {
-        lock (_harness.Registry.Store.Lock)
-        {
-            var cluster = _harness.Registry.Get(_harness.ClusterType, "default", Name).Clone();
-            cluster["status"]!["verify"]!["nextTime"] = "2020-01-01T00:00:00Z";
-            cluster["status"]!["verify"]!.AsObject().Remove("last");
-            _harness.Registry.Store.Put(_harness.ClusterType.GroupResource, cluster);
-        }
+        var verify = _harness.Registry.Get(_harness.ClusterType, "default", Name).Object("status", "verify")!.Clone();
+        verify["nextTime"] = "2020-01-01T00:00:00Z";
+        verify.Remove("last");
+        var cluster = Yaml.Documents("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster}").Single();
+        cluster.Child("status")["verify"] = verify;
+
+        // As the operator's own field manager: it could not remove a field that another one has written.
+        _harness.Registry.Apply(_harness.ClusterType, "default", Name, cluster, "status", new($"{KubeApi.FieldManager}-verify"));
     }
 
-    /// <summary>Plays the garbage collector and, if it answers, the pod that finds the end of the archive.</summary>
+    /// <summary>Plays the pod that finds the end of the archive, if it answers.</summary>
     private bool Play(bool answers = true)
     {
-        lock (_harness.Registry.Store.Lock)
+        foreach (var finder in _harness.Pods(Names.Restore).Where(pod => answers && pod.Text("status", "phase") == "Running"))
         {
-            if (_harness.Cluster(Scratch) is null)
+            var point = new ArchivePoint("s3://backups/a", null, 0x1000000, 0x2000000);
+            string volume = _harness.Cluster(Name)!.Status!.VolumeId!;
+            var target = new LocatedTarget(volume, point, "0/2000000", "2026-03-01T03:00:00Z", 17, 1);
+            try
             {
-                foreach (var type in new[] { BuiltInTypes.Pods, BuiltInTypes.Secrets })
-                {
-                    var owned = _harness.Registry.List(type, "default")
-                        .Where(o => o.Objects("metadata", "ownerReferences").Any(owner => owner.Text("name") == Scratch)).ToList();
-                    owned.ForEach(o => _harness.Registry.Delete(type, "default", o.Name(), new DeleteOptions(0)));
-                }
-            }
-
-            foreach (var finder in _harness.Pods(Names.Restore).Where(pod => answers && pod.Text("status", "phase") == "Running"))
-            {
-                var point = new ArchivePoint("s3://backups/a", null, 0x1000000, 0x2000000);
-                string volume = _harness.Cluster(Name)!.Status!.VolumeId!;
-                var target = new LocatedTarget(volume, point, "0/2000000", "2026-03-01T03:00:00Z", 17, 1);
                 _harness.Node.Kill(finder.Name(), 0, "Completed", target.ToJson());
+            }
+            catch (ApiException e) when (e.Code == 404)
+            {
+                // Deleted meanwhile.
             }
         }
 

@@ -27,6 +27,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -49,6 +51,8 @@ objects:
       annotations:
         redoubt.dev/signer: 069ff573b4f19e9f
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -69,6 +73,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -89,6 +96,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -150,7 +160,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -285,6 +296,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w1
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -307,6 +322,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w2
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -329,6 +348,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w3
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -351,6 +374,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w1
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -373,6 +400,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w2
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -395,6 +426,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w3
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -419,6 +454,7 @@ objects:
     metadata:
       annotations:
         redoubt.dev/spec-hash: 3ceeef6e902dbb4f
+        redoubt.dev/turn: "2"
         redoubt.dev/attempt: "0"
         redoubt.dev/silences: "0"
         redoubt.dev/config-hash: b5e148f5950347d2
@@ -515,6 +551,12 @@ objects:
               value: /etc/redoubt/postgres/cache-size
             - name: REDOUBT_VOLUME_EXISTS
               value: "1"
+            - name: REDOUBT_TURN_FILE
+              value: /etc/redoubt/pod/turn
+            - name: REDOUBT_CLUSTER_UID
+              value: 11111111-2222-3333-4444-555555555555
+            - name: REDOUBT_DISK_KEEP_FREE_PERCENT
+              value: "20"
           image: redoubt-compute:1-pg17
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -541,6 +583,9 @@ objects:
               scheme: HTTP
             periodSeconds: 1
             timeoutSeconds: 3
+          resources:
+            requests:
+              ephemeral-storage: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -669,6 +714,10 @@ objects:
                   apiVersion: v1
                   fieldPath: metadata.labels['redoubt.dev/role']
                 path: role
+              - fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['redoubt.dev/turn']
+                path: turn
           name: pod
         - emptyDir:
             sizeLimit: 1Gi
@@ -697,10 +746,12 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: demo
         redoubt.dev/role: compute
@@ -727,7 +778,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -757,7 +809,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres

@@ -19,18 +19,19 @@ upkeep:
   - Service demo-rw
   - Service demo-ro
   - Service demo-r
-events: []
+events:
+  - 'Warning ComputeSilent: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back'
 checkAgainAfterMs: 18000
 status:
-  phase: Ready
-  message: Ready
+  phase: 'Unavailable: PostgreSQL'
+  message: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL 17 in demo-compute-1 accepts connections and commits
+      message: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back
       observedGeneration: 1
-      reason: AcceptingConnections
-      status: "True"
+      reason: ComputeSilent
+      status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
       message: PostgreSQL has not judged the parameters yet
@@ -51,16 +52,16 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back
       observedGeneration: 1
-      reason: UpToDate
+      reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Nothing is wrong
+      message: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back
       observedGeneration: 1
-      reason: Sound
-      status: "False"
+      reason: ComputeSilent
+      status: "True"
       type: Degraded
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1

@@ -20,17 +20,17 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning NodeStarved: The processes on node w1 answer slowly or not at all: give the node more processor time, or request more for its pods'
+  - 'Warning NodeStarved: The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
 checkAgainAfterMs: 60000
 status:
-  phase: Recovering
-  message: Starting PostgreSQL in demo-compute-1 (ready)
+  phase: 'Unavailable: node'
+  message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Starting PostgreSQL in demo-compute-1 (ready)
+      message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
       observedGeneration: 1
-      reason: Recovering
+      reason: NodeStarved
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -52,13 +52,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Starting PostgreSQL in demo-compute-1 (ready)
+      message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
       observedGeneration: 1
-      reason: Reconciling
-      status: "True"
+      reason: Hindered
+      status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The processes on node w1 answer slowly or not at all: give the node more processor time, or request more for its pods; PostgreSQL in demo-compute-1 has not become ready for a long time: ready: see kubectl logs demo-compute-1'
+      message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
       observedGeneration: 1
       reason: NodeStarved
       status: "True"

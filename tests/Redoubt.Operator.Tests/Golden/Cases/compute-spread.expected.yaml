@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod orders-compute-2: the spec asks for 1 replicas'
+  - 'create Pod orders-compute-2: the spec asks for 1 replica'
 objects:
   - apiVersion: v1
     automountServiceAccountToken: false
@@ -27,6 +27,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -49,6 +51,8 @@ objects:
       annotations:
         redoubt.dev/signer: 51341c6b3b2718f9
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -69,6 +73,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -89,6 +96,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -150,7 +160,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -310,11 +321,17 @@ objects:
         - port: http
           path: /metrics
           relabelings:
+            - targetLabel: redoubt_cluster
+              replacement: orders
             - targetLabel: cluster
               replacement: orders
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w1
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -355,10 +372,12 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: orders
         redoubt.dev/role: compute
@@ -385,7 +404,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -415,7 +435,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -549,6 +570,12 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_TURN_FILE
+              value: /etc/redoubt/pod/turn
+            - name: REDOUBT_CLUSTER_UID
+              value: 11111111-2222-3333-4444-555555555555
+            - name: REDOUBT_DISK_KEEP_FREE_PERCENT
+              value: "20"
           image: redoubt-compute:1-pg17
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -575,6 +602,9 @@ objects:
               scheme: HTTP
             periodSeconds: 1
             timeoutSeconds: 3
+          resources:
+            requests:
+              ephemeral-storage: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -703,6 +733,10 @@ objects:
                   apiVersion: v1
                   fieldPath: metadata.labels['redoubt.dev/role']
                 path: role
+              - fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['redoubt.dev/turn']
+                path: turn
           name: pod
         - emptyDir:
             sizeLimit: 1Gi

@@ -33,6 +33,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2034-12-31T03:04:05Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -55,6 +57,8 @@ objects:
       annotations:
         redoubt.dev/signer: ccf8f7c0c36127f5
         redoubt.dev/renew-at: 2026-03-03T03:04:05Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -75,6 +79,9 @@ objects:
       ca.crt: YXV0aG9yaXR5IGRlbW8=
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -95,6 +102,9 @@ objects:
       ca.crt: YXV0aG9yaXR5IGRlbW8=
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -156,7 +166,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -291,6 +302,9 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -499,10 +513,12 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: demo
         redoubt.dev/role: compute
@@ -529,7 +545,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -559,7 +576,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres

@@ -32,6 +32,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2034-12-31T03:04:05Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -54,6 +56,8 @@ objects:
       annotations:
         redoubt.dev/signer: 39bf0bf49251287c
         redoubt.dev/renew-at: 2026-03-03T03:04:05Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -74,6 +78,9 @@ objects:
       ca.crt: YXV0aG9yaXR5IG9yZGVycw==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -94,6 +101,9 @@ objects:
       ca.crt: YXV0aG9yaXR5IG9yZGVycw==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -155,7 +165,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -290,6 +301,9 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: orders
@@ -524,10 +538,12 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: orders
         redoubt.dev/role: compute
@@ -554,7 +570,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -584,7 +601,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres

@@ -27,6 +27,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -49,6 +51,8 @@ objects:
       annotations:
         redoubt.dev/signer: 069ff573b4f19e9f
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -69,6 +73,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -89,6 +96,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -150,7 +160,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -285,6 +296,10 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        redoubt.dev/node: w1
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -309,6 +324,7 @@ objects:
     metadata:
       annotations:
         redoubt.dev/spec-hash: d1e4469346378c42
+        redoubt.dev/turn: "1"
         redoubt.dev/attempt: "0"
         redoubt.dev/silences: "0"
         redoubt.dev/config-hash: b5e148f5950347d2
@@ -401,6 +417,12 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_TURN_FILE
+              value: /etc/redoubt/pod/turn
+            - name: REDOUBT_CLUSTER_UID
+              value: 11111111-2222-3333-4444-555555555555
+            - name: REDOUBT_DISK_KEEP_FREE_PERCENT
+              value: "20"
           image: registry.example.com/postgres:17-vector
           imagePullPolicy: IfNotPresent
           livenessProbe:
@@ -430,6 +452,7 @@ objects:
           resources:
             requests:
               memory: 1Gi
+              ephemeral-storage: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -585,6 +608,10 @@ objects:
                   apiVersion: v1
                   fieldPath: metadata.labels['redoubt.dev/role']
                 path: role
+              - fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['redoubt.dev/turn']
+                path: turn
           name: pod
         - emptyDir:
             sizeLimit: 1Gi
@@ -615,10 +642,12 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: demo
         redoubt.dev/role: compute
@@ -645,7 +674,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -675,7 +705,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres

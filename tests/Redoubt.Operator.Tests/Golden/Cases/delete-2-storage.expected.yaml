@@ -4,11 +4,11 @@ upkeep: []
 events: []
 status:
   phase: Deleting
-  message: 'Deleting: stopping storage (1 pods left)'
+  message: 'Deleting: stopping storage (1 pod left)'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Deleting: stopping storage (1 pods left)'
+      message: 'Deleting: stopping storage (1 pod left)'
       observedGeneration: 1
       reason: Deleting
       status: "False"
@@ -32,7 +32,7 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Deleting: stopping storage (1 pods left)'
+      message: 'Deleting: stopping storage (1 pod left)'
       observedGeneration: 1
       reason: Reconciling
       status: "True"

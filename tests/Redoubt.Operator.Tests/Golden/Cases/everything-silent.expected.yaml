@@ -21,15 +21,15 @@ upkeep:
   - Service demo-r
 events: []
 status:
-  phase: 'Degraded: segments'
-  message: Ready, 0 of 6 segments complete
+  phase: 'Unavailable: quorum'
+  message: 'Unavailable: 0 of the 4 storage segments that a commit needs'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL 17 in demo-compute-1 accepts connections and commits
+      message: 'Unavailable: 0 of the 4 storage segments that a commit needs'
       observedGeneration: 1
-      reason: AcceptingConnections
-      status: "True"
+      reason: Recovering
+      status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
       message: PostgreSQL has not judged the parameters yet
@@ -50,7 +50,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Waiting for storage (0 of 6 segments complete)
+      message: Waiting for demo-compute-1, which does not answer
       observedGeneration: 1
       reason: Reconciling
       status: "True"

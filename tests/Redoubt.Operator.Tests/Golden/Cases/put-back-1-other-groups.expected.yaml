@@ -15,10 +15,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: The cluster is not put back yet, and goes on: then its pages were in 3 protection group(s), and the archive has them so: write 3 into spec.storage.groups'
+  - 'Warning RestoreFailed: The cluster is not put back yet, and goes on: then its pages were in 3 protection groups, and the archive has them so: write 3 into spec.storage.groups'
 status:
   phase: 'Degraded: restore'
-  message: 'The cluster is not put back yet, and goes on: then its pages were in 3 protection group(s), and the archive has them so: write 3 into spec.storage.groups'
+  message: 'The cluster is not put back yet, and goes on: then its pages were in 3 protection groups, and the archive has them so: write 3 into spec.storage.groups'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -52,7 +52,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The cluster is not put back yet, and goes on: then its pages were in 3 protection group(s), and the archive has them so: write 3 into spec.storage.groups'
+      message: 'The cluster is not put back yet, and goes on: then its pages were in 3 protection groups, and the archive has them so: write 3 into spec.storage.groups'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"

@@ -1,6 +1,5 @@
 steps:
-  - 'delete Pod demo-compute-1: max_connections take effect only with a new start'
-  - 'mark Pod demo-compute-3 with redoubt.dev/role=compute, redoubt.dev/fresh=, redoubt.dev/turn=4, redoubt.dev/silences=0: it becomes the primary: it replaces demo-compute-1'
+  - 'mark Pod demo-compute-3 with redoubt.dev/role=compute, redoubt.dev/fresh=, redoubt.dev/turn=4, redoubt.dev/silences=0, redoubt.dev/promoted-at=2026-01-02T03:04:05Z: it becomes the primary: it replaces demo-compute-1'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca

@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-compute-3: the spec asks for 1 replicas'
+  - 'delete Pod demo-compute-3: the spec asks for 1 replica'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca

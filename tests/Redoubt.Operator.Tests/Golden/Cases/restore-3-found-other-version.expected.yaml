@@ -14,14 +14,14 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreDiffers: The archive is of PostgreSQL 18 in 1 group(s): delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+  - 'Warning RestoreDiffers: The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
 status:
   phase: 'Waiting: restore'
-  message: 'The archive is of PostgreSQL 18 in 1 group(s): delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+  message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is of PostgreSQL 18 in 1 group(s): delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: RestoreDiffers
       status: "False"
@@ -45,13 +45,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is of PostgreSQL 18 in 1 group(s): delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is of PostgreSQL 18 in 1 group(s): delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: RestoreDiffers
       status: "True"

@@ -28,6 +28,8 @@ objects:
     metadata:
       annotations:
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -50,6 +52,8 @@ objects:
       annotations:
         redoubt.dev/signer: 069ff573b4f19e9f
         redoubt.dev/renew-at: 2026-02-03T04:05:06Z
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -70,6 +74,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -90,6 +97,9 @@ objects:
       ca.crt: a2VwdA==
     kind: Secret
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -151,7 +161,8 @@ objects:
     spec:
       clusterIP: None
       ports:
-        - name: grpc
+        - appProtocol: tcp
+          name: grpc
           port: 7000
           protocol: TCP
           targetPort: grpc
@@ -305,6 +316,9 @@ objects:
   - apiVersion: v1
     kind: PersistentVolumeClaim
     metadata:
+      annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
       labels:
         app.kubernetes.io/name: redoubt
         app.kubernetes.io/instance: demo
@@ -544,10 +558,12 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
+      publishNotReadyAddresses: true
       selector:
         redoubt.dev/cluster: demo
         redoubt.dev/role: compute
@@ -574,7 +590,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres
@@ -604,7 +621,8 @@ objects:
           uid: 11111111-2222-3333-4444-555555555555
     spec:
       ports:
-        - name: postgres
+        - appProtocol: tcp
+          name: postgres
           port: 5432
           protocol: TCP
           targetPort: postgres

@@ -1,0 +1,84 @@
+using k8s.Models;
+using Redoubt.Control.Environments;
+
+namespace Redoubt.Operator.Planning.Builders;
+
+/// <summary>
+/// What a pod gets when it is created, after its hash was taken: no running pod is replaced for the lack of it. What the spec sets
+/// (<c>resources</c>, <c>podTemplate.env</c>) wins.
+/// </summary>
+internal static class UnhashedParts
+{
+    private const string EphemeralStorage = "ephemeral-storage";
+    private const string OtlpEndpoint = "OTEL_EXPORTER_OTLP_ENDPOINT";
+
+    /// <summary>By default the kubelet evicts pods when less than 15% of the disk with the images is free.</summary>
+    private const string KeepFreePercent = "20";
+
+    /// <summary>Storage makes a span of every append.</summary>
+    private const string SampledShare = "0.01";
+
+    public static void AddTo(V1Pod pod, ClusterSnapshot snapshot)
+    {
+        var container = pod.Spec.Containers[0];
+        if (pod.IsCompute())
+        {
+            Default(container, Variables.DiskKeepFreePercent, KeepFreePercent);
+            RequestDisk(container, snapshot);
+        }
+
+        if (pod.Role() != Names.Restore)
+        {
+            Trace(container, pod.Metadata, snapshot);
+        }
+    }
+
+    /// <summary>
+    /// Requests the part of the cache that the agent does not give up on a full node. The rest gives way, and to reserve it would leave
+    /// computes without a node. Where a LimitRange or a quota refuses the request, the pod goes without.
+    /// </summary>
+    private static void RequestDisk(V1Container container, ClusterSnapshot snapshot)
+    {
+        if (container.Resources?.Limits?.ContainsKey(EphemeralStorage) == true
+            || snapshot.Refusals.Any(r => r.IsAboutPods && r.Error.Message.Contains(EphemeralStorage, StringComparison.Ordinal)))
+        {
+            return;
+        }
+
+        long mb = Math.Clamp(PostgresConfigBuilder.CacheMb(snapshot.Cluster.Spec), 1, ComputeEnvironment.AssuredDiskMb);
+        var requests = container.Resources?.Requests?.ToDictionary() ?? [];
+        requests.TryAdd(EphemeralStorage, new ResourceQuantity($"{mb}Mi"));
+        container.Resources = new V1ResourceRequirements { Requests = requests, Limits = container.Resources?.Limits };
+    }
+
+    private static void Trace(V1Container container, V1ObjectMeta pod, ClusterSnapshot snapshot)
+    {
+        if (snapshot.Options.OtlpEndpoint is { } endpoint && Default(container, OtlpEndpoint, endpoint))
+        {
+            Default(container, "OTEL_EXPORTER_OTLP_PROTOCOL", snapshot.Options.OtlpProtocol ?? "grpc");
+            if (Default(container, "OTEL_TRACES_SAMPLER", "parentbased_traceidratio"))
+            {
+                Default(container, "OTEL_TRACES_SAMPLER_ARG", SampledShare);
+            }
+        }
+
+        if (container.Env.Any(e => e.Name == OtlpEndpoint))
+        {
+            string cluster = snapshot.Cluster.Metadata.Name;
+            string attributes = $"k8s.namespace.name={pod.NamespaceProperty},k8s.pod.name={pod.Name},redoubt.cluster={cluster}";
+            Default(container, "OTEL_RESOURCE_ATTRIBUTES", attributes);
+        }
+    }
+
+    /// <returns>Whether the variable was not set before.</returns>
+    private static bool Default(V1Container container, string name, string value)
+    {
+        if (container.Env.Any(e => e.Name == name))
+        {
+            return false;
+        }
+
+        container.Env = [.. container.Env, PodParts.Env(name, value)];
+        return true;
+    }
+}

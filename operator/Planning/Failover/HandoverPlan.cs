@@ -1,0 +1,115 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Failover;
+
+/// <summary>
+/// How a replica becomes the primary. Its label is written first, and is all that an operator needs to go on after a restart. An order
+/// tells the agent at once; an agent that takes none sees the label through its kubelet. The old primary is deleted, and writers are
+/// led to the new one, only when the agent has begun.
+/// </summary>
+internal static class HandoverPlan
+{
+    private static readonly TimeSpan OrderAgain = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Whether the API server refused the label of a promotion when it was last asked.</summary>
+    public static Refusal? Refused(PlanDraft draft) => draft.Snapshot.Refusals.FirstOrDefault(r => r.Subject == Refusal.Promotion);
+
+    /// <summary>Asks a replica to get ready while the primary still serves.</summary>
+    /// <returns>Whether it is ready.</returns>
+    public static bool Prepare(PlanDraft draft, V1Pod replica)
+    {
+        var report = draft.ReportOf(replica) is { IsReachable: true } answer ? answer.Compute : null;
+        if (report is { OrderNonce: null } or { Promotion: PromotionStates.Prepared } || Refused(draft) is not null)
+        {
+            return true;
+        }
+
+        if (report is { Promotion: null })
+        {
+            draft.Steps.Add(new PlanStep.Order(replica, new AgentOrder(AgentOrder.Prepare)));
+            draft.CheckAgain(OrderAgain);
+        }
+
+        draft.Activities.Add($"Waiting until {replica.Metadata.Name} can become the primary");
+        return false;
+    }
+
+    /// <summary>Makes a replica the next primary.</summary>
+    /// <returns>False while the API server refuses that; then no generation is counted.</returns>
+    public static bool Promote(PlanDraft draft, V1Pod replica, string why, int silences, PlannedEvent? told)
+    {
+        long turn = draft.ComputeGeneration + 1;
+        var promoted = new PlannedEvent(false, "ReplicaPromoted", "A replica becomes the primary");
+        draft.Steps.Add(new PlanStep.MarkPod(
+            ObjectKey.Of(replica),
+            new Dictionary<string, string?> { [Names.RoleLabel] = Names.Compute, [Names.FreshLabel] = null },
+            new Dictionary<string, string?>
+            {
+                [Names.TurnAnnotation] = turn.ToString(CultureInfo.InvariantCulture),
+                [Names.SilenceAnnotation] = silences.ToString(CultureInfo.InvariantCulture),
+                [Names.PromotedAnnotation] = draft.Snapshot.Now.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+            },
+            $"it becomes the primary: {why}")
+        {
+            Told = told is null ? [promoted] : [told, promoted],
+        });
+        if (draft.ReportOf(replica)?.Compute?.OrderNonce is not null)
+        {
+            draft.Steps.Add(new PlanStep.Order(replica, new AgentOrder(AgentOrder.Promote, turn)) { IfPreviousDone = true });
+        }
+
+        if (Refused(draft) is not null)
+        {
+            return false;
+        }
+
+        draft.ComputeGeneration = turn;
+        draft.Primary = replica.Metadata.Name;
+        draft.ChosenComputeImages = ComputeImages.Of(replica);
+        return true;
+    }
+
+    /// <summary>Repeats the order to a pod that has the primary's label and has not begun.</summary>
+    public static void Remind(PlanDraft draft, V1Pod primary)
+    {
+        if (IsPending(draft, primary) && primary.Metadata.Label(Names.FollowLabel) != "yes"
+            && draft.ReportOf(primary) is { IsReachable: true, Compute.OrderNonce: not null })
+        {
+            draft.Steps.Add(new PlanStep.Order(primary, new AgentOrder(AgentOrder.Promote, Names.Turn(draft.Name, primary))));
+            draft.CheckAgain(OrderAgain);
+        }
+    }
+
+    /// <summary>Whether a pod that is to be the primary still admits clients as a hot standby, or may do so.</summary>
+    public static bool IsPending(PlanDraft draft, V1Pod pod) => !draft.IsFollowing && draft.ReportOf(pod)?.Compute switch
+    {
+        _ when pod.Role() == Names.Replica => true,
+        null => PromotedAt(pod) is not null && !draft.WasServing(pod),
+        var report => report is { Role: ProcessRoles.Replica, Promotion: not PromotionStates.Promoting },
+    };
+
+    /// <summary>The old primary, as long as it serves and its successor has not begun; otherwise null.</summary>
+    public static V1Pod? Outgoing(PlanDraft draft) => Primary(draft) is { } primary && IsPending(draft, primary)
+        ? draft.ComputePods.LastOrDefault(p => p != primary && p.IsLiving() && draft.Serves(p) && !IsPending(draft, p))
+        : null;
+
+    /// <summary>The pod to which Service <c>-rw</c> leads; null: none.</summary>
+    public static string? Writer(PlanDraft draft) =>
+        draft.IsFollowing ? null
+        : Primary(draft) is not { } primary ? draft.Primary
+        : IsPending(draft, primary) ? Outgoing(draft)?.Metadata.Name
+        : SilencePlan.IsSuspect(draft, primary) ? null
+        : draft.Primary;
+
+    /// <summary>When a replica got the primary's label; null for a pod that was made with it.</summary>
+    public static DateTime? PromotedAt(V1Pod pod) => DateTime.TryParse(
+        pod.Metadata.Annotation(Names.PromotedAnnotation), CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time)
+        ? time
+        : null;
+
+    private static V1Pod? Primary(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
+}

@@ -1,0 +1,70 @@
+using k8s.Models;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Operator.Planning.Failover;
+
+/// <summary>
+/// Whether a pod serves. Kubernetes marks every pod of a node as not ready when it misses the kubelet's reports, so where a pod's
+/// readiness is in doubt its process decides.
+/// </summary>
+internal static class PodHealth
+{
+    /// <summary>A kubelet has probed a container that has run for so long, and reported the result.</summary>
+    private static readonly TimeSpan Probed = TimeSpan.FromSeconds(20);
+
+    public static PodReport? ReportOf(this PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
+
+    /// <summary>It is ready, by its kubelet's word or its own.</summary>
+    public static bool IsUp(this PlanDraft draft, V1Pod pod) => pod.IsReady() || (IsInDoubt(draft, pod) && SaysReady(draft, pod));
+
+    /// <summary>It is known not to serve, so deleting it takes nothing away. A pod can be neither up nor down.</summary>
+    public static bool IsDown(this PlanDraft draft, V1Pod pod) => !draft.IsUp(pod) && (!IsInDoubt(draft, pod) || draft.ReportOf(pod) switch
+    {
+        null => false,
+        { IsReachable: false } => draft.NodeTrouble(pod) is null,
+        _ => true,
+    });
+
+    /// <summary>It does not answer the operator, and it is not merely starting.</summary>
+    public static bool IsSilent(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) is { IsReachable: false } report
+        && (report.Compute is not null || report.Storage is not null || pod.IsReady() || draft.NodeTrouble(pod) is not null);
+
+    /// <summary>A write quorum of copies answers, so it is not the operator that is cut off.</summary>
+    public static bool StorageAnswers(this PlanDraft draft) => draft.Copies.Count(c => c.Answers) >= draft.Shape.WriteQuorum;
+
+    /// <summary>Whether the pod of a primary, or of a standby cluster's follower, takes connections and commits.</summary>
+    public static bool Serves(this PlanDraft draft, V1Pod pod)
+    {
+        var report = draft.ReportOf(pod);
+        if (report is { IsReachable: true })
+        {
+            return draft.IsUp(pod) && SaysReady(draft, pod);
+        }
+
+        var witness = Witness.Of(draft, pod);
+        if (report is null || (report.Compute is null && witness.Silence is null))
+        {
+            // An operator that has just started, or can reach no pod, repeats what was known.
+            return pod.IsReady() || (report is null && IsInDoubt(draft, pod) && draft.WasServing(pod));
+        }
+
+        return witness.IsHeard && (pod.IsReady() || draft.NodeTrouble(pod) is not null);
+    }
+
+    /// <summary>Whether the last status had this pod as a primary that is ready.</summary>
+    public static bool WasServing(this PlanDraft draft, V1Pod pod) => draft.OldStatus.Primary == pod.Metadata.Name
+        && draft.OldStatus.Conditions?.Any(c => c is { Type: Control.Resources.ConditionTypes.Ready, Status: "True" }) == true;
+
+    /// <summary>It runs and is not ready, and that may be old news or a guess of the node controller.</summary>
+    public static bool IsInDoubt(this PlanDraft draft, V1Pod pod) => pod.IsLiving() && pod.Status?.Phase == "Running" && !pod.IsReady()
+        && (draft.NodeTrouble(pod) is not null || draft.Snapshot.Now - pod.RunsSince() > Probed);
+
+    /// <summary>What its readiness probe would answer.</summary>
+    private static bool SaysReady(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
+    {
+        { IsReachable: true, Storage: { } storage } => storage.Seeding is null && storage.State != ProcessStates.Failed,
+        { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } =>
+            (compute.Segments ?? []).GroupBy(s => s.Group).All(group => group.Count(s => s.Connected) >= draft.Shape.WriteQuorum),
+        _ => false,
+    };
+}

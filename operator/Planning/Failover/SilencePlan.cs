@@ -1,0 +1,130 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Operator.Planning.Failover;
+
+/// <summary>
+/// When a primary that has not ended is given up. Storage is the witness: the primary goes once its lease has run out, and never while
+/// it holds it, whatever Kubernetes says of its node. Where storage cannot tell, the operator's own timeouts count. They are longer on
+/// a starved node, and double with each silent primary in a row, so that starvation causes no chain of failovers.
+/// </summary>
+internal static class SilencePlan
+{
+    public const string Reason = "ComputeUnreachable";
+    private const string NodeLost = "ComputeNodeLost";
+
+    /// <summary>Leases that a primary gets to find storage again while it answers the operator.</summary>
+    private const int LeasesWhenIsolated = 3;
+
+    /// <summary>Leases that a silent primary gets without a witness while its kubelet finds it ready.</summary>
+    private const int LeasesWhenReady = 3;
+    private static readonly TimeSpan LimitOnStarvedNode = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
+
+    /// <summary>When a partition heals, the primary gets so long to reach the copies that the operator reaches again.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+
+    /// <summary>A primary that answered for so long has shown that the last failover helped.</summary>
+    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MemoryWithSuccessor = TimeSpan.FromSeconds(30);
+
+    /// <summary>Why the pod is replaced now; null when it is not.</summary>
+    public static (string Reason, string Message)? Verdict(PlanDraft draft, V1Pod pod)
+    {
+        var witness = Witness.Of(draft, pod);
+        string? trouble = draft.NodeTrouble(pod);
+        if (draft.ReportOf(pod) is not { } report)
+        {
+            return trouble is not null && pod.Status?.Phase != "Running" && !witness.HoldsLease ? (NodeLost, trouble) : null;
+        }
+
+        if (report.UnreachableSince is not { } since)
+        {
+            return IsIsolated(draft, pod, report, witness) ? (Reason, "it cannot reach storage") : null;
+        }
+
+        if (!draft.StorageAnswers() || witness.IsHeard || !(draft.IsSilent(pod) || witness.IsWriter))
+        {
+            return null;
+        }
+
+        bool isJudged = !witness.HoldsLease && HasSettled(draft);
+        if (isJudged && trouble is not null)
+        {
+            return (NodeLost, trouble);
+        }
+
+        var silence = witness.HasLostLease ? witness.Silence!.Value : draft.Snapshot.Now - since;
+        var limit = witness.Lease * (pod.IsReady() && !(witness.Silence >= witness.Lease) ? LeasesWhenReady : 1);
+        bool isStarved = IsStarved(draft, pod) && !(witness.HasLostLease && HasSuccessorElsewhere(draft, pod));
+        if (isJudged && IsOver(draft, pod, silence, isStarved ? LimitOnStarvedNode : limit))
+        {
+            return (Reason, witness.HasLostLease ? "neither storage nor the operator hears it" : "it does not answer while storage does");
+        }
+
+        string node = pod.Spec.NodeName;
+        draft.Problems.Add(isStarved
+            ? new Problem(
+                "NodeStarved",
+                $"The processes on node {node} answer slowly or not at all: give the node more CPU, or request more for its pods",
+                Blocks: true)
+            : new Problem(
+                "ComputeSilent",
+                $"The primary {pod.Metadata.Name} on node {node} does not answer; it is replaced unless it comes back",
+                Blocks: true));
+        return null;
+    }
+
+    /// <summary>Neither the operator nor storage hears the pod: a client that is sent there would only wait for its timeout.</summary>
+    public static bool IsSuspect(PlanDraft draft, V1Pod pod) =>
+        draft.ReportOf(pod) is { IsReachable: false } && Witness.Of(draft, pod) is { IsWriter: true } witness
+        && witness.Silence >= Witness.Suspicion;
+
+    /// <summary>How many silent primaries in a row this one comes after.</summary>
+    public static int Count(PlanDraft draft, V1Pod pod)
+    {
+        var now = draft.Snapshot.Now;
+        var witness = Witness.Of(draft, pod);
+        var silent = witness.HasLostLease ? now - witness.Silence!.Value : draft.ReportOf(pod)?.UnreachableSince ?? now;
+        var began = HandoverPlan.PromotedAt(pod) ?? pod.Metadata.CreationTimestamp ?? silent;
+        var memory = witness.HasLostLease && HasSuccessorElsewhere(draft, pod) ? MemoryWithSuccessor : Memory;
+        string? count = pod.Metadata.Annotation(Names.SilenceAnnotation);
+        return silent - began < memory && int.TryParse(count, CultureInfo.InvariantCulture, out int n) ? n : 0;
+    }
+
+    /// <summary>It answers the operator and cannot reach storage. Only a replica on another node is likely to do better.</summary>
+    private static bool IsIsolated(PlanDraft draft, V1Pod pod, PodReport report, Witness witness) =>
+        report.Compute is { Role: ProcessRoles.Primary, State: ProcessStates.Isolated or ProcessStates.Recovering }
+        && witness.HasLostLease && HasSuccessorElsewhere(draft, pod) && HasSettled(draft)
+        && IsOver(draft, pod, witness.Silence!.Value, witness.Lease * LeasesWhenIsolated);
+
+    private static bool IsOver(PlanDraft draft, V1Pod pod, TimeSpan silence, TimeSpan limit)
+    {
+        var doubled = limit * Math.Pow(2, Math.Min(Count(draft, pod), 10));
+        var left = (doubled < Longest ? doubled : limit > Longest ? limit : Longest) - silence;
+        if (left > TimeSpan.Zero)
+        {
+            draft.CheckAgain(left);
+        }
+
+        return left <= TimeSpan.Zero;
+    }
+
+    private static bool HasSettled(PlanDraft draft)
+    {
+        if (draft.Copies.Count(c => c.Answers && !(draft.Snapshot.Now - c.Report!.BackSince < Settling)) >= draft.Shape.WriteQuorum)
+        {
+            return true;
+        }
+
+        draft.CheckAgain(TimeSpan.FromSeconds(1));
+        return false;
+    }
+
+    private static bool IsStarved(PlanDraft draft, V1Pod pod) =>
+        pod.Spec?.NodeName is { } node && draft.Snapshot.SlowStorage.GetValueOrDefault(node) > 0;
+
+    private static bool HasSuccessorElsewhere(PlanDraft draft, V1Pod pod) => ReplicaPlan.Successor(draft) is { } replica
+        && replica.Spec?.NodeName != pod.Spec?.NodeName && draft.ReportOf(replica) is { IsReachable: true } && !IsStarved(draft, replica);
+}

@@ -1,0 +1,60 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Operator.Planning.Builders;
+
+namespace Redoubt.Operator.Planning.Failover;
+
+/// <summary>What a new compute pod gets after its hash is taken: no pod that runs is replaced for lacking it.</summary>
+internal static class SuccessorParts
+{
+    private const string TurnFile = "turn";
+
+    /// <summary>Tells the agent its number among the primaries, by which it yields to a later one.</summary>
+    /// <param name="draft">The plan.</param>
+    /// <param name="pod">The new pod.</param>
+    /// <param name="turn">Null for a replica, which gets it with its promotion.</param>
+    public static void AddTurn(PlanDraft draft, V1Pod pod, long? turn)
+    {
+        if (turn is { } number)
+        {
+            pod.Metadata.Annotations[Names.TurnAnnotation] = number.ToString(CultureInfo.InvariantCulture);
+        }
+
+        pod.Spec.Volumes.First(v => v.Name == ComputePodBuilder.PodVolume).DownwardAPI.Items.Add(new V1DownwardAPIVolumeFile
+        {
+            Path = TurnFile,
+            FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = $"metadata.annotations['{Names.TurnAnnotation}']" },
+        });
+        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.TurnFile, $"{ComputePodBuilder.PodFolder}/{TurnFile}"));
+        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.ClusterUid, draft.Cluster.Metadata.Uid));
+    }
+
+    /// <summary>The scheduler takes a lost node for ready for most of a minute, and prefers it, because its pods are gone.</summary>
+    public static void AvoidSilentNodes(PlanDraft draft, V1Pod pod)
+    {
+        var nodes = draft.Snapshot.Pods.Where(draft.IsSilent).Select(p => p.Spec?.NodeName).OfType<string>().Distinct();
+
+        // A requirement on a field takes one value; those of a term must all hold.
+        List<V1NodeSelectorRequirement> others =
+        [
+            .. nodes.Order(StringComparer.Ordinal)
+                .Select(node => new V1NodeSelectorRequirement { Key = "metadata.name", OperatorProperty = "NotIn", Values = [node] }),
+        ];
+        if (others.Count == 0 || !draft.StorageAnswers())
+        {
+            return;
+        }
+
+        // Copies: the affinity of the pod may be the very object of the cluster's spec.
+        var own = pod.Spec.Affinity?.NodeAffinity ?? new V1NodeAffinity();
+        var elsewhere = new V1PreferredSchedulingTerm { Weight = 100, Preference = new V1NodeSelectorTerm { MatchFields = others } };
+        pod.Spec.Affinity = (pod.Spec.Affinity ?? new V1Affinity()) with
+        {
+            NodeAffinity = own with
+            {
+                PreferredDuringSchedulingIgnoredDuringExecution = [.. own.PreferredDuringSchedulingIgnoredDuringExecution ?? [], elsewhere],
+            },
+        };
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.Tls;
+
+#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
+namespace Redoubt.Operator.Reconcile;
+#pragma warning restore CA1716
+
+/// <summary>Signs orders with the cluster's CA and sends them to agents. The monitor gets the answer, or hears of the failure.</summary>
+public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneMonitor monitor, Repeats repeats, ILogger log)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    public async Task SendAsync(ObjectKey cluster, PlanStep.Order step, CancellationToken cancel)
+    {
+        var (pod, order) = (step.Pod, step.What);
+        if (monitor.Reports(cluster).GetValueOrDefault(pod.Metadata.Name)?.Compute?.OrderNonce is not { } nonce)
+        {
+            return;
+        }
+
+        try
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(Timeout);
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{pod.Host()}:{Ports.ComputeHttp}{order.Path}");
+            request.Headers.Add(AgentOrder.SignatureHeader, Convert.ToBase64String(Sign(cluster, order.SignedBytes(nonce))));
+            using var response = await http.SendAsync(request, limit.Token);
+            monitor.Ordered(pod, await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync(StatusJson.Compute, limit.Token));
+            Log.Ordered(log, cluster, pod.Metadata.Name, order.Action);
+        }
+        catch (Exception e) when (e is HttpRequestException or JsonException or TlsFilesException
+            || (e is OperationCanceledException && !cancel.IsCancellationRequested))
+        {
+            monitor.Ordered(pod, answer: null);
+            if (repeats.IsWorthSaying($"{cluster}/order", e.Message, out int times))
+            {
+                Log.OrderFailed(log, cluster, pod.Metadata.Name, order.Action, e.Message, times);
+            }
+        }
+    }
+
+    private byte[] Sign(ObjectKey cluster, byte[] message)
+    {
+        var secret = caches.Secrets.Get(new ObjectKey(cluster.Namespace, Names.AuthoritySecret(cluster.Name)));
+        string Pem(string key) => secret?.Data is { } data && data.TryGetValue(key, out var value) ? Encoding.UTF8.GetString(value) : "";
+        using var authority = CertificateAuthority.Load(Pem(TlsIdentity.CertificateFile), Pem(TlsIdentity.KeyFile));
+        return authority.Sign(message);
+    }
+}

@@ -1,0 +1,31 @@
+using System.Globalization;
+using Redoubt.Protocol;
+
+namespace Redoubt.Compute.Configuration;
+
+/// <summary>The number of this process among the primaries of its cluster: from the operator's order, or from a file of the pod.</summary>
+/// <param name="file">Holds the number, or nothing while the pod is a replica; null: nobody numbers the primaries.</param>
+/// <param name="cluster">UID of the cluster.</param>
+public sealed class PrimaryTurn(string? file, string? cluster)
+{
+    private long _ordered;
+
+    /// <summary>Takes the number from an order, which arrives before the kubelet has written the file.</summary>
+    public void Take(long turn) => Volatile.Write(ref _ordered, turn);
+
+    /// <summary>As whom a process of this name opens the volume now.</summary>
+    public WriterId Writer(string name) =>
+        cluster is null ? new WriterId(name) : new WriterId(name, Math.Max(Volatile.Read(ref _ordered), Read()), cluster);
+
+    private long Read()
+    {
+        try
+        {
+            return file is not null && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out long turn) ? turn : 0;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0; // the kubelet is swapping it; epochs alone keep writers apart
+        }
+    }
+}

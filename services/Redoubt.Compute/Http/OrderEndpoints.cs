@@ -1,0 +1,52 @@
+using System.Globalization;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Life;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Compute.Http;
+
+/// <summary>Takes the operator's orders (<see cref="AgentOrder"/>), and answers each with the status after it.</summary>
+public static class OrderEndpoints
+{
+    /// <summary>Most preparations are over by then, and the operator need not poll for their end.</summary>
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromMilliseconds(250);
+
+    public static void MapOrders(this IEndpointRouteBuilder routes, ComputeOptions options, AgentStatus status, AgentMetrics metrics)
+    {
+        routes.MapPost("/orders/{action}", async (HttpRequest request) =>
+        {
+            if (request.RouteValues["action"] is not (string action and (AgentOrder.Prepare or AgentOrder.Promote))
+                || !long.TryParse(request.Query["turn"], NumberStyles.None, CultureInfo.InvariantCulture, out long turn))
+            {
+                return Results.Text(
+                    "write /orders/prepare?turn=0 or /orders/promote?turn=N\n", statusCode: StatusCodes.Status400BadRequest);
+            }
+
+            if (!IsSigned(new AgentOrder(action, turn), request.Headers[AgentOrder.SignatureHeader].ToString(), options, status))
+            {
+                return Results.Text(
+                    "the order is not signed by a CA that this process trusts\n", statusCode: StatusCodes.Status403Forbidden);
+            }
+
+            if (status.Agent is { } replica && action == AgentOrder.Promote)
+            {
+                options.Turn.Take(turn);
+                replica.Promote(options.Port);
+            }
+            else if (status.Agent is { } preparing)
+            {
+                await preparing.PrepareAsync().WaitAsync(AnswerWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            return Results.Json(StatusEndpoints.Document(options.Name, status, metrics), StatusJson.Compute);
+        });
+    }
+
+    private static bool IsSigned(AgentOrder order, string header, ComputeOptions options, AgentStatus status)
+    {
+        byte[] signature = new byte[header.Length];
+        return options.Tls is { } tls && status.OrderNonce is { } nonce && Convert.TryFromBase64String(header, signature, out int length)
+            && tls.Current.IsSignedByAuthority(order.SignedBytes(nonce), signature[..length]);
+    }
+}

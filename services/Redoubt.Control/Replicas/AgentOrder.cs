@@ -1,0 +1,30 @@
+using System.Globalization;
+using System.Text;
+
+namespace Redoubt.Control.Replicas;
+
+/// <summary>
+/// An order of the operator to a replica's agent: <c>POST /orders/ACTION?turn=N</c> on the status port, with a signature of the
+/// cluster's CA in <see cref="SignatureHeader"/>. Only the operator has that key. The signature covers the agent's nonce, so it is
+/// worthless for any other process.
+/// </summary>
+/// <param name="Action"><see cref="Prepare"/> or <see cref="Promote"/>.</param>
+/// <param name="Turn">The number that the replica has among the cluster's primaries; 0 with <see cref="Prepare"/>.</param>
+public sealed record AgentOrder(string Action, long Turn = 0)
+{
+    /// <summary>Write dirty pages now, so that a promotion that follows is short.</summary>
+    public const string Prepare = "prepare";
+
+    /// <summary>Become the primary.</summary>
+    public const string Promote = "promote";
+
+    /// <summary>The HTTP header with the signature, in Base64.</summary>
+    public const string SignatureHeader = "Redoubt-Signature";
+
+    /// <summary>Path and query of the request.</summary>
+    public string Path => string.Create(CultureInfo.InvariantCulture, $"/orders/{Action}?turn={Turn}");
+
+    /// <summary>What is signed. It begins with text, so it is no DER structure that the CA signs otherwise.</summary>
+    /// <param name="nonce">From the agent's status.</param>
+    public byte[] SignedBytes(string nonce) => Encoding.UTF8.GetBytes($"redoubt order 1\n{nonce}\n{Path}");
+}

@@ -1,0 +1,258 @@
+using System.Globalization;
+using k8s;
+using k8s.Models;
+
+namespace Redoubt.EndToEnd.Failover;
+
+/// <summary>
+/// Failures of nodes and of the control plane while a client writes through -rw. Each test ends by looking for every acknowledged row, and
+/// for errors that a connection pool does not retry.
+/// </summary>
+[Collection(Collections.Alone)]
+public sealed class FailoverTests(InstalledFixture installed, FailoverFixture shared) : IClassFixture<FailoverFixture>, IAsyncDisposable
+{
+    private const string Policy = "pods-name-their-team";
+
+    /// <summary>How long a primary answers without being confirmed by storage, and a margin.</summary>
+    private static readonly TimeSpan PrimaryLease = TimeSpan.FromSeconds(12);
+
+    /// <summary>How long a fault is kept up to see that something does not happen.</summary>
+    private static readonly TimeSpan Observation = TimeSpan.FromSeconds(Tier.IsSoak ? 60 : 10);
+
+    private Target Target => installed.Target;
+
+    private LocalCluster Cluster => Target.Local;
+
+    /// <summary>A test that passes has undone its faults; the fixture takes back the controller manager's flags, once for all.</summary>
+    public ValueTask DisposeAsync() =>
+        TestContext.Current.TestState?.Result == TestResult.Failed ? new(Cluster.RestoreAsync()) : ValueTask.CompletedTask;
+
+    [Fact]
+    public Task A_replica_is_promoted_while_the_cut_off_node_is_still_Ready_and_the_old_primary_never_serves_again() =>
+        LoseNodeAsync(Cluster.CutAsync, Cluster.MendAsync, withLeader: false);
+
+    [Fact]
+    public Task A_replica_is_promoted_while_the_powered_off_node_of_primary_and_leading_operator_is_still_Ready() =>
+        LoseNodeAsync(Cluster.PowerOffAsync, Cluster.PowerOnAsync, withLeader: true);
+
+    [Fact]
+    [Soak]
+    public Task A_replica_is_promoted_while_the_cut_off_node_of_primary_and_leading_operator_is_still_Ready() =>
+        LoseNodeAsync(Cluster.CutAsync, Cluster.MendAsync, withLeader: true);
+
+    [Fact]
+    public Task While_all_nodes_are_NotReady_no_pod_is_deleted_and_the_status_says_that_the_primary_serves() => AllNodesNotReadyAsync(
+        async () =>
+        {
+            await Task.WhenAll(LocalCluster.Nodes.Select(Cluster.StopKubeletAsync));
+            await Cluster.StartAsync(
+                Component.ControllerManager, "--leader-elect=false", "--node-monitor-period=1s", "--node-monitor-grace-period=3s");
+        },
+        stays: true);
+
+    /// <summary>A controller manager that outlives the API server's absence finds every heartbeat overdue.</summary>
+    [Fact]
+    [Soak]
+    public Task After_a_minute_without_API_server_no_pod_is_deleted() => AllNodesNotReadyAsync(
+        async () =>
+        {
+            await Cluster.StartAsync(Component.ControllerManager, "--leader-elect=false");
+            await Task.Delay(TimeSpan.FromSeconds(15)); // it has to see the nodes first
+            await Cluster.StopAsync(Component.ApiServer);
+            await Task.Delay(TimeSpan.FromMinutes(1)); // the fault itself
+            await Cluster.StartAsync(Component.ApiServer);
+        },
+        stays: false);
+
+    [Fact]
+    public async Task A_switchover_needs_no_kubelet_on_the_replicas_node()
+    {
+        var database = await shared.DatabaseAsync();
+        var (_, replica) = await database.HealthyAsync();
+        await KeepNodesReadyAsync();
+        await using var writer = await database.WriteAsync();
+        var before = await database.NextCommitAsync(writer);
+
+        await Cluster.StopKubeletAsync(replica.Spec.NodeName);
+        string said = await database.Database.PluginAsync("switchover", database.Database.Name);
+        Assert.Contains($"{replica.Name()} is the primary", said, StringComparison.Ordinal);
+        await database.CommitOnNewPrimaryAsync(writer, before);
+
+        await Cluster.StartKubeletAsync(replica.Spec.NodeName);
+        Assert.Equal(replica.Uid(), (await database.HealthyAsync()).Primary.Uid());
+        await database.NextCommitAsync(writer);
+        await database.VerifyAsync(writer);
+    }
+
+    [Fact]
+    public async Task A_refused_promotion_is_reported_and_retried_slowly_and_goes_on_when_the_policy_is_gone()
+    {
+        var database = await shared.DatabaseAsync();
+        string ns = database.Database.Namespace;
+        var (primary, replica) = await database.HealthyAsync();
+        await using var writer = await database.WriteAsync();
+        var before = await database.NextCommitAsync(writer);
+        long generation = await GenerationAsync();
+        try
+        {
+            Assert.Contains("created", await Target.KubectlAsync(PolicyManifest(ns), "apply", "-f", "-"), StringComparison.Ordinal);
+            await database.UntilAsync("the policy is in force", async () => Names(
+                await Target.KubectlAsync(null, "-n", ns, "annotate", "pod", replica.Name(), "trial=1", "--dry-run=server")));
+            await Target.Client.DeleteNamespacedPodAsync(primary.Name(), ns);
+            await database.UntilAsync("the status names the policy", async () => Names((string?)(await database.StatusAsync())["message"]));
+
+            long refusals = await RefusalsAsync();
+            var versions = new HashSet<string>();
+            await ObserveAsync(async () => versions.Add((string)(await database.Database.ReadAsync())["metadata"]!["resourceVersion"]!));
+            double seconds = Observation.TotalSeconds;
+            Assert.True(versions.Count <= seconds, $"The status was written {versions.Count} times in {seconds} s.");
+            Assert.InRange(await RefusalsAsync() - refusals, 0, seconds);
+            Assert.InRange(await GenerationAsync() - generation, 0, 1);
+            Assert.True(Names((string?)(await database.StatusAsync())["message"]), await database.Database.StoryAsync());
+        }
+        finally
+        {
+            await Target.KubectlAsync(PolicyManifest(ns), "delete", "-f", "-");
+        }
+
+        // The operator retries both the promotion and a new pod. Whichever is accepted first is the primary.
+        await database.CommitOnNewPrimaryAsync(writer, before);
+        await database.HealthyAsync();
+        Assert.InRange(await GenerationAsync() - generation, 1, 2); // the primary, and a new replica after a promotion
+        await database.VerifyAsync(writer);
+
+        static bool Names(string? message) => message?.Contains(Policy, StringComparison.Ordinal) == true;
+        async Task<long> GenerationAsync() => (long)(await database.StatusAsync())["computeGeneration"]!;
+    }
+
+    /// <summary>The second client keeps connecting to the replica itself, and so meets every stage of the promotion.</summary>
+    [Fact]
+    public async Task During_a_promotion_no_client_is_told_that_there_is_no_pg_hba_entry()
+    {
+        var database = await shared.DatabaseAsync();
+        for (int round = 0; round < (Tier.IsSoak ? 24 : 2); round++)
+        {
+            var (primary, replica) = await database.HealthyAsync();
+            await using var writer = await database.WriteAsync();
+            await using var direct = database.WriteTo(replica);
+            var before = await database.NextCommitAsync(writer);
+            await (round % 2 == 0
+                ? Target.KillAsync(primary.Namespace(), primary.Name())
+                : Target.Client.DeleteNamespacedPodAsync(primary.Name(), primary.Namespace()));
+            await database.CommitOnNewPrimaryAsync(writer, before);
+            await database.NextCommitAsync(direct);
+            await database.VerifyAsync(writer, direct);
+        }
+    }
+
+    private static string PolicyManifest(string ns) => $$"""
+        apiVersion: admissionregistration.k8s.io/v1
+        kind: ValidatingAdmissionPolicy
+        metadata: {name: {{Policy}}}
+        spec:
+          matchConstraints:
+            resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods]}]
+          validations:
+            - {expression: "has(object.metadata.labels) && 'team' in object.metadata.labels", message: pods need the label team}
+        ---
+        apiVersion: admissionregistration.k8s.io/v1
+        kind: ValidatingAdmissionPolicyBinding
+        metadata: {name: {{Policy}}}
+        spec:
+          policyName: {{Policy}}
+          validationActions: [Deny]
+          matchResources:
+            namespaceSelector:
+              matchLabels: {kubernetes.io/metadata.name: {{ns}}}
+        """;
+
+    private static async Task ObserveAsync(Func<Task> look)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        for (var end = RowWriter.Now + Observation; RowWriter.Now < end; await timer.WaitForNextTickAsync())
+        {
+            await look();
+        }
+    }
+
+    /// <summary>How many requests the policy has refused, by the API server's own count.</summary>
+    private async Task<long> RefusalsAsync()
+    {
+        var counters = (await Target.KubectlAsync(null, "get", "--raw", "/metrics")).Split('\n')
+            .Where(line => line.StartsWith("apiserver_validating_admission_policy_check_total{", StringComparison.Ordinal))
+            .Where(line => line.Contains($"policy=\"{Policy}\"", StringComparison.Ordinal))
+            .ToList();
+        Assert.NotEmpty(counters);
+        return counters.Sum(line => long.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Makes the order independent of the machine's speed: an operator that waits for NotReady misses every deadline.</summary>
+    private Task KeepNodesReadyAsync() =>
+        Cluster.StartAsync(Component.ControllerManager, "--leader-elect=false", "--node-monitor-grace-period=1h");
+
+    private async Task LoseNodeAsync(Func<string, Task> lose, Func<string, Task> bringBack, bool withLeader)
+    {
+        var database = await shared.DatabaseAsync();
+        var (primary, replica) = await database.SettledAsync();
+        string node = primary.Spec.NodeName;
+        await new OperatorPlacement(Target).ArrangeAsync(node, withLeader);
+        await KeepNodesReadyAsync();
+        await using var writer = await database.WriteAsync();
+        await using var stale = database.WriteTo(primary);
+        await database.NextCommitAsync(stale);
+        var before = await database.NextCommitAsync(writer);
+
+        await lose(node);
+        var lost = RowWriter.Now;
+        var first = await database.CommitOnNewPrimaryAsync(writer, before);
+        Assert.Contains(node, await Target.ReadyNodesAsync());
+        TestContext.Current.TestOutputHelper?.WriteLine($"next commit after {(first.Acknowledged - lost).TotalSeconds:0.0} s");
+        await database.UntilAsync("the status names the new primary and the lost copy", async () =>
+            await database.StatusAsync() is var status
+            && (string?)status["primary"] == replica.Name() && (string?)status["segmentsReady"] == "2/3"
+            && (await database.Database.ConditionAsync("Ready")).Status == "True");
+        Assert.DoesNotContain("NodeStarved", (await database.StatusAsync()).ToJsonString(), StringComparison.Ordinal);
+
+        await bringBack(node);
+        Assert.Equal(replica.Uid(), (await database.HealthyAsync()).Primary.Uid());
+        Assert.Equal(first.Server, (await database.NextCommitAsync(writer)).Server);
+        await database.VerifyAsync(writer, stale);
+        Assert.DoesNotContain(writer.Commits.Concat(stale.Commits), c => c.Server == before.Server && c.Sent > lost);
+        Assert.DoesNotContain(writer.Reads.Concat(stale.Reads), read => read.Server == before.Server && read.Sent > lost + PrimaryLease);
+    }
+
+    /// <param name="fault">Makes Kubernetes mark every node NotReady.</param>
+    /// <param name="stays">Whether the nodes stay NotReady until the fault is undone.</param>
+    private async Task AllNodesNotReadyAsync(Func<Task> fault, bool stays)
+    {
+        var database = await shared.DatabaseAsync();
+        var (primary, _) = await database.HealthyAsync();
+        var pods = await LivingPodsAsync();
+        await using var writer = await database.WriteAsync();
+
+        await fault();
+        await database.UntilAsync("no node and no pod is Ready", async () => await Target.ReadyNodesAsync() is var ready
+            && (!stays || (ready.Count == 0 && !(await database.Database.PodsAsync()).Any(Pods.Serves))));
+        await ObserveAsync(async () =>
+        {
+            var status = await database.StatusAsync();
+            var holding = status["conditions"]!.AsArray().Where(c => (string?)c!["status"] == "True").Select(c => (string?)c!["type"]);
+            if (!pods.SetEquals(await LivingPodsAsync()) || !holding.ToHashSet().IsSupersetOf(["Ready", "WriteQuorum"]))
+            {
+                string story = await database.Database.StoryAsync();
+                Assert.Fail($"A pod was deleted, or the status denies that {primary.Name()} serves:\n{status["phase"]}\n{story}");
+            }
+        });
+        await database.NextCommitAsync(writer);
+
+        await Cluster.RestoreAsync();
+        Assert.Equal(primary.Uid(), (await database.HealthyAsync()).Primary.Uid());
+        Assert.Equal(pods, await LivingPodsAsync());
+        await database.NextCommitAsync(writer);
+        await database.VerifyAsync(writer);
+        Assert.Single(writer.Commits.DistinctBy(commit => commit.Server));
+
+        async Task<HashSet<string>> LivingPodsAsync() =>
+            [.. (await database.Database.PodsAsync()).Where(p => p.Metadata.DeletionTimestamp is null).Select(p => p.Uid())];
+    }
+}

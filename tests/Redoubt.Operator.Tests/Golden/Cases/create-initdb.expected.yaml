@@ -1,0 +1,95 @@
+steps: []
+upkeep:
+  - ServiceAccount demo
+  - Secret demo-ca
+  - Secret demo-tls
+  - Secret demo-superuser
+  - Secret demo-app
+  - ConfigMap demo-postgres
+  - Service demo-storage
+  - PodDisruptionBudget demo-storage
+  - NetworkPolicy demo-storage
+  - NetworkPolicy demo-compute
+  - PersistentVolumeClaim demo-storage-0
+  - PersistentVolumeClaim demo-storage-1
+  - PersistentVolumeClaim demo-storage-2
+  - Service demo-rw
+  - Service demo-ro
+  - Service demo-r
+events:
+  - 'Warning ComputeNotReady: PostgreSQL in demo-compute-1 has not become ready for a long time: starting: see kubectl logs demo-compute-1'
+status:
+  phase: Starting
+  message: Starting PostgreSQL in demo-compute-1 (starting)
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:00Z
+      message: Starting PostgreSQL in demo-compute-1 (starting)
+      observedGeneration: 1
+      reason: Creating
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not judged the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: All segments are complete
+      observedGeneration: 1
+      reason: AllComplete
+      status: "True"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-1 (starting)
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: starting: see kubectl logs demo-compute-1'
+      observedGeneration: 1
+      reason: ComputeNotReady
+      status: "True"
+      type: Degraded
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-1
+  computeGeneration: 1
+  computeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/0
+  segmentsReady: 3/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000

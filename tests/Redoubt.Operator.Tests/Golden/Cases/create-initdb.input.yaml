@@ -1,0 +1,9 @@
+# The first compute has opened the volume and runs initdb: nothing recovers, and nothing is degraded.
+cluster:
+  metadata: {name: demo, finalizers: [redoubt.dev/cluster]}
+  spec: {storage: {copies: 3}}
+  status:
+    {observedGeneration: 1, epoch: 1, primary: demo-compute-1, computeGeneration: 1, computeImage: "redoubt-compute:1-pg17", volumeId: 11111111-2222-3333-4444-555555555555,
+     conditions: [{type: Ready, status: "False", reason: Creating, message: Starting, lastTransitionTime: "2026-01-02T03:04:00Z"}]}
+storage: [{index: 0, to: 2, state: complete}]
+compute: [{pod: starting, state: starting}]

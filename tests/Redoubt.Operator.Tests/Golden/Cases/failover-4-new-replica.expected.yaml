@@ -1,0 +1,78 @@
+steps:
+  - lead writers to demo-compute-2
+  - 'create Pod demo-compute-4 away from w1: the spec asks for 1 replica'
+events: []
+status:
+  phase: 'Degraded: segments'
+  message: Ready, 2 of 3 segments complete
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL 17 in demo-compute-2 accepts connections and commits
+      observedGeneration: 1
+      reason: AcceptingConnections
+      status: "True"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL takes all parameters
+      observedGeneration: 1
+      reason: Accepted
+      status: "True"
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Not complete: demo-storage-0 (unreachable)'
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "False"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting replicas (0 of 1 ready); Waiting for storage (2 of 3 segments complete)
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 2 of 3 segments are complete
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "True"
+      type: Degraded
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-2
+  computeGeneration: 4
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 0
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/1
+  segmentsReady: 2/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: unreachable
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000

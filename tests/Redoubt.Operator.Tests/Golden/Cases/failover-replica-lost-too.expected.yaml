@@ -1,0 +1,86 @@
+steps:
+  - 'delete Pod demo-compute-1: neither storage nor the operator hears it'
+  - 'create Pod demo-compute-3 away from w1: it replaces demo-compute-1'
+  - lead writers to demo-compute-3
+  - 'mark Pod demo-compute-2 with redoubt.dev/fresh=no, redoubt.dev/config-hash=b5e148f5950347d2: it does not answer'
+events: []
+status:
+  phase: Recovering
+  message: 'Replacing the compute pod: neither storage nor the operator hears it'
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: neither storage nor the operator hears it'
+      observedGeneration: 1
+      reason: Recovering
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not judged the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Not complete: demo-storage-0 (unreachable)'
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "False"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: neither storage nor the operator hears it; Starting PostgreSQL in demo-compute-3'
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 2 of 3 segments are complete
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "True"
+      type: Degraded
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  primary: demo-compute-3
+  computeGeneration: 3
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 1
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 0/1
+  replicaPods:
+    - name: demo-compute-2
+      node: w1
+      state: unreachable
+      replayLsn: 0/2000000
+      lagBytes: 0
+      lagMs: 1
+  segmentsReady: 2/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: unreachable
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000

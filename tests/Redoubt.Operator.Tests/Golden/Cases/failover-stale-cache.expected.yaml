@@ -1,0 +1,86 @@
+steps:
+  - 'mark Pod demo-compute-2 with redoubt.dev/role=compute, redoubt.dev/fresh=, redoubt.dev/turn=4, redoubt.dev/silences=1, redoubt.dev/promoted-at=2026-01-02T03:04:05Z: it becomes the primary: it replaces demo-compute-1'
+  - 'if that is done, order Pod demo-compute-2: /orders/promote?turn=4'
+  - lead writers to none
+events: []
+status:
+  phase: Recovering
+  message: 'Replacing the compute pod: neither storage nor the operator hears it'
+  observedGeneration: 1
+  conditions:
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: neither storage nor the operator hears it'
+      observedGeneration: 1
+      reason: Recovering
+      status: "False"
+      type: Ready
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: PostgreSQL has not judged the parameters yet
+      observedGeneration: 1
+      reason: NotJudged
+      status: Unknown
+      type: ParametersValid
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Every group has a write quorum
+      observedGeneration: 1
+      reason: QuorumReached
+      status: "True"
+      type: WriteQuorum
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Not complete: demo-storage-0 (unreachable)'
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "False"
+      type: StorageHealthy
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: neither storage nor the operator hears it; The replica demo-compute-2 becomes the primary'
+      observedGeneration: 1
+      reason: Reconciling
+      status: "True"
+      type: Progressing
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 2 of 3 segments are complete
+      observedGeneration: 1
+      reason: SegmentsIncomplete
+      status: "True"
+      type: Degraded
+  volumeId: 11111111-2222-3333-4444-555555555555
+  epoch: 1
+  vdl: 0/2000000
+  primary: demo-compute-2
+  computeGeneration: 4
+  computeImage: redoubt-compute:1-pg17
+  lastGoodComputeImage: redoubt-compute:1-pg17
+  storageSize: 10Gi
+  service: demo-rw
+  replicas: 1
+  selector: redoubt.dev/cluster=demo,redoubt.dev/role=replica
+  replicasReady: 1/2
+  replicaPods:
+    - name: demo-compute-3
+      node: w3
+      state: ready
+      replayLsn: 0/2000000
+      lagBytes: 0
+      lagMs: 1
+  segmentsReady: 2/3
+  segments:
+    - name: demo-storage-0
+      group: 0
+      zone: a
+      node: w1
+      state: unreachable
+    - name: demo-storage-1
+      group: 0
+      zone: b
+      node: w2
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000
+    - name: demo-storage-2
+      group: 0
+      zone: c
+      node: w3
+      state: complete
+      scl: 0/2000000
+      appliedLsn: 0/1F00000

@@ -1,0 +1,12 @@
+# Kubernetes has given up all nodes, and every process serves: nothing is deleted, and the cluster is ready.
+cluster:
+  metadata: {name: demo, finalizers: [redoubt.dev/cluster]}
+  spec: {replicas: 1, storage: {copies: 3}}
+  status: {observedGeneration: 1, epoch: 1, primary: demo-compute-1, computeGeneration: 2, computeImage: "redoubt-compute:1-pg17", lastGoodComputeImage: "redoubt-compute:1-pg17", volumeId: 11111111-2222-3333-4444-555555555555}
+showRouting: true
+nodes: [{name: w1, zone: a, ready: false}, {name: w2, zone: b, ready: false}, {name: w3, zone: c, ready: false}]
+storage:
+  - {index: 0, to: 2, state: complete, writer: "demo-compute-1", writerSilentMs: 100, pod: starting}
+compute:
+  - {state: ready, pod: starting}
+  - {generation: 2, replica: true, state: ready, node: w2, replayLsn: 0/2000000, lagMs: 1, takesOrders: true, pod: starting}

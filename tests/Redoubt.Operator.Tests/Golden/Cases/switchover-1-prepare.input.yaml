@@ -1,0 +1,11 @@
+# The replica is asked first, and writes its pages while the primary serves.
+cluster:
+  metadata: {name: demo, finalizers: [redoubt.dev/cluster], annotations: {redoubt.dev/primary: demo-compute-2}}
+  spec: {replicas: 1, storage: {copies: 3}}
+  status: {observedGeneration: 1, epoch: 1, primary: demo-compute-1, computeGeneration: 2, computeImage: "redoubt-compute:1-pg17", lastGoodComputeImage: "redoubt-compute:1-pg17", volumeId: 11111111-2222-3333-4444-555555555555}
+showRouting: true
+storage:
+  - {index: 0, to: 2, state: complete, writer: "demo-compute-1", writerSilentMs: 100}
+compute:
+  - {state: ready}
+  - {generation: 2, replica: true, state: ready, node: w2, replayLsn: 0/2000000, lagMs: 1, takesOrders: true}

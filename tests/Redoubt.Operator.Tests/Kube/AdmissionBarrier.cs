@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Tests.Kube;
+
+/// <summary>
+/// Admission reads quotas and LimitRanges from caches that lag behind. A cache takes changes in order, so it has a test's change once it
+/// has a later change of a marker of the same kind. The markers are in system namespaces, where nothing makes claims.
+/// </summary>
+internal static class AdmissionBarrier
+{
+    /// <summary>The name of the markers.</summary>
+    public const string Marker = "admission-barrier";
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
+    private static int _passes;
+
+    public static IReadOnlyList<ResourceType> Kinds { get; } = [BuiltInTypes.ResourceQuotas, BuiltInTypes.LimitRanges];
+
+    /// <summary>Returns when admission knows of all changes so far; at once for a kind that is not in <see cref="Kinds"/>.</summary>
+    /// <param name="registry">The server.</param>
+    /// <param name="type">The kind that has changed.</param>
+    /// <param name="created">A new object: a quota counts only once its controller has written its status.</param>
+    public static void Pass(Registry registry, ResourceType type, JsonObject? created = null)
+    {
+        if (!Kinds.Contains(type))
+        {
+            return;
+        }
+
+        bool isQuota = type == BuiltInTypes.ResourceQuotas;
+        if (isQuota && created?.Object("spec", "hard") is { } hard)
+        {
+            Until(() => registry.Get(type, created.Namespace(), created.Name()).Object("status", "used")?.Count == hard.Count, "usage");
+        }
+
+        // An odd number of bytes is printed as it is written.
+        string ns = isQuota ? "kube-node-lease" : "kube-public";
+        string bytes = $"{1_000_001 + (2 * Interlocked.Increment(ref _passes))}";
+        string spec = isQuota
+            ? $"hard: {{requests.storage: {bytes}}}"
+            : $"limits: [{{type: PersistentVolumeClaim, max: {{storage: {bytes}}}}}]";
+        var options = new WriteOptions("test") { Force = true };
+        registry.Apply(type, ns, Marker, Yaml.Documents($"{{apiVersion: v1, kind: {type.Kind}, spec: {{{spec}}}}}")[0], "", options);
+        string claim = $$"""
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: {name: probe, namespace: {{ns}} }
+            spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Ti} } }
+            """;
+        Until(() => registry.RefusalOf(claim)?.Contains(bytes, StringComparison.Ordinal) == true, $"the marker among {type.Plural}");
+    }
+
+    /// <summary>Waits, on this thread, for something that the server is about to do.</summary>
+    public static void Until(Func<bool> condition, string what)
+    {
+        for (var clock = Stopwatch.StartNew(); !condition(); Thread.Sleep(20))
+        {
+            Assert.True(clock.Elapsed < Deadline, $"Admission has not learnt of {what} within {Deadline}");
+        }
+    }
+}

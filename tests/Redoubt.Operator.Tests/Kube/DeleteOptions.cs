@@ -1,0 +1,12 @@
+using System.Text.Json.Nodes;
+
+namespace Redoubt.Operator.Tests.Kube;
+
+/// <summary>The body of a deletion.</summary>
+/// <param name="GracePeriodSeconds">Seconds that a pod gets; null: its own terminationGracePeriodSeconds.</param>
+/// <param name="Uid">Only the object with this UID; null: whichever has the name.</param>
+internal sealed record DeleteOptions(long? GracePeriodSeconds = null, string? Uid = null)
+{
+    public JsonObject ToJson() =>
+        new() { ["gracePeriodSeconds"] = GracePeriodSeconds, ["preconditions"] = new JsonObject { ["uid"] = Uid } };
+}

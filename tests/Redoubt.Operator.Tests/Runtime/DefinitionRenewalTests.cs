@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Redoubt.Operator.Reconcile;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Tests.Runtime;
+
+/// <summary>The operator's definitions against those on an API server, which stores them in a form of its own.</summary>
+public sealed class DefinitionRenewalTests
+{
+    private static readonly ObjectKey Schedules = new("", "snapshotschedules.redoubt.dev");
+
+    [Fact]
+    public async Task A_changed_default_is_replaced_a_later_revision_is_kept_and_equal_definitions_are_not_written()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false, withDefinition: false);
+        using var client = harness.Client();
+        var api = new KubeApi(client);
+        string manifest = await File.ReadAllTextAsync(Repository.PathOf("crds", Schedules.Name + ".yaml"));
+        string other = manifest.Replace("default: 7", "default: 3", StringComparison.Ordinal);
+
+        Assert.Contains("\"default\":7", await RenewAsync(other), StringComparison.Ordinal);
+        foreach (string file in Directory.GetFiles(Repository.PathOf("crds")))
+        {
+            var name = new ObjectKey("", Path.GetFileNameWithoutExtension(file));
+            using var stored = await api.GetDocumentAsync(ResourceType.Definitions, name, default);
+            Assert.False(Definitions.IsOutdated(stored!.RootElement, await File.ReadAllTextAsync(file)), file);
+        }
+
+        string later = other.Replace("revision: \"", "revision: \"99", StringComparison.Ordinal);
+        Assert.Contains("\"default\":3", await RenewAsync(later), StringComparison.Ordinal);
+
+        async Task<string> RenewAsync(string before)
+        {
+            await api.ApplyAsync(ResourceType.Definitions, Schedules, before, default);
+            await Definitions.RenewAsync(api, NullLogger.Instance, default);
+            using var after = await api.GetDocumentAsync(ResourceType.Definitions, Schedules, default);
+            return after!.RootElement.GetRawText();
+        }
+    }
+}
