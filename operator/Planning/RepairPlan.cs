@@ -52,6 +52,11 @@ internal static class RepairPlan
     private static bool IsHeldByVolume(CopyState copy) =>
         copy.Pod?.Trouble() is { Reason: "Unschedulable", Message: var said } && VolumeElsewhere.Any(w => said.Contains(w, StringComparison.Ordinal));
 
+    /// <summary>Without a node in the copy's zone the scheduler stops at the pod's affinity, and never names the volume.</summary>
+    private static bool IsHeldByLostZone(PlanDraft draft, CopyState copy) =>
+        copy.Pod?.Trouble() is { Reason: "Unschedulable" } && copy.Zone is { } zone && !draft.KnownZones.Contains(zone)
+        && draft.Snapshot.Nodes.All(n => n.Metadata.Label(draft.Spec.Storage.TopologyKey) != zone);
+
     private static string? LastNode(CopyState copy) => copy.Claim?.Metadata.Annotation(Names.NodeAnnotation) ?? copy.Claim?.Metadata.Annotation(SelectedNode);
 
     /// <summary>Why the volume of a copy is of no use for good; null while it is, or may be again.</summary>
@@ -62,7 +67,7 @@ internal static class RepairPlan
             return $"the disk of {copy.Name} gives back other bytes than were written";
         }
 
-        if (copy.Pod is null || !IsHeldByVolume(copy) || LastNode(copy) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))
+        if (copy.Pod is null || !(IsHeldByVolume(copy) || IsHeldByLostZone(draft, copy)) || LastNode(copy) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))
         {
             return null;
         }
