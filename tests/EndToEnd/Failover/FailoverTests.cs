@@ -64,6 +64,47 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         },
         stays: false);
 
+    /// <summary>The API server ends at whatever step the operator has reached by then.</summary>
+    [Fact]
+    public async Task A_failover_that_loses_the_API_server_ends_with_the_same_replica_when_it_returns()
+    {
+        var database = await shared.DatabaseAsync();
+        var (primary, replica) = await database.HealthyAsync();
+        await KeepNodesReadyAsync();
+        await using var writer = await database.WriteAsync();
+        var before = await database.NextCommitAsync(writer);
+
+        await Target.Client.DeleteNamespacedPodAsync(primary.Name(), primary.Namespace());
+        await Cluster.StopAsync(Component.ApiServer);
+        await Task.Delay(Observation); // the fault itself
+        await Cluster.StartAsync(Component.ApiServer);
+        var back = RowWriter.Now;
+
+        var first = await database.CommitOnNewPrimaryAsync(writer, before);
+        double seconds = (first.Acknowledged - back).TotalSeconds;
+        TestContext.Current.TestOutputHelper?.WriteLine($"next commit {seconds:0.0} s after the API server's return");
+        Assert.Equal(replica.Uid(), (await database.HealthyAsync()).Primary.Uid());
+        await database.VerifyAsync(writer);
+    }
+
+    [Fact]
+    [Soak]
+    public async Task Three_minutes_without_CPU_on_the_primarys_node_cause_one_failover_at_most()
+    {
+        var database = await shared.DatabaseAsync();
+        var (primary, _) = await database.SettledAsync();
+        await using var writer = await database.WriteAsync();
+
+        await Cluster.StarveAsync(primary.Spec.NodeName, 0.01);
+        await Task.Delay(TimeSpan.FromMinutes(3)); // the fault itself
+        await Cluster.RestoreAsync();
+
+        await database.HealthyAsync();
+        await database.NextCommitAsync(writer);
+        await database.VerifyAsync(writer);
+        Assert.InRange(writer.Commits.DistinctBy(commit => commit.Server).Count(), 1, 2);
+    }
+
     [Fact]
     public async Task A_switchover_needs_no_kubelet_on_the_replicas_node()
     {
