@@ -22,6 +22,9 @@ internal sealed class Link : IAsyncDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
+    /// <summary>How long each piece of up to 64 KiB is held back.</summary>
+    public TimeSpan Delay { get; init; }
+
     public void Cut() => Volatile.Write(ref _whole, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
     /// <summary>What was held back arrives late.</summary>
@@ -70,6 +73,7 @@ internal sealed class Link : IAsyncDisposable
         while ((count = await from.ReadAsync(buffer, _stop.Token)) > 0)
         {
             await Volatile.Read(ref _whole).Task.WaitAsync(_stop.Token);
+            await Task.Delay(Delay, _stop.Token);
             await to.WriteAsync(buffer.AsMemory(0, count), _stop.Token);
         }
 

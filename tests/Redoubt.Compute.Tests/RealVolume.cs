@@ -49,7 +49,7 @@ internal sealed class RealVolume : IAsyncDisposable
         ClusterCertificates.Ensure(_paths, Guid.Parse(_id), DateTimeOffset.UtcNow, isDown: true);
         _ports = FreePorts.Take(shape.Copies);
         _httpPorts = FreePorts.Take(shape.Copies);
-        _issuersWays = [.. Enumerable.Range(0, shape.Copies).Select(Connect)];
+        _issuersWays = [.. Enumerable.Range(0, shape.Copies).Select(copy => Connect(copy))];
         _issuer = new TestIssuer(_id, shape, _paths.Membership, () => [.. _issuersWays.Select(p => new StorageTarget(p.Copy, p.Client))]);
     }
 
@@ -148,8 +148,8 @@ internal sealed class RealVolume : IAsyncDisposable
     public Process Storage(int copy) => _storage[copy];
 
     /// <summary>A way to a copy, as a compute has it.</summary>
-    public StorageProcess Connect(int copy) =>
-        new(new SegmentEndpoint($"storage-{copy}", new Uri($"https://127.0.0.1:{_ports[copy]}")), copy, TlsIdentity.Open(_paths.TlsOf(ClusterPaths.ComputeRole), _id));
+    public StorageProcess Connect(int copy, Link? through = null) =>
+        new(new SegmentEndpoint($"storage-{copy}", new Uri($"https://127.0.0.1:{through?.Port ?? _ports[copy]}")), copy, TlsIdentity.Open(_paths.TlsOf(ClusterPaths.ComputeRole), _id));
 
     /// <summary>One of its segments.</summary>
     public GrpcSegment Segment(StorageProcess process, int group) => new(process, _id, group, _shape, (PgVersion)_version, "test");

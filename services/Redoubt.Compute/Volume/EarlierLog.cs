@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
@@ -153,6 +154,7 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
             patience.CancelAfter(Patience);
             var found = new SortedList<ulong, (ulong End, byte[] Bytes)>();
             var parts = new MemoryStream();
+            long renewed = Stopwatch.GetTimestamp();
             try
             {
                 await segment.FetchAsync(
@@ -161,6 +163,13 @@ internal sealed class EarlierLog(IReadOnlyList<GrpcSegment> segments, int groups
                     to,
                     (in LogEntry entry) =>
                     {
+                        // The timeout is for a silent copy: a whole file may take longer on a slow network.
+                        if (Stopwatch.GetElapsedTime(renewed) > Patience / 20)
+                        {
+                            patience.CancelAfter(Patience);
+                            renewed = Stopwatch.GetTimestamp();
+                        }
+
                         if (entry.Kind == LogEntryKind.WalRecord)
                         {
                             found[entry.Start.Value] = (entry.End.Value, entry.Body.ToArray());
