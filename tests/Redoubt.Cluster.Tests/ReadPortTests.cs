@@ -24,6 +24,22 @@ public sealed class ReadPortTests
         """;
 
     [Theory]
+    [Exclusive]
+    [InlineData(17)]
+    [InlineData(18)]
+    public async Task A_commit_shows_on_a_replica_without_waiting_for_a_heartbeat(int version)
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 3, postgres: version, replicas: 1);
+        var endpoints = (await cluster.StatusAsync()).Endpoints!;
+        string reads = At(endpoints.Ro!);
+        await cluster.ExecuteAsync($"CREATE TABLE t (i int); {WaitFunction}");
+        await TestCluster.UntilAsync(() => AskAsync<bool>(reads, "SELECT to_regproc('replayed') IS NOT NULL"), "the function on the replica");
+
+        double lag = await WriteAndReadAsync(At(endpoints.Rw!), reads);
+        Assert.True(lag < HeartbeatMs * 0.75, $"what is committed shows on a replica after {lag:0.0} ms: it waits for something");
+    }
+
+    [Theory]
     [InlineData(17)]
     [InlineData(18)]
     public async Task Reads_are_spread_over_replicas_that_show_what_was_just_written_through_a_failover(int version)
@@ -39,8 +55,7 @@ public sealed class ReadPortTests
 
         Assert.Equal(2, (await PortsAsync(reads, 6)).Distinct().Count());
 
-        double lag = await WriteAndReadAsync(writes, reads);
-        Assert.True(lag < HeartbeatMs * 0.75, $"what is committed shows on a replica after {lag:0.0} ms: it waits for something");
+        _ = await WriteAndReadAsync(writes, reads);
 
         // A statement is cancelled where it runs, though the request for that is a connection of its own.
         await using (var connection = await OpenAsync(reads))
