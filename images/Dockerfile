@@ -1,5 +1,5 @@
 # Operator and storage in one image. Build from the top of the repository:
-#   docker build -f images/Dockerfile -t redoubt:0.1.0 .
+#   docker build -f images/Dockerfile -t redoubt:VERSION .
 # Bases: mcr.microsoft.com/dotnet/sdk (build only), mcr.microsoft.com/dotnet/aspnet (its runtime is copied for the operator), debian:bookworm-slim (what runs).
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
 

@@ -19,27 +19,10 @@ for platform in "${platforms[@]}"; do
   if ! dotnet publish "$here/../services/Redoubt.Kubectl" -o "$work/$platform" --artifacts-path "$work/build" --disable-build-servers \
     -r "$rid" --self-contained -p:PublishSingleFile=true -p:RunAnalyzers=false -p:NuGetAudit=false >"$work/log" 2>&1; then
     grep error "$work/log" | sort -u | head -n 5 >&2 || true
-    fail "The build for $platform failed; it needs NuGet's runtime and host packs for $rid. PLATFORMS can leave it out."
+    fail "The build for $platform failed; it needs NuGet's runtime and host packs for $rid. Leave that platform out."
   fi
 done
 
 tar -czf "$archive" --owner=0 --group=0 -C "$work" "${platforms[@]/%//kubectl-redoubt}" \
-  -C "$here" kubectl_complete-redoubt -C "$here/.." LICENSE
-version=$(sed -n 's/^appVersion: *//p' "$here/../charts/redoubt/Chart.yaml")
-checksum=$(sha256sum <"$archive" | cut -d' ' -f1) quote="'"
-{
-  sed -e '/^#/d' -e "s|vVERSION|v$version|" "$here/redoubt.yaml"
-  for platform in "${platforms[@]}"; do
-    cat <<YAML
-    - selector:
-        matchLabels: {os: ${platform%-*}, arch: ${platform#*-}}
-      uri: '${2//$quote/$quote$quote}'
-      sha256: '$checksum'
-      bin: kubectl-redoubt
-      files:
-        - {from: $platform/kubectl-redoubt, to: .}
-        - {from: kubectl_complete-redoubt, to: .}
-        - {from: LICENSE, to: .}
-YAML
-  done
-} >"$1/redoubt.yaml"
+  -C "$here" kubectl_complete-redoubt -C "$here/.." LICENSE -C "$here/../packaging" THIRD-PARTY-NOTICES.txt
+"$here/manifest.sh" "$archive" "$2" "${platforms[@]}" >"$1/redoubt.yaml"

@@ -1,4 +1,4 @@
-# The head of krew's manifest for kubectl redoubt; pack.sh puts in the version and appends the platforms.
+# The head of krew's manifest for kubectl redoubt; manifest.sh puts in the version and appends the platforms.
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
 metadata:

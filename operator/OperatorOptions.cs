@@ -1,4 +1,5 @@
 using System.Net;
+using Redoubt.Control.Values;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator;
@@ -64,11 +65,11 @@ public sealed record OperatorOptions
 
         return new OperatorOptions
         {
-            StorageImage = Required("REDOUBT_STORAGE_IMAGE", "redoubt:0.1.0"),
+            StorageImage = Required("REDOUBT_STORAGE_IMAGE", $"redoubt:{ProductVersion.Current}"),
             ComputeImages = new Dictionary<int, string>
             {
-                [17] = Required("REDOUBT_COMPUTE_IMAGE_PG17", "redoubt-compute:0.1.0-pg17"),
-                [18] = Required("REDOUBT_COMPUTE_IMAGE_PG18", "redoubt-compute:0.1.0-pg18"),
+                [17] = Required("REDOUBT_COMPUTE_IMAGE_PG17", $"redoubt-compute:{ProductVersion.Current}-pg17"),
+                [18] = Required("REDOUBT_COMPUTE_IMAGE_PG18", $"redoubt-compute:{ProductVersion.Current}-pg18"),
             },
             Namespace = settings.Optional("POD_NAMESPACE") ?? "redoubt-system",
             WatchNamespace = settings.Optional("REDOUBT_WATCH_NAMESPACE"),

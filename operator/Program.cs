@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Prometheus;
+using Redoubt.Control.Values;
 using Redoubt.Hosting;
 using Redoubt.Operator;
 using Redoubt.Operator.Reconcile;
@@ -53,7 +54,7 @@ builder.Services.AddHostedService<OperatorService>();
 if (options.OtlpEndpoint is not null)
 {
     builder.Services.AddOpenTelemetry()
-        .ConfigureResource(r => r.AddService("redoubt-operator", serviceInstanceId: options.Identity).AddEnvironmentVariableDetector())
+        .ConfigureResource(r => r.AddService("redoubt-operator", serviceVersion: ProductVersion.Current, serviceInstanceId: options.Identity).AddEnvironmentVariableDetector())
         .WithTracing(t => t.AddSource(ClusterReconciler.Tracing.Name).AddOtlpExporter());
 }
 

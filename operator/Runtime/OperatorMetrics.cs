@@ -1,4 +1,5 @@
 using Prometheus;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Operator.Runtime;
 
@@ -8,6 +9,8 @@ public sealed class OperatorMetrics
     public OperatorMetrics(CollectorRegistry registry)
     {
         var factory = Metrics.WithCustomRegistry(registry);
+        factory.CreateGauge("redoubt_operator_build_info", "Always 1; the label is Redoubt's version.", "version")
+            .WithLabels(ProductVersion.Current).Set(1);
         ApiRequests = factory.CreateCounter("redoubt_operator_api_requests_total", "Requests to the Kubernetes API by verb.", "verb");
         Reconciles = factory.CreateCounter("redoubt_operator_reconciles_total", "Reconciliations by result.", "result");
         ReconcileSeconds = factory.CreateHistogram("redoubt_operator_reconcile_seconds", "Duration of a reconciliation in seconds.",

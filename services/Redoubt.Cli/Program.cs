@@ -7,6 +7,7 @@ using Spectre.Console;
 AppDomain.CurrentDomain.UnhandledException += (_, e) => Environment.Exit(Failure.Report((Exception)e.ExceptionObject, Console.Error));
 try
 {
+    CommandName.ApplyToConsole();
     if (Console.IsOutputRedirected)
     {
         // Eighty columns are a guess when nobody looks; tables then stay in one piece.

@@ -9,6 +9,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Http;
 using Redoubt.Compute.Life;
 using Redoubt.Control.Status;
+using Redoubt.Control.Values;
 using Redoubt.Hosting;
 using Redoubt.Processes;
 
@@ -61,7 +62,7 @@ if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP
 {
     builder.Configuration.AddOpenTelemetryVariables();
     builder.Services.AddOpenTelemetry()
-        .ConfigureResource(r => r.AddService("redoubt-compute", serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
+        .ConfigureResource(r => r.AddService("redoubt-compute", serviceVersion: ProductVersion.Current, serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
         .WithTracing(t => t.AddSource(Tracing.SourceName).AddOtlpExporter());
 }
 

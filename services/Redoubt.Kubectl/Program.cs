@@ -1,3 +1,4 @@
+using Redoubt.Control.Values;
 using Redoubt.Kubectl;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Tools;
@@ -12,6 +13,7 @@ try
 {
     return args switch
     {
+        ["--version"] => PrintVersion(),
         [Completion.Word, .. var words] => await new Completion(grammar, signals).RunAsync(words),
         [DetachedProcess.Word, var program, .. var arguments] => await DetachedProcess.HostAsync(program, arguments),
         _ => await grammar.RunAsync(args, signals),
@@ -25,4 +27,10 @@ catch (Exception e)
 {
     await Console.Error.WriteLineAsync(e.Message.ReplaceLineEndings(" "));
     return (e as PluginException)?.ExitCode ?? PluginException.Failed;
+}
+
+static int PrintVersion()
+{
+    Console.WriteLine(ProductVersion.Current);
+    return 0;
 }

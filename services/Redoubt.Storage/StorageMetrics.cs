@@ -1,4 +1,5 @@
 using Prometheus;
+using Redoubt.Control.Values;
 using Redoubt.Protocol.Tls;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Snapshots;
@@ -63,6 +64,8 @@ public sealed class StorageMetrics
     {
         Registry = Metrics.NewCustomRegistry();
         var factory = Metrics.WithCustomRegistry(Registry);
+        factory.CreateGauge("redoubt_storage_build_info", "Always 1; the label is Redoubt's version.", "version")
+            .WithLabels(ProductVersion.Current).Set(1);
         string[] group = ["group"];
         _appendBytes = factory.CreateCounter("redoubt_storage_append_bytes_total", "Bytes of WAL written and fsynced.", group);
         _appendFrames = factory.CreateCounter("redoubt_storage_append_frames_total", "WAL frames acknowledged or stored.", group);

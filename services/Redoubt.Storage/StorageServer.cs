@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
+using Redoubt.Control.Values;
 using Redoubt.Hosting;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -87,7 +88,7 @@ public sealed class StorageServer : IAsyncDisposable
             builder.Configuration.AddOpenTelemetryVariables();
             builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = otlp.OriginalString;
             builder.Services.AddOpenTelemetry()
-                .ConfigureResource(r => r.AddService("redoubt-storage", serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
+                .ConfigureResource(r => r.AddService("redoubt-storage", serviceVersion: ProductVersion.Current, serviceInstanceId: $"{options.Volume}/{options.Name}").AddEnvironmentVariableDetector())
                 .WithTracing(t => t.AddSource(StorageTracing.Name).AddOtlpExporter());
         }
 

@@ -8,7 +8,7 @@ namespace Redoubt.Cli.Tests;
 public sealed partial class CommandTreeTests : IDisposable
 {
     /// <summary>Some of the bad values are good ones for these, and would start clusters or builds: they are only parsed.</summary>
-    private static readonly string[] LongRunning = ["up", "test", "simulate", "bench", "verify redo"];
+    private static readonly string[] LongRunning = ["up", "test", "pack", "simulate", "bench", "verify redo"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-tree-").FullName;
 

@@ -8,7 +8,7 @@ internal static class ClusterOptions
 {
     public static Option<string> Name() => new("--name") { Description = "Cluster name.", DefaultValueFactory = _ => "demo" };
 
-    public static Option<string?> Dir() => new("--dir") { Description = "Cluster directory (default: .redoubt/NAME, or REDOUBT_HOME/NAME)." };
+    public static Option<string?> Dir() => new("--dir") { Description = "Cluster directory (default: NAME in REDOUBT_HOME, else in .redoubt of a checkout, else in ~/.local/share/redoubt)." };
 
     public static Option<string?> Tls()
     {

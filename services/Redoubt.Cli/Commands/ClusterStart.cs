@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Packaging;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
@@ -34,7 +35,7 @@ internal static class ClusterStart
         _ = Tool.Require("setpriv", "apt-get install util-linux");
         try
         {
-            Directory.CreateDirectory(paths.Folder);
+            UserFolders.Create(paths.Folder);
             Directory.CreateDirectory(paths.Logs);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -70,10 +71,8 @@ internal static class ClusterStart
             "/bin/sh",
             [
                 "-c", "log=$1; shift; setsid \"$@\" </dev/null >>\"$log\" 2>&1 &", "sh", log, RepositoryLayout.DotnetHost,
-                Path.Combine(AppContext.BaseDirectory, "Redoubt.Cli.dll"), "supervise", "--dir", paths.Folder,
+                RepositoryLayout.CommandLine, "supervise", "--dir", paths.Folder,
             ]);
-        start.Environment["REDOUBT_ROOT"] = RepositoryLayout.Root;
-        start.Environment["REDOUBT_HOME"] = RepositoryLayout.Home;
         long before = File.Exists(log) ? new FileInfo(log).Length : 0;
         using (var shell = Process.Start(start)!)
         {

@@ -30,6 +30,7 @@ internal static class TestCommand
             throw new CliException("--filter takes a part of a test's name, without wildcards.", CliException.WrongUsage);
         }
 
+        var suites = TestSuite.In(RepositoryLayout.Root);
         var allowedSkips = Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("0" or "false")
             ? new AllowedSkips(File.ReadLines(Path.Combine(RepositoryLayout.Root, AllowedSkips.File)))
             : null;
@@ -43,7 +44,7 @@ internal static class TestCommand
         string logs = Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, "test-logs")).FullName;
         Array.ForEach(Directory.GetFiles(logs), File.Delete);
         Console.WriteLine($"running {(filter is null ? $"the {tier.ToString().ToLowerInvariant()} tier" : $"tests named *{filter}*")} on the {ServiceBuild.Describe()}");
-        var results = await new TestRun(tier, filter, allowedSkips, logs).RunAsync(TestSuite.In(RepositoryLayout.Root), cancellation);
+        var results = await new TestRun(tier, filter, allowedSkips, logs).RunAsync(suites, cancellation);
         if (results.Count == 0)
         {
             Console.WriteLine(TestReport.Counts(results));

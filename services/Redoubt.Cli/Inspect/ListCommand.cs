@@ -15,7 +15,7 @@ internal static class ListCommand
     {
         var output = ClusterOptions.Output();
         var command = new Command(
-            "list", "List the clusters in .redoubt (or REDOUBT_HOME) with state, port and size.\n\nExample: ./redoubt list -o json")
+            "list", "List the clusters in the default directory, with state, port and size.\n\nExample: ./redoubt list -o json")
         {
             output,
         };

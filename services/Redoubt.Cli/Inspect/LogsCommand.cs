@@ -55,7 +55,7 @@ internal static class LogsCommand
                 var lines = process is not null ? readers[process].Read(final: !follow).Select(line => line.Text) : Merge(readers, !follow);
                 foreach (string line in tail is { } count ? lines.ToList().TakeLast(count) : lines)
                 {
-                    Console.WriteLine(line);
+                    Console.Write(line + "\n"); // WriteLine would pass it through CommandName.
                 }
 
                 tail = null;

@@ -13,7 +13,7 @@ public sealed record ClusterStatus
     public required string Phase { get; init; }
 
     /// <summary>Why it is not Ready, for people.</summary>
-    public string? Message { get; init; }
+    public string? Message { get; init => field = value is null ? null : Shell.CommandName.AsTyped(value); }
 
     /// <summary>The writer's epoch.</summary>
     public ulong Epoch { get; init; }

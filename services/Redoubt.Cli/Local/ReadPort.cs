@@ -248,7 +248,7 @@ internal sealed class ReadPort : IAsyncDisposable
     /// <summary>ErrorResponse.</summary>
     private static byte[] Refusal(string state, string message)
     {
-        byte[] fields = Encoding.UTF8.GetBytes($"SFATAL\0VFATAL\0C{state}\0M{message}\0\0"), all = new byte[5 + fields.Length];
+        byte[] fields = Encoding.UTF8.GetBytes($"SFATAL\0VFATAL\0C{state}\0M{Shell.CommandName.AsTyped(message)}\0\0"), all = new byte[5 + fields.Length];
         all[0] = (byte)'E';
         BinaryPrimitives.WriteInt32BigEndian(all.AsSpan(1), 4 + fields.Length);
         fields.CopyTo(all, 5);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Inspect;
+using Redoubt.Cli.Packaging;
 using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Shell;
@@ -13,6 +14,21 @@ internal static class CommandTree
     private const int LongestValue = 4096;
 
     public static RootCommand Create()
+    {
+        var root = Build();
+        foreach (var symbol in Walk(root).SelectMany(node => node.Command.Options.Prepend<Symbol>(node.Command)))
+        {
+            if (symbol.Description is { } description)
+            {
+                symbol.Description = CommandName.AsTyped(description);
+            }
+        }
+
+        return root;
+    }
+
+    /// <summary>The commands, with their help as a checkout shows it.</summary>
+    public static RootCommand Build()
     {
         var root = new RootCommand("Stock PostgreSQL over a log-only, quorum-replicated storage service.\n\nExample: ./redoubt up")
         {
@@ -40,6 +56,7 @@ internal static class CommandTree
                 VerifyRedoCommand.Create(),
             },
             BenchCommand.Create(),
+            PackCommand.Create(),
             CompletionCommand.Create(),
             SuperviseCommand.Create(),
         };

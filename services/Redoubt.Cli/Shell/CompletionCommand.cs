@@ -10,7 +10,7 @@ namespace Redoubt.Cli.Shell;
 /// </summary>
 internal static class CompletionCommand
 {
-    private static readonly string[] PathOptions = ["--dir", "--as-dir", "--file", "--archive-key", "--workload", "--dump"];
+    private static readonly string[] PathOptions = ["--dir", "--as-dir", "--file", "--archive-key", "--workload", "--dump", "--out"];
 
     public static Command Create()
     {

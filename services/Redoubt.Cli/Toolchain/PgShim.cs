@@ -1,12 +1,19 @@
+using Redoubt.Cli.Packaging;
+
 namespace Redoubt.Cli.Toolchain;
 
 /// <summary>Builds services/pgshim/pgshim.c with the machine's C compiler, once for each version of the source.</summary>
 public static class PgShim
 {
-    /// <summary>Path of pgshim.so, built when it is older than its source.</summary>
+    /// <summary>Path of pgshim.so, built when it is older than its source. An installation has it built.</summary>
     /// <exception cref="CliException">There is no C compiler, or it refused the source.</exception>
     public static async Task<string> EnsureAsync(CancellationToken cancellation)
     {
+        if (Installation.IsPresent)
+        {
+            return Path.Combine(Installation.Programs, "pgshim", "pgshim.so");
+        }
+
         string source = Path.Combine(RepositoryLayout.Root, "services", "pgshim", "pgshim.c");
         string target = Path.Combine(RepositoryLayout.Home, "lib", "pgshim.so");
         if (File.Exists(target) && File.GetLastWriteTimeUtc(target) >= File.GetLastWriteTimeUtc(source))

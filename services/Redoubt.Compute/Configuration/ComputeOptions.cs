@@ -145,6 +145,11 @@ public sealed record ComputeOptions
             throw new ConfigurationException($"REDOUBT_SHIM names '{shim}', which does not exist; build services/pgshim first.");
         }
 
+        if (shim.Contains(':') || (shim.Contains(' ') && shim.Contains(';')))
+        {
+            throw new ConfigurationException($"{shim} cannot be preloaded, because its path has a colon or a semicolon; set REDOUBT_HOME to a folder without one.");
+        }
+
         return new ComputeOptions
         {
             Name = s.Optional(Variables.Name) ?? "compute",

@@ -4,6 +4,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Control.Status;
+using Redoubt.Control.Values;
 using Redoubt.Processes;
 using Redoubt.Protocol.Tls;
 
@@ -40,6 +41,8 @@ public sealed class AgentMetrics
     {
         _dataDir = dataDir;
         var factory = Prometheus.Metrics.WithCustomRegistry(Registry);
+        factory.CreateGauge("redoubt_compute_build_info", "Always 1; the label is Redoubt's version.", "version")
+            .WithLabels(ProductVersion.Current).Set(1);
         var postgres = new PostgresMetrics(factory);
         Commit = new CommitTimings(factory);
         Pages = new PageMetrics(factory);

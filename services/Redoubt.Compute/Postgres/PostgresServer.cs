@@ -53,6 +53,8 @@ public sealed class PostgresServer
         {
             start.Environment[name] = value;
         }
+
+        Preload.AllowSpaces(start.Environment);
     }
 
     /// <summary>Fast shutdown: ends sessions, writes a checkpoint, whose flush waits for the quorum.</summary>

@@ -28,6 +28,7 @@ public sealed class ServerProgram(ComputeOptions options, OsAccount account)
 
         // Without its other variables the shim does nothing but give a name to a user that has none.
         start.Environment.TryAdd("LD_PRELOAD", options.Shim);
+        Preload.AllowSpaces(start.Environment);
         start.Environment.Remove("LC_ALL");
         start.Environment["LC_MESSAGES"] = "C";
         var done = new TaskCompletionSource<(int, string, string)>(TaskCreationOptions.RunContinuationsAsynchronously);

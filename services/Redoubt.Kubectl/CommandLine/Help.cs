@@ -17,6 +17,7 @@ internal static class Help
         {Table.Format([.. Options.Common.Select(o => Row(o, ""))], "  ")}
 
         NAME may be left out when the namespace has one cluster. kubectl redoubt COMMAND --help describes a command.
+        kubectl redoubt --version prints the version of the plugin.
 
         Example: kubectl redoubt psql demo -- -c 'SELECT version()'
 

@@ -1,10 +1,8 @@
-using System.Text.RegularExpressions;
-
 namespace Redoubt.EndToEnd.Installation;
 
 /// <summary>The first steps on an empty Kubernetes, read from README.md.</summary>
 [Collection(Collections.Alone)]
-public sealed partial class InstallationTests(InstalledFixture installed)
+public sealed class InstallationTests(InstalledFixture installed)
 {
     private const string CountVisits = """
         create table if not exists visits ();
@@ -61,14 +59,8 @@ public sealed partial class InstallationTests(InstalledFixture installed)
     }
 
     /// <summary>The code block under "On Kubernetes", without the lines that create a cluster with kind and build its images.</summary>
-    private static string ReadmeCommands()
-    {
-        var block = KubernetesBlock().Match(File.ReadAllText(Path.Combine(Repository.Root, "README.md")));
-        Assert.True(block.Success, "README.md has no code block under the heading \"On Kubernetes\".");
-        return string.Join('\n', block.Groups["lines"].Value.Split('\n').SkipWhile(
+    private static string ReadmeCommands() => string.Join(
+        '\n',
+        MarkdownCode.ShellLines(Path.Combine(Repository.Root, "README.md"), "On Kubernetes").SkipWhile(
             line => line.StartsWith("kind ", StringComparison.Ordinal) || line.StartsWith("images/", StringComparison.Ordinal)));
-    }
-
-    [GeneratedRegex(@"^#+ On Kubernetes\n(?:(?!^#).)*?^```\w*\n(?<lines>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex KubernetesBlock();
 }

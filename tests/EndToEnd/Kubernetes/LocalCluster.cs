@@ -17,7 +17,7 @@ public sealed class LocalCluster : Target
     /// <summary>This process's address, at which pods reach a server that a test starts.</summary>
     public const string Address = "172.30.0.1";
 
-    private const string Tag = "0.1.0";
+    private static readonly string Tag = Control.Values.ProductVersion.Current;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
     private readonly VolumeProvisioner _volumes;

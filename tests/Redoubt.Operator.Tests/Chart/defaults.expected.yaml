@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 ---
 # Source: redoubt/templates/rbac.yaml
 # What the operator may do to clusters and the objects that it makes for them.
@@ -21,9 +21,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -75,9 +75,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -99,9 +99,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -118,9 +118,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -136,9 +136,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -156,9 +156,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -178,9 +178,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -199,9 +199,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -220,9 +220,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 spec:
   replicas: 2
   selector:
@@ -234,9 +234,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.1.0
+        helm.sh/chart: redoubt-0.2.0
     spec:
       serviceAccountName: redoubt
       securityContext:
@@ -254,7 +254,7 @@ spec:
               app.kubernetes.io/instance: redoubt
       containers:
         - name: operator
-          image: redoubt:0.1.0
+          image: redoubt:0.2.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator]
           env:
@@ -265,11 +265,11 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: REDOUBT_STORAGE_IMAGE
-              value: redoubt:0.1.0
+              value: redoubt:0.2.0
             - name: REDOUBT_COMPUTE_IMAGE_PG17
-              value: redoubt-compute:0.1.0-pg17
+              value: redoubt-compute:0.2.0-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
-              value: redoubt-compute:0.1.0-pg18
+              value: redoubt-compute:0.2.0-pg18
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT
@@ -326,9 +326,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -351,7 +351,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: uninstall
-          image: redoubt:0.1.0
+          image: redoubt:0.2.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator, uninstall]
           env:

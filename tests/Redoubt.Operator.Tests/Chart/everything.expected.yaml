@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -33,9 +33,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
   annotations:
     a: b
 ---
@@ -48,9 +48,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     grafana_dashboard: "1"
 data:
   redoubt-cluster.json: |-
@@ -94,9 +94,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     grafana_dashboard: "1"
 data:
   redoubt-commits.json: |-
@@ -130,9 +130,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     grafana_dashboard: "1"
 data:
   redoubt-fleet.json: |-
@@ -167,9 +167,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     grafana_dashboard: "1"
 data:
   redoubt-storage.json: |-
@@ -204,9 +204,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -228,9 +228,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -247,9 +247,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -265,9 +265,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -287,9 +287,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -342,9 +342,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -363,9 +363,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -384,9 +384,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -405,9 +405,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 spec:
   clusterIP: None
   selector:
@@ -428,9 +428,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 spec:
   replicas: 3
   selector:
@@ -442,9 +442,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.1.0
+        helm.sh/chart: redoubt-0.2.0
       annotations:
         c: d
     spec:
@@ -555,9 +555,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 spec:
   selector:
     matchLabels:
@@ -578,9 +578,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     release: prometheus
 spec:
   groups:
@@ -759,9 +759,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     release: prometheus
 spec:
   selector:
@@ -785,9 +785,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
   annotations:
     example.com/account: "123456789012"
 ---
@@ -23,9 +23,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -47,9 +47,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -66,9 +66,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -84,9 +84,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -106,9 +106,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   # It creates and deletes the scratch clusters of test restores (spec.objectStore.verify).
   - apiGroups: [redoubt.dev]
@@ -161,9 +161,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -182,9 +182,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -203,9 +203,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -224,9 +224,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
 spec:
   replicas: 2
   selector:
@@ -238,9 +238,9 @@ spec:
       labels:
         app.kubernetes.io/name: redoubt-operator
         app.kubernetes.io/instance: redoubt
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: redoubt-0.1.0
+        helm.sh/chart: redoubt-0.2.0
       annotations:
         example.com/share: "0.5"
         prometheus.io/port: "8080"
@@ -263,7 +263,7 @@ spec:
               app.kubernetes.io/instance: redoubt
       containers:
         - name: operator
-          image: redoubt:0.1.0
+          image: redoubt:0.2.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator]
           env:
@@ -274,11 +274,11 @@ spec:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
             - name: REDOUBT_STORAGE_IMAGE
-              value: redoubt:0.1.0
+              value: redoubt:0.2.0
             - name: REDOUBT_COMPUTE_IMAGE_PG17
-              value: redoubt-compute:0.1.0-pg17
+              value: redoubt-compute:0.2.0-pg17
             - name: REDOUBT_COMPUTE_IMAGE_PG18
-              value: redoubt-compute:0.1.0-pg18
+              value: redoubt-compute:0.2.0-pg18
             - name: REDOUBT_HTTP_LISTEN
               value: $(POD_IP):8080
             - name: REDOUBT_LOG_FORMAT
@@ -346,9 +346,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-operator
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
     shard: "1"
 spec:
   selector:
@@ -372,9 +372,9 @@ metadata:
   labels:
     app.kubernetes.io/name: redoubt-uninstall
     app.kubernetes.io/instance: redoubt
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: redoubt-0.1.0
+    helm.sh/chart: redoubt-0.2.0
   annotations:
     helm.sh/hook: pre-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -397,7 +397,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: uninstall
-          image: redoubt:0.1.0
+          image: redoubt:0.2.0
           imagePullPolicy: IfNotPresent
           command: [/redoubt/Redoubt.Operator, uninstall]
           env:
