@@ -60,9 +60,9 @@ newest() { (cd "$runtime" && printf '%s\n' "$1"/10.* | sort -V | tail -n 1); }
 pack_tarball() {
   local parts=(dotnet "$(newest host/fxr)") framework
   # The release build needs the base framework only, the development build ASP.NET Core too.
-  for framework in $(cat "$lib"/*/*.runtimeconfig.json | grep -oE 'Microsoft\.[A-Za-z]+\.App' | sort -u); do
+  while read -r framework; do
     parts+=("$(newest "shared/$framework")")
-  done
+  done < <(grep -hoE 'Microsoft\.[A-Za-z]+\.App' "$lib"/*/*.runtimeconfig.json | sort -u)
   mkdir "$lib/dotnet"
   (cd "$runtime" && cp -RL --parents "${parts[@]}" "$lib/dotnet/")
   write_build_id

@@ -85,7 +85,8 @@ public sealed class PackTests(PackedRelease release) : IClassFixture<PackedRelea
         string helm = await KubernetesPrograms.RequireAsync("helm");
         string packed = await release.Shell.RunAsync($"'{helm}' template redoubt dist/redoubt-{Version}.tgz --include-crds");
         Assert.Contains($"image: redoubt:{Version}\n", packed, StringComparison.Ordinal);
-        Assert.Equal(await release.Shell.RunAsync($"'{helm}' template redoubt '{Checkout.PathOf("charts/redoubt")}' --include-crds"), packed);
+        string sources = Checkout.PathOf("charts/redoubt");
+        Assert.Equal(await release.Shell.RunAsync($"'{helm}' template redoubt '{sources}' --include-crds"), packed);
     }
 
     [Fact]

@@ -41,6 +41,7 @@ public sealed class PluginPackagingTests
         Assert.Equal($"v{ProductVersion.Current}", manifest.Text("spec", "version"));
         Assert.Equal(
             [("linux", Url, checksum), ("darwin", Url, checksum)],
-            manifest.Objects("spec", "platforms").Select(p => (p.Text("selector", "matchLabels", "os")!, p.Text("uri")!, p.Text("sha256")!)));
+            manifest.Objects("spec", "platforms")
+                .Select(p => (p.Text("selector", "matchLabels", "os")!, p.Text("uri")!, p.Text("sha256")!)));
     }
 }
