@@ -41,7 +41,10 @@ public sealed class PackedRelease : IAsyncLifetime
         foreach (string data in _dataFolders.Where(Directory.Exists))
         {
             await Checkout.DestroyClustersAsync(data);
-            Directory.ResolveLinkTarget(data, returnFinalTarget: true)?.Delete(recursive: true);
+            if (new DirectoryInfo(data).LinkTarget is { } systemFolder)
+            {
+                Directory.Delete(systemFolder, recursive: true);
+            }
         }
 
         if (_checkout is not null)
