@@ -31,11 +31,12 @@ internal sealed class Checkout : IAsyncDisposable
             Directory.CreateSymbolicLink(Path.Combine(home, build), published);
         }
 
-        var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>()
-            .ToDictionary(name => name, name => Environment.GetEnvironmentVariable(name)!);
-        variables["REDOUBT_HOME"] = home;
-        variables["REDOUBT_PG_BIN_17"] = await PostgresBinaries.EnsureAsync(17);
-        return new Checkout(folder, new UserShell(folder, variables));
+        var variables = new Dictionary<string, string>
+        {
+            ["REDOUBT_HOME"] = home,
+            ["REDOUBT_PG_BIN_17"] = await PostgresBinaries.EnsureAsync(17),
+        };
+        return new Checkout(folder, new UserShell(folder, variables) { Inherits = true });
     }
 
     /// <summary>A file of the real checkout.</summary>

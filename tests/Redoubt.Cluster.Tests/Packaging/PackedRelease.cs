@@ -29,7 +29,7 @@ public sealed class PackedRelease : IAsyncLifetime
 
         // The PATH of a machine that has no build tools.
         Directory.CreateDirectory(Programs);
-        var programs = Shell.Variables["PATH"].Split(':').Where(Directory.Exists).SelectMany(Directory.EnumerateFiles);
+        var programs = Environment.GetEnvironmentVariable("PATH")!.Split(':').Where(Directory.Exists).SelectMany(Directory.EnumerateFiles);
         foreach (string program in programs.DistinctBy(Path.GetFileName).Where(p => !BuildTools.Contains(Path.GetFileName(p))))
         {
             File.CreateSymbolicLink(Path.Combine(Programs, Path.GetFileName(program)), Path.GetFullPath(program));

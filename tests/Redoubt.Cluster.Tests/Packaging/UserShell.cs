@@ -5,12 +5,15 @@ using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Packaging;
 
-/// <summary>A user's shell, with the given variables and no others.</summary>
+/// <summary>A user's shell, which has the given variables and by default no others.</summary>
 /// <param name="Folder">Its working directory.</param>
 /// <param name="Variables">Its environment.</param>
 /// <param name="User">Whom it runs as; null: as the test.</param>
 internal sealed partial record UserShell(string Folder, IReadOnlyDictionary<string, string> Variables, OsAccount? User = null)
 {
+    /// <summary>Whether it has the test's own variables too.</summary>
+    public bool Inherits { get; init; }
+
     public UserShell With(string name, string value) => this with
     {
         Variables = new Dictionary<string, string>(Variables) { [name] = value },
@@ -50,5 +53,8 @@ internal sealed partial record UserShell(string Folder, IReadOnlyDictionary<stri
     private static partial Regex OneLine();
 
     private string[] Words(string commands) =>
-        [.. User?.Prefix() ?? [], "env", "-i", .. Variables.Select(v => $"{v.Key}={v.Value}"), "bash", "-eo", "pipefail", "-c", commands];
+    [
+        .. User?.Prefix() ?? [], "env", Inherits ? "--" : "-i", .. Variables.Select(v => $"{v.Key}={v.Value}"),
+        "bash", "-eo", "pipefail", "-c", commands,
+    ];
 }
