@@ -66,7 +66,7 @@ spec:
             - rule: '!has(self.spec.retention) || has(self.spec.objectStore)'
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
             - rule: self.spec.bootstrap == oldSelf.spec.bootstrap || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
-              message: spec.bootstrap cannot change once the database was made; make a new cluster and move the data with pg_dump
+              message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with pg_dump
           properties:
             apiVersion:
               type: string
@@ -169,7 +169,7 @@ spec:
                         - rule: "!has(self.wal_compression)"
                           message: wal_compression is fixed at off; remove it, because full_page_writes is off and there is next to nothing to compress
                         - rule: "!has(self.restart_after_crash)"
-                          message: restart_after_crash is fixed at off; remove it, because after a crash the compute starts anew from storage
+                          message: restart_after_crash is fixed at off; remove it, because after a crash the compute restarts from storage
                         - rule: "!has(self.allow_alter_system)"
                           message: allow_alter_system is fixed at off; remove it, and write parameters into spec.postgres.parameters instead of ALTER SYSTEM
                         - rule: "!has(self.port) && !has(self.listen_addresses)"
@@ -179,17 +179,17 @@ spec:
                         - rule: "!has(self.include) && !has(self.include_dir) && !has(self.include_if_exists)"
                           message: include, include_dir and include_if_exists are not parameters; write each parameter into spec.postgres.parameters
                         - rule: "!has(self.archive_mode) && !has(self.archive_command) && !has(self.archive_library) && !has(self.restore_command) && !has(self.primary_conninfo) && !has(self.primary_slot_name) && !has(self.hot_standby)"
-                          message: parameters of WAL archiving and standby servers (archive_mode, archive_command, archive_library, restore_command, primary_conninfo, primary_slot_name, hot_standby) have no place here; remove them, because the log is kept by the storage segments
+                          message: parameters of WAL archiving and standby servers (archive_mode, archive_command, archive_library, restore_command, primary_conninfo, primary_slot_name, hot_standby) are not supported; remove them, because the storage segments keep the WAL
                         - rule: "!has(self.ssl) && !has(self.ssl_cert_file) && !has(self.ssl_key_file) && !has(self.ssl_ca_file)"
-                          message: TLS is on, with a certificate of the cluster's own authority or that of spec.tls.secretName; remove ssl, ssl_cert_file, ssl_key_file and ssl_ca_file
+                          message: TLS is on, with a certificate of the cluster's own CA or that of spec.tls.secretName; remove ssl, ssl_cert_file, ssl_key_file and ssl_ca_file
                         - rule: "!has(self.wal_log_hints) && !has(self.wal_init_zero) && !has(self.wal_sync_method) && !has(self.summarize_wal) && !has(self.debug_io_direct) && !has(self.unix_socket_permissions) && !has(self.checkpoint_flush_after) && !has(self.backend_flush_after) && !has(self.bgwriter_flush_after) && !has(self.wal_writer_flush_after)"
-                          message: a parameter in spec.postgres.parameters is about writing log and pages to the local disk, which is only a cache, and is fixed (wal_log_hints, wal_init_zero, wal_sync_method, summarize_wal, debug_io_direct, unix_socket_permissions, …_flush_after); remove it
+                          message: a parameter in spec.postgres.parameters is about writing WAL and pages to the local disk, which is only a cache, and is fixed (wal_log_hints, wal_init_zero, wal_sync_method, summarize_wal, debug_io_direct, unix_socket_permissions, …_flush_after); remove it
                         - rule: "!has(self.logging_collector) && !has(self.log_destination) && !has(self.log_directory) && !has(self.log_filename)"
                           message: the log of PostgreSQL goes to the log of its pod (logging_collector, log_destination, log_directory and log_filename are fixed); remove them, and read it with kubectl logs
                         - rule: "!has(self.recovery_target) && !has(self.recovery_target_action) && !has(self.recovery_target_inclusive) && !has(self.recovery_target_lsn) && !has(self.recovery_target_name) && !has(self.recovery_target_time) && !has(self.recovery_target_timeline) && !has(self.recovery_target_xid)"
-                          message: recovery_target parameters have no place here, because PostgreSQL never replays a log itself; remove them
+                          message: recovery_target parameters are not supported, because storage does the recovery; remove them, and use spec.restoreTo or spec.bootstrap.restore
                         - rule: "!has(self.wal_level) || self.wal_level in ['replica', 'logical']"
-                          message: wal_level must be replica or logical, because storage rebuilds pages from the log; write replica, or logical for logical replication
+                          message: wal_level must be replica or logical, because storage rebuilds pages from WAL; write replica, or logical for logical replication
                         - rule: "!has(self.io_method) || self.io_method in ['sync', 'worker']"
                           message: io_method must be sync or worker, because reads that bypass libc are not seen by the page shim; write worker
                         - rule: "!has(self.file_copy_method) || self.file_copy_method == 'copy'"
@@ -220,7 +220,7 @@ spec:
                       pattern: ^[a-z_][a-z0-9_]*$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: spec.database.name cannot change; make a further database with CREATE DATABASE, or rename it with ALTER DATABASE
+                          message: spec.database.name cannot change; make another database with CREATE DATABASE, or rename it with ALTER DATABASE
                         - rule: "!(self in ['postgres', 'template0', 'template1'])"
                           message: spec.database.name is one of PostgreSQL's own databases; write another name, for example app
                     owner:
@@ -232,7 +232,7 @@ spec:
                       pattern: ^[a-z_][a-z0-9_]*$
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: spec.database.owner cannot change; make a further role with CREATE ROLE and give it the database with ALTER DATABASE … OWNER TO
+                          message: spec.database.owner cannot change; make another role with CREATE ROLE and give it the database with ALTER DATABASE … OWNER TO
                         - rule: self != 'postgres' && !self.startsWith('pg_')
                           message: spec.database.owner must be a role of the application, neither postgres nor a name that starts with pg_; write for example app
                     extensions:
@@ -631,7 +631,7 @@ spec:
                         - rule: self in [1, 3, 6]
                           message: spec.storage.copies must be 6 (writes need 4, reads 3), 3 (writes and reads need 2) or, for development, 1; write one of these, because other numbers have no safe quorum here
                         - rule: self == oldSelf
-                          message: spec.storage.copies cannot change on a living cluster; make a new cluster with the other number from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
+                          message: spec.storage.copies cannot change on an existing cluster; make a new cluster with the other number from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                     groups:
                       description: Number of protection groups over which pages are striped. A change stops PostgreSQL until new storage pods have started. Pages are then copied in the background.
                       type: integer
@@ -647,7 +647,7 @@ spec:
                       pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                       x-kubernetes-validations:
                         - rule: quantity(self).compareTo(quantity('64Mi')) >= 0
-                          message: spec.storage.size is too small for a log and its pages; write at least 64Mi
+                          message: spec.storage.size is too small for WAL and pages; write at least 64Mi
                     storageClassName:
                       description: StorageClass of the persistent volumes. Defaults to the default StorageClass. Immutable.
                       type: string
@@ -810,9 +810,9 @@ spec:
                           type: boolean
                       x-kubernetes-validations:
                         - rule: '!(has(self.lsn) && has(self.time))'
-                          message: spec.bootstrap.restore names two moments; write lsn or time, not both
+                          message: spec.bootstrap.restore names two recovery targets; write lsn or time, not both
                         - rule: '!has(self.follow) || !self.follow || !(has(self.lsn) || has(self.time))'
-                          message: who follows applies all that is archived; remove lsn and time, or follow
+                          message: a standby cluster (follow) applies the whole archive and takes no recovery target; remove lsn and time, or follow
                 promote:
                   description: Promotes a standby cluster (spec.bootstrap.restore.follow). This cannot be undone. Complete first replays everything that is archived. Now does not wait.
                   type: string
@@ -850,11 +850,11 @@ spec:
                       pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
                   x-kubernetes-validations:
                     - rule: '(has(self.snapshot) ? 1 : 0) + (has(self.lsn) ? 1 : 0) + (has(self.time) ? 1 : 0) == 1'
-                      message: spec.restoreTo must name one moment; write one of snapshot, lsn and time
+                      message: spec.restoreTo must name one recovery target; write one of snapshot, lsn and time
                     - rule: '!has(self.volumeId) || !has(self.snapshot)'
-                      message: a DatabaseSnapshot knows its volume; remove spec.restoreTo.volumeId
+                      message: a DatabaseSnapshot already identifies its volume; remove spec.restoreTo.volumeId
                     - rule: self.id != oldSelf.id || self == oldSelf
-                      message: a request is met once and cannot be changed; write another spec.restoreTo.id together with the other moment
+                      message: an in-place restore runs once and cannot be changed; write another spec.restoreTo.id together with the new recovery target
                 objectStore:
                   description: Object store for continuous backup and WAL archiving. It allows point-in-time recovery (spec.bootstrap.restore of a new cluster) even after all volumes are lost.
                   type: object
@@ -871,7 +871,7 @@ spec:
                       maxLength: 100
                       x-kubernetes-validations:
                         - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
-                          message: spec.objectStore.verify has not the five fields of cron; write for example "0 3 * * 0" for every Sunday at three
+                          message: spec.objectStore.verify is not a cron expression of five fields; write for example "0 3 * * 0" for every Sunday at three
                     verifyTimeout:
                       description: Time after which a test restore fails, in minutes, hours or days, such as 90m. Defaults to 6h.
                       type: string
@@ -907,7 +907,7 @@ spec:
                     - rule: has(self.endpoint) || has(self.region)
                       message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                     - rule: self.url != oldSelf.url || has(self.encryptionSecretName) == has(oldSelf.encryptionSecretName)
-                      message: an archive is encrypted from its beginning or not at all; write another url together with the changed encryptionSecretName
+                      message: the encryption of an existing archive cannot change; write another url together with the changed encryptionSecretName
                     - rule: '!has(self.verifyTimeout) || has(self.verify)'
                       message: spec.objectStore.verifyTimeout limits test restores, and none are scheduled; write verify, or remove verifyTimeout
                 retention:

@@ -69,7 +69,7 @@ spec:
                   maxLength: 100
                   x-kubernetes-validations:
                     - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
-                      message: spec.schedule has not the five fields of cron; write for example "0 3 * * *" for every night at three
+                      message: spec.schedule is not a cron expression of five fields; write for example "0 3 * * *" for every night at three
                 keep:
                   description: Number of snapshots to keep. Each uses space for the pages changed since it was taken.
                   type: integer

@@ -48,13 +48,13 @@ internal static class ArchivePlan
         if (behind is not null && !reports.All(g => g.Any(a => a is { IsWriter: true, Problem: null })))
         {
             draft.Problems.Add(behind.IsMismatch ? new Problem(Mismatch, $"Nothing is archived to {store.Url}: {behind.Problem}") : new Problem(
-                Behind, $"The archive in {store.Url} does not get on ({behind.Problem!.TrimEnd('.')}). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right"));
+                Behind, $"WAL archiving to {store.Url} is stalled ({behind.Problem!.TrimEnd('.')}). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore"));
         }
 
         var groups = Enumerable.Range(0, draft.Groups).Select(g => reports[g].Select(WindowOf).ToList()).ToList();
         if (groups.SelectMany(g => g).Select(w => w?.Problem).FirstOrDefault(p => p is not null) is { } problem && behind is null)
         {
-            draft.Problems.Add(new Problem(NotRestorable, $"The archive in {store.Url} cannot be relied on: {problem.TrimEnd('.')}"));
+            draft.Problems.Add(new Problem(NotRestorable, $"The archive in {store.Url} is not fully restorable: {problem.TrimEnd('.')}"));
         }
 
         var old = draft.OldStatus.Archive;

@@ -44,7 +44,7 @@ internal static class ComputePlan
             if (!draft.IsFollowing && current.Metadata.Label(Names.FollowLabel) == "yes")
             {
                 draft.Steps.Add(new PlanStep.MarkPod(
-                    Runtime.ObjectKey.Of(current), new Dictionary<string, string?> { [Names.FollowLabel] = "no" }, new Dictionary<string, string?>(), "it becomes the primary, and follows nobody any more"));
+                    Runtime.ObjectKey.Of(current), new Dictionary<string, string?> { [Names.FollowLabel] = "no" }, new Dictionary<string, string?>(), "the standby cluster is promoted"));
             }
 
             HandoverPlan.Remind(draft, current);
@@ -112,7 +112,7 @@ internal static class ComputePlan
             if (PauseAfter(draft, ended, out attempt) is var left && left > TimeSpan.Zero)
             {
                 draft.CheckAgain(left);
-                draft.Problems.Add(new Problem("ComputeFails", $"PostgreSQL ends soon after each start: {how}; the next start comes after a pause: see kubectl logs {ended.Metadata.Name}", Blocks: true));
+                draft.Problems.Add(new Problem("ComputeFails", $"PostgreSQL exits soon after each start: {how}; backing off before the next start: see kubectl logs {ended.Metadata.Name}", Blocks: true));
                 draft.Activities.Add($"Waiting to start PostgreSQL again: {how}");
                 return;
             }
@@ -199,7 +199,7 @@ internal static class ComputePlan
                 new Dictionary<string, string> { [Names.ConfigHashAnnotation] = draft.ConfigHash },
                 "parameters have changed")
             {
-                Told = [new PlannedEvent(false, "ParametersChanged", "New parameters are handed to PostgreSQL")],
+                Told = [new PlannedEvent(false, "ParametersChanged", "PostgreSQL is reloading the changed parameters")],
             });
         }
 
@@ -253,10 +253,10 @@ internal static class ComputePlan
             draft.ComputeMayRoll = draft.IsDown(pod) || (draft.StorageIsCurrent && draft.WouldBeTaken(wanted, pod));
             if (draft.ComputeMayRoll)
             {
-                return !draft.IsDown(pod) && (ReplicaPlan.GoFirst(draft) || !MayMakeWay(draft, pod)) ? null : ("ComputeUpgrading", "the spec asks for another pod (image, resources or placement)", false);
+                return !draft.IsDown(pod) && (ReplicaPlan.GoFirst(draft) || !MayMakeWay(draft, pod)) ? null : ("ComputeUpgrading", "the pod spec has changed (image, resources or placement)", false);
             }
 
-            draft.Activities.Add(draft.StorageIsCurrent ? "Waiting until the server would take the new compute pod" : "Waiting for storage before the compute pod is replaced");
+            draft.Activities.Add(draft.StorageIsCurrent ? "Waiting until the API server accepts a dry run of the new compute pod" : "Waiting for storage before the compute pod is replaced");
         }
 
         if (ImageFallback.IsCalledFor(draft, pod) is { } without)
@@ -266,14 +266,14 @@ internal static class ComputePlan
 
         if (ReplicaPlan.Asked(draft) is { } asked)
         {
-            return ("Switchover", $"{asked.Metadata.Name} shall be the primary", false);
+            return ("Switchover", $"a switchover to {asked.Metadata.Name} was requested", false);
         }
 
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
         draft.RestartFor = report is { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
         return draft.RestartFor is { } pending && !ReplicaPlan.GoFirst(draft) && MayMakeWay(draft, pod)
             && (ReplicaPlan.Successor(draft) is not null || draft.WouldBeTaken(wanted, pod))
-            ? ("ParametersNeedRestart", $"{string.Join(", ", pending)} take effect only with a new start", false)
+            ? ("ParametersNeedRestart", $"a restart is required to change {string.Join(", ", pending)}", false)
             : null;
     }
 
@@ -294,7 +294,7 @@ internal static class ComputePlan
             return true;
         }
 
-        draft.Activities.Add($"Creating storage ({ready} of {draft.Shape.Copies} pods ready)");
+        draft.Activities.Add($"Creating storage ({ready} of {Processes.Plural.Of(draft.Shape.Copies, "pod")} ready)");
         return false;
     }
 
@@ -312,7 +312,7 @@ internal static class ComputePlan
             }
 
             PlannedEvent[] told = Endings.IsByNode(pod) ? [new(true, "ComputeEnded", $"{PlannedEvent.Capital(Endings.Of(pod, null))} and is replaced")] : [];
-            draft.DeletePod(pod, "it has ended and a newer one is there", told);
+            draft.DeletePod(pod, "it has terminated and a newer one exists", told);
         }
     }
 

@@ -18,16 +18,16 @@ internal static class Endings
         var how = (pod.Status?.Reason, state) switch
         {
             (var reason, _) when IsByNode(pod) =>
-                $"the compute pod was ended by its node ({reason}{(string.IsNullOrEmpty(pod.Status!.Message) ? "" : $": {pod.Status.Message.TrimEnd('.', ' ')}")})",
-            (_, { Reason: "OOMKilled" }) => "the compute pod was killed for its memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections",
+                $"the compute pod was terminated by its node ({reason}{(string.IsNullOrEmpty(pod.Status!.Message) ? "" : $": {pod.Status.Message.TrimEnd('.', ' ')}")})",
+            (_, { Reason: "OOMKilled" }) => "the compute pod ran out of memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections",
             (_, { ExitCode: 3 }) => "the compute pod was fenced by a newer writer",
-            (_, { ExitCode: 2 }) => "the compute pod refused its configuration",
-            (_, { ExitCode: > 128 and < 160 } s) => $"the compute pod was ended by signal {s.ExitCode - 128} (exit status {s.ExitCode})",
-            (_, { } s) => $"the compute pod ended with exit status {s.ExitCode}",
-            _ => $"the compute pod ended ({pod.Status?.Reason ?? pod.Status?.Phase})",
+            (_, { ExitCode: 2 }) => "the compute pod has an invalid configuration",
+            (_, { ExitCode: > 128 and < 160 } s) => $"the compute pod was killed by signal {s.ExitCode - 128} (exit status {s.ExitCode})",
+            (_, { } s) => $"the compute pod exited with status {s.ExitCode}",
+            _ => $"the compute pod terminated ({pod.Status?.Reason ?? pod.Status?.Phase})",
         };
         var said = !string.IsNullOrEmpty(report?.LastWords) ? report.LastWords : LastSentence(state?.Message);
-        return string.IsNullOrEmpty(said) ? how : $"{how}; it said: {Short(said)}";
+        return string.IsNullOrEmpty(said) ? how : $"{how}; termination message: {Short(said)}";
     }
 
     /// <summary>The last sentence of a termination message, which is the end of the container's log: JSON lines, or plain ones of what came before the program.</summary>

@@ -8,7 +8,7 @@ namespace Redoubt.Operator.Planning;
 /// <summary>The pod that finds a moment in an archive, until it has an answer: the operator has no keys of stores.</summary>
 internal static class FinderPlan
 {
-    private const string Begin = "The moment is not found yet";
+    private const string Begin = "The recovery target has not been found yet";
     private static readonly TimeSpan AgainAfter = TimeSpan.FromSeconds(10);
 
     /// <param name="draft">The plan.</param>
@@ -20,8 +20,8 @@ internal static class FinderPlan
         string field = blocks || draft.IsFollowing ? "spec.bootstrap.restore" : "spec.restoreTo";
         var wanted = ObjectStoreParts.Finder(draft.Cluster, restore, draft.Snapshot.Options.RunAsUser, draft.StorageImage);
         var pod = draft.Snapshot.Pods.FirstOrDefault(p => p.Role() == Names.Restore);
-        draft.Activities.Add("Looking for the moment in the archive");
-        string end = $"It is tried again all the time; put the store or {field} right";
+        draft.Activities.Add("Looking for the recovery target in the archive");
+        string end = $"The operator keeps retrying; fix the object store or {field}";
         if (pod?.IsTerminal() != true && draft.OldStatus.ObservedGeneration == draft.Cluster.Metadata.Generation
             && draft.OldStatus.Conditions?.Select(c => Before(c.Message, end)).FirstOrDefault(m => m is not null) is { } before)
         {
@@ -31,7 +31,7 @@ internal static class FinderPlan
 
         if (pod is null)
         {
-            draft.Create(wanted, "the moment to restore is looked for");
+            draft.Create(wanted, "it searches for the recovery target");
         }
         else if (pod.IsTerminating())
         {
@@ -51,7 +51,7 @@ internal static class FinderPlan
         }
         else if (pod.IsTerminal())
         {
-            string why = Endings.LastSentence(pod.Ended()?.Message) ?? pod.Status?.Message ?? $"pod {pod.Metadata.Name} ended without an answer";
+            string why = Endings.LastSentence(pod.Ended()?.Message) ?? pod.Status?.Message ?? $"pod {pod.Metadata.Name} terminated without a result";
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"{Begin}: {why.TrimEnd('.')}. {end}", blocks));
             var left = (pod.Ended()?.FinishedAt ?? draft.Snapshot.Now) + AgainAfter - draft.Snapshot.Now;
             if (left > TimeSpan.Zero)
@@ -60,7 +60,7 @@ internal static class FinderPlan
             }
             else
             {
-                draft.DeletePod(pod, "the moment to restore is looked for again");
+                draft.DeletePod(pod, "the search for the recovery target is retried");
             }
         }
 

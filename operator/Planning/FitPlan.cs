@@ -27,7 +27,7 @@ internal static class FitPlan
         {
             if (limits?.TryGetValue(resource, out var limit) == true && limit.ToDecimal() < new ResourceQuantity(least).ToDecimal())
             {
-                return $"spec.{role}.resources.limits.{resource} is {limit}, with which it does not start: write at least {least}";
+                return $"spec.{role}.resources.limits.{resource} is {limit}, which is too little to start: set at least {least}";
             }
         }
 
@@ -45,7 +45,7 @@ internal static class FitPlan
         var places = nodes.Where(n => Zones.IsSelected(draft.Spec, n)).ToList();
         if (places.Count == 0)
         {
-            return "no node has the labels of spec.scheduling.nodeSelector and no taint that spec.scheduling.tolerations lacks: put them right, or label the nodes";
+            return "no node matches spec.scheduling.nodeSelector and spec.scheduling.tolerations: fix them, or label the nodes";
         }
 
         if (pod.Spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution is { NodeSelectorTerms: { } terms })
@@ -53,7 +53,7 @@ internal static class FitPlan
             places = [.. places.Where(n => terms.Any(t => Zones.IsMet(t, n)))];
             if (places.Count == 0)
             {
-                return "no node is one that spec.scheduling.nodeAffinity demands: put it right, or label the nodes";
+                return "no node matches spec.scheduling.nodeAffinity: fix it, or label the nodes";
             }
         }
 
@@ -62,11 +62,11 @@ internal static class FitPlan
             places = [.. places.Where(n => n.Status?.Allocatable is not { } all || !all.TryGetValue(resource, out var has) || has.ToDecimal() >= request.ToDecimal())];
             if (places.Count == 0)
             {
-                return $"no node has {request} of {resource} to give, which spec.{pod.Role()}.resources.requests asks for: ask for less, or add a larger node";
+                return $"no node has {request} of allocatable {resource}, which spec.{pod.Role()}.resources.requests asks for: request less, or add a larger node";
             }
         }
 
         return pod.Role() == Names.Storage && draft.Spec.Storage.AntiAffinity == "Required" && nodes.Count(n => Zones.Admits(draft.Spec, n)) is var count && count < draft.Shape.Copies
-            ? $"spec.storage.antiAffinity is Required, and {Plural.Of(draft.Shape.Copies, "copy", "copies")} cannot be on {Plural.Of(count, "node")}: write Preferred, or add nodes" : null;
+            ? $"spec.storage.antiAffinity is Required, and {Plural.Of(draft.Shape.Copies, "copy", "copies")} cannot be on {Plural.Of(count, "node")}: set it to Preferred, or add nodes" : null;
     }
 }

@@ -31,7 +31,7 @@ internal static class FollowPlan
         }
         else if (report?.Follow is { Problem: { } problem, LagMs: > ArchivePlan.ToleratedMs })
         {
-            draft.Problems.Add(new Problem(Behind, $"The archive in {place} cannot be followed ({problem.TrimEnd('.')}). What is here stays readable: put the store or spec.bootstrap.restore right"));
+            draft.Problems.Add(new Problem(Behind, $"The archive in {place} cannot be followed ({problem.TrimEnd('.')}). The standby cluster stays readable: fix the object store or spec.bootstrap.restore"));
         }
 
         if (draft.Spec.Promote is null)
@@ -40,14 +40,14 @@ internal static class FollowPlan
             draft.Restore = draft.Restore?.With(r => r.Until = null);
             if (draft.Snapshot.Pods.FirstOrDefault(p => p.Role() == Names.Restore) is { } finder)
             {
-                draft.DeletePod(finder, "nothing is looked for in the archive");
+                draft.DeletePod(finder, "no search of the archive is needed");
             }
         }
 
         if (draft.Spec.Promote == "Now" || (draft.Spec.Promote is not null && report?.Follow?.Superseded is null && IsComplete(draft, report)))
         {
             draft.Restore = draft.Restore!.With(r => r.Follows = false);
-            draft.Event("Promoted", $"The cluster follows {place} no more and becomes one of its own, with all up to {report?.Vdl ?? draft.OldStatus.Vdl}");
+            draft.Event("Promoted", $"The standby cluster stops following {place} and is promoted, with WAL up to {report?.Vdl ?? draft.OldStatus.Vdl}");
             draft.CheckAgain(TimeSpan.Zero);
         }
     }
@@ -57,7 +57,7 @@ internal static class FollowPlan
         : Report(draft)?.Follow is { } follow ? new FollowStatus { LagSeconds = follow.LagMs / 1000, Message = follow.LagMs > ArchivePlan.ToleratedMs ? follow.Problem : follow.Superseded } : draft.OldStatus.Follow;
 
     private static void TellSuperseded(PlanDraft draft, string warning) => draft.Problems.Add(new Problem(
-        Superseded, $"The archive that is followed has ended: {warning}. Make the cluster anew to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is"));
+        Superseded, $"The source archive has ended: {warning}. Recreate the standby cluster to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is"));
 
     private static ComputeReport? Report(PlanDraft draft) => draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
 
@@ -86,7 +86,7 @@ internal static class FollowPlan
             return true;
         }
 
-        draft.Activities.Add($"Waiting for the log up to {until} before the cluster is promoted; {report?.Vdl ?? "nobody knows what"} is here. spec.promote: Now does without");
+        draft.Activities.Add($"Waiting for WAL up to {until} before the cluster is promoted; current LSN: {report?.Vdl ?? "unknown"}. spec.promote: Now skips the wait");
         draft.CheckAgain(TimeSpan.FromMilliseconds(500));
         return false;
     }

@@ -29,7 +29,7 @@ internal static class ImageFallback
             var field = draft.FailedComputeImage == draft.Spec.Postgres.Image ? "spec.postgres.image" : "spec.images.compute";
             draft.Problems.Add(new Problem(
                 "ImagePullFailed",
-                $"The compute image {draft.FailedComputeImage} could not be had or used, so PostgreSQL goes on with {good.Postgres}: write an image that the nodes can pull and that has PostgreSQL {draft.Spec.Postgres.Version}, or the old one, into {field}"));
+                $"The compute image {draft.FailedComputeImage} could not be pulled or started, so PostgreSQL keeps running on {good.Postgres}: set {field} to the old image, or to one that the nodes can pull and that has PostgreSQL {draft.Spec.Postgres.Version}"));
         }
 
         return good;
@@ -45,7 +45,7 @@ internal static class ImageFallback
         }
 
         draft.FailedComputeImage = missing;
-        return $"its image {missing} could not be had; {good.Postgres} served before";
+        return $"its image {missing} could not be pulled; falling back to {good.Postgres}";
     }
 
     /// <summary>Notes the image of a pod that serves.</summary>

@@ -71,7 +71,7 @@ internal static class InPlacePlan
                 return false;
             }
 
-            draft.Event("RestoreCancelled", $"The cluster stays as it is, because spec.{(decided.Groups is null ? "restoreTo" : "storage.groups")} has changed before anything else had; {decided.Before} is not needed");
+            draft.Event("RestoreCancelled", $"The cluster stays as it is, because spec.{(decided.Groups is null ? "restoreTo" : "storage.groups")} changed before the operation began; {decided.Before} is not needed");
             return true;
         }
 
@@ -95,7 +95,7 @@ internal static class InPlacePlan
 
         if (Hindrance(draft) is { } why)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster is not put back yet, and goes on: {why}"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}"));
             return true;
         }
 
@@ -112,7 +112,7 @@ internal static class InPlacePlan
     {
         if ((Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster does not change to {Plural.Of(groups, "protection group")} yet, and goes on with {draft.Groups}: {why}"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The change to {Plural.Of(groups, "protection group")} is waiting, and the cluster keeps running with {draft.Groups}: {why}"));
             return;
         }
 
@@ -131,7 +131,7 @@ internal static class InPlacePlan
         draft.CheckAgain(TimeSpan.Zero);
     }
 
-    private static string What(RestoreStatus decided) => decided.Groups is { } groups ? $"Changing to {Plural.Of(groups, "protection group")}" : $"Going back to {decided.Lsn}";
+    private static string What(RestoreStatus decided) => decided.Groups is { } groups ? $"Changing to {Plural.Of(groups, "protection group")}" : $"Restoring in place to {decided.Lsn}";
 
     /// <summary>The plan of a cluster whose PostgreSQL has to be stopped, or is.</summary>
     public static ClusterPlan Finish(PlanDraft draft)
@@ -151,13 +151,13 @@ internal static class InPlacePlan
             draft.Activities.Insert(0, $"{What(decided)}: stopping PostgreSQL");
             foreach (var pod in running.Where(p => draft.NodeTrouble(p) is not null))
             {
-                draft.Problems.Add(new Problem("NodeLost", $"{pod.Metadata.Name} must have ended before the cluster goes on with another volume, and {draft.NodeTrouble(pod)}: bring the node back, or delete it when it is off", Blocks: true));
+                draft.Problems.Add(new Problem("NodeLost", $"{pod.Metadata.Name} must terminate before the cluster switches to another volume, and {draft.NodeTrouble(pod)}: bring the node back, or delete it when it is off", Blocks: true));
             }
 
             return StatusPlan.Finish(draft);
         }
 
-        draft.Activities.Insert(0, $"{What(decided)}: keeping the present as DatabaseSnapshot {decided.Before}");
+        draft.Activities.Insert(0, $"{What(decided)}: saving the current state as DatabaseSnapshot {decided.Before}");
         var before = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Metadata.Name == decided.Before);
         if (before?.Status is { Phase: SnapshotPhases.Ready } kept && kept.VolumeId == draft.VolumeId)
         {
@@ -167,11 +167,11 @@ internal static class InPlacePlan
         if (before is null && draft.Snapshot.Snapshots is not null)
         {
             draft.Create(
-                new DatabaseSnapshot { Metadata = Owners.Kept(draft.Cluster, decided.Before!), Spec = new DatabaseSnapshotSpec { Cluster = draft.Name } }, "it keeps what the cluster is until then");
+                new DatabaseSnapshot { Metadata = Owners.Kept(draft.Cluster, decided.Before!), Spec = new DatabaseSnapshotSpec { Cluster = draft.Name } }, "it saves the cluster's current state");
         }
         else if (before?.Status?.Message is { } why)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"{What(decided)}: the cluster waits until the present is kept: {why}. {(decided.Groups is null ? "Removing spec.restoreTo" : $"Writing {draft.Groups} into spec.storage.groups")} leaves it as it is", Blocks: true));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"{What(decided)}: waiting for the snapshot of the current state: {why}. {(decided.Groups is null ? "Removing spec.restoreTo" : $"Setting spec.storage.groups to {draft.Groups}")} cancels the operation", Blocks: true));
         }
 
         return StatusPlan.Finish(draft);
@@ -211,7 +211,7 @@ internal static class InPlacePlan
             .Where(v => !snapshots.Any(s => s.Status?.VolumeId == v.Key) && !sources.Any(s => s.Status!.VolumeId == v.Key));
         foreach (var volume in unused)
         {
-            var told = new PlannedEvent(false, "EarlierVolumeDeleted", $"Volume {volume.Key}, which the cluster had before it was put back, is deleted, because no DatabaseSnapshot is of it any more");
+            var told = new PlannedEvent(false, "EarlierVolumeDeleted", $"Volume {volume.Key}, which the cluster had before an in-place restore, is deleted, because no DatabaseSnapshot refers to it any more");
             foreach (var claim in volume)
             {
                 draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(claim), claim.Metadata.Uid, null, "no snapshot of its volume is left") { Told = claim == volume.First() ? [told] : [] });
@@ -223,17 +223,17 @@ internal static class InPlacePlan
 
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
     private static string? Hindrance(PlanDraft draft) =>
-        draft.Snapshot.Snapshots is null ? "its snapshots are not known; see whether the definition databasesnapshots.redoubt.dev is there"
-        : draft.IsFollowing ? "it follows an archive, and has no past of its own"
+        draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
+        : draft.IsFollowing ? "it is a standby cluster; promote it first"
         : !draft.WasOpened ? "it has no database yet"
-        : draft.Restore is { Copied: false } ? "it still copies pages of what it was made from; status.restore.copied says when that is done"
+        : draft.Restore is { Copied: false } ? "it is still copying pages from its restore source; wait until status.restore.copied is true"
         : null;
 
     private static RestoreStatus? InArchive(PlanDraft draft, RestoreToSpec wanted)
     {
         if (draft.Spec.ObjectStore is not { } store)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, "The cluster is not put back, and goes on: without spec.objectStore there are its snapshots only; write spec.restoreTo.snapshot"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, "The in-place restore is not possible, and the cluster keeps running: without spec.objectStore only snapshots can be restored; set spec.restoreTo.snapshot"));
             return null;
         }
 
@@ -253,14 +253,14 @@ internal static class InPlacePlan
         if (found.PgVersion != draft.Spec.Postgres.Version)
         {
             draft.Problems.Add(new Problem(
-                RestorePlan.Failed, $"The cluster is not put back, and goes on: volume {found.Volume} is of PostgreSQL {found.PgVersion}; restore it as a new cluster, with spec.bootstrap.restore"));
+                RestorePlan.Failed, $"The in-place restore is not possible, and the cluster keeps running: volume {found.Volume} is from PostgreSQL {found.PgVersion}; restore it as a new cluster, with spec.bootstrap.restore"));
             return null;
         }
 
         if (found.Groups != draft.Groups)
         {
             draft.Problems.Add(new Problem(
-                RestorePlan.Failed, $"The cluster is not put back yet, and goes on: then its pages were in {Plural.Of(found.Groups, "protection group")}, and the archive has them so: write {found.Groups} into spec.storage.groups"));
+                RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: at the recovery target it had {Plural.Of(found.Groups, "protection group")}: set spec.storage.groups to {found.Groups}"));
             return null;
         }
 
@@ -273,11 +273,11 @@ internal static class InPlacePlan
     {
         if (since > TimeSpan.Zero && since < ArchiveDelay)
         {
-            draft.Activities.Add($"Going back to {time}: waiting until all that was committed until then is archived");
+            draft.Activities.Add($"Restoring in place to {time}: waiting until all commits up to that time are archived");
         }
         else
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster is not put back yet, and goes on: {(since < TimeSpan.Zero ? $"{time} is still to come" : $"its archive does not reach {time}")}"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {(since < TimeSpan.Zero ? $"{time} is in the future" : $"its archive does not reach {time}")}"));
         }
 
         draft.CheckAgain(TimeSpan.FromSeconds(1));
@@ -289,14 +289,14 @@ internal static class InPlacePlan
         var claims = snapshot?.Status?.VolumeId is { } volume ? draft.Snapshot.Claims.Where(c => c.Metadata.Label(Names.VolumeLabel) == volume).ToList() : [];
         if (snapshot?.Status is not { Phase: SnapshotPhases.Ready, Pin: not null, Lsn: not null } status || claims.Count == 0)
         {
-            string why = snapshot is null ? $"it has no DatabaseSnapshot {name}" : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not made yet"}";
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster is not put back yet, and goes on: {why}"));
+            string why = snapshot is null ? $"it has no DatabaseSnapshot {name}" : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not ready yet"}";
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}"));
             return null;
         }
 
         if (TooFewNodes(draft) is { } few)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The cluster is not put back yet, and goes on: {few}"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {few}"));
             return null;
         }
 
@@ -309,7 +309,7 @@ internal static class InPlacePlan
 
     private static string? TooFewNodes(PlanDraft draft) =>
         draft.Spec.Storage.AntiAffinity == "Required" && draft.Snapshot.Nodes.Count(n => Zones.Admits(draft.Spec, n)) is > 0 and var nodes && nodes < 2 * draft.Shape.Copies
-            ? $"the old and the new copies run beside each other until all pages are copied, which are {2 * draft.Shape.Copies} pods for {Plural.Of(nodes, "node")}: write Preferred into spec.storage.antiAffinity"
+            ? $"the old and the new copies run side by side until all pages are copied, which makes {2 * draft.Shape.Copies} pods on {Plural.Of(nodes, "node")}: set spec.storage.antiAffinity to Preferred"
             : null;
 
     /// <summary>From this write on the cluster has another volume, of which nothing exists yet.</summary>
@@ -330,11 +330,11 @@ internal static class InPlacePlan
 
         // Storage that is new is not storage that was lost.
         status.Conditions = status.Conditions?.Where(c => c.Type is not (ConditionTypes.WriteQuorum or ConditionTypes.StorageHealthy)).ToList();
-        status.Message = $"{What(decided)}: making a volume of that moment";
+        status.Message = $"{What(decided)}: creating the new volume";
         draft.Event(
             "Restoring",
             decided.Groups is { } groups ? $"Pages are spread over {Plural.Of(groups, "protection group")} instead of {draft.Groups}, on a new volume"
-            : $"The cluster goes back to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}. What it was until now is DatabaseSnapshot {decided.Before}, and the way back: kubectl redoubt restore {draft.Name} --snapshot {decided.Before}");
+            : $"The cluster is being restored in place to {decided.Lsn}{(decided.Time is null ? "" : $", as of {decided.Time}")}. Its previous state is saved as DatabaseSnapshot {decided.Before}. To undo: kubectl redoubt restore {draft.Name} --snapshot {decided.Before}");
         draft.CheckAgain(TimeSpan.Zero);
         return new ClusterPlan(draft.Steps, status, draft.Events, draft.CheckAgainAfter);
     }

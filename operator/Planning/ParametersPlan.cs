@@ -22,7 +22,7 @@ internal static class ParametersPlan
         if (PostgresConfigBuilder.CacheMb(draft.Spec) < PostgresConfigBuilder.LeastCacheMb)
         {
             draft.Problems.Add(new Problem(
-                "Unfit", $"spec.compute.cacheSize is {draft.Spec.Compute.CacheSize}, which PostgreSQL outgrows at once: write at least {PostgresConfigBuilder.LeastCacheMb}Mi, which holds until then"));
+                "Unfit", $"spec.compute.cacheSize is {draft.Spec.Compute.CacheSize}, which is too small for PostgreSQL: set at least {PostgresConfigBuilder.LeastCacheMb}Mi, which is used until then"));
         }
     }
 

@@ -9,7 +9,7 @@ internal static class PausePlan
         draft.ComputeGeneration = draft.OldStatus.ComputeGeneration ?? 0;
         draft.ChosenComputeImages = draft.OldComputeImages;
         draft.FailedComputeImage = draft.OldStatus.FailedComputeImage;
-        draft.Problems.Add(new Problem("Paused", "The operator does nothing about this cluster, because spec.paused is true: write false when it shall look after it again", Blocks: true));
+        draft.Problems.Add(new Problem("Paused", "Reconciliation is paused, because spec.paused is true: set it to false to resume", Blocks: true));
         return StatusPlan.Finish(draft);
     }
 }

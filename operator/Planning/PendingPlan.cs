@@ -33,12 +33,12 @@ internal static class PendingPlan
             var provisioner = draft.Snapshot.StorageClasses.FirstOrDefault(c => c.Metadata.Name == claim.Spec.StorageClassName)?.Provisioner;
             draft.Problems.Add(new Problem(
                 "VolumeNotMade",
-                $"The volume of {pod.Metadata.Name} has not been made for minutes: see whether the provisioner of its StorageClass runs{(provisioner is null ? "" : $" ({provisioner})")}, and kubectl describe pvc {claim.Metadata.Name}"));
+                $"The volume of {pod.Metadata.Name} has not been provisioned for minutes: check that the provisioner of its StorageClass is running{(provisioner is null ? "" : $" ({provisioner})")}, and see kubectl describe pvc {claim.Metadata.Name}"));
             return;
         }
 
         draft.Problems.Add(new Problem(
             "PodNotStarted",
-            $"Pod {pod.Metadata.Name} has not started for minutes, though it {(pod.Spec.NodeName is { Length: > 0 } node ? $"has its node {node}" : "could")}: see kubectl describe pod {pod.Metadata.Name}"));
+            $"Pod {pod.Metadata.Name} has not started for minutes, though it {(pod.Spec.NodeName is { Length: > 0 } node ? $"is scheduled on node {node}" : "has no reported error")}: see kubectl describe pod {pod.Metadata.Name}"));
     }
 }

@@ -6,8 +6,11 @@ public static class Phases
     private static readonly Dictionary<string, string> Words = new()
     {
         ["AdministrationFailed"] = "passwords",
+        ["AllVolumesLost"] = "volumes lost",
         ["ApplyFailed"] = "refused",
         ["ArchiveBehind"] = "archive",
+        ["ArchiveMismatch"] = "archive",
+        ["ArchiveNotRestorable"] = "archive",
         ["AuthorityDamaged"] = "certificates",
         ["ComputeFails"] = "PostgreSQL",
         ["ComputeNotReady"] = "PostgreSQL",

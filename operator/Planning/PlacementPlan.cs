@@ -26,8 +26,8 @@ internal static class PlacementPlan
         {
             draft.Problems.Add(new Problem(
                 "Placement",
-                $"No node has the label {draft.Spec.Storage.TopologyKey}, so nobody can tell whether the loss of one zone stops commits: label the nodes, "
-                + "or make the cluster with spec.storage.topologyKey kubernetes.io/hostname where every node stands for itself"));
+                $"No node has the label {draft.Spec.Storage.TopologyKey}, so it is unknown whether the loss of one zone stops commits: label the nodes, "
+                + "or create the cluster with spec.storage.topologyKey kubernetes.io/hostname if each node is a failure domain"));
         }
     }
 }

@@ -260,7 +260,7 @@ public sealed class PlanDraft
     {
         if (FitPlan.Against(this, pod) is { } fault)
         {
-            Problems.Add(new Problem("Unfit", $"The changed spec is not brought to the {pod.Role()} pod{(pod.Role() == Names.Storage ? "s" : "")}, because {fault}"));
+            Problems.Add(new Problem("Unfit", $"The changed spec is not rolled out to the {pod.Role()} pod{(pod.Role() == Names.Storage ? "s" : "")}, because {fault}"));
             return false;
         }
 

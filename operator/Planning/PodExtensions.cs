@@ -62,25 +62,25 @@ public static class PodExtensions
         var scheduled = pod.Status?.Conditions?.FirstOrDefault(c => c is { Type: "PodScheduled", Status: "False", Reason: "Unschedulable" });
         if (scheduled is not null)
         {
-            return ("Unschedulable", $"Pod {pod.Metadata.Name} finds no node: {scheduled.Message}");
+            return ("Unschedulable", $"Pod {pod.Metadata.Name} cannot be scheduled: {scheduled.Message}");
         }
 
         foreach (var (waiting, image, container) in pod.Waiting())
         {
             if (ImageTroubles.Contains(waiting.Reason))
             {
-                return ("ImagePullFailed", $"Pod {pod.Metadata.Name} cannot get its image {image}: {waiting.Message ?? waiting.Reason}");
+                return ("ImagePullFailed", $"Pod {pod.Metadata.Name} cannot pull its image {image}: {waiting.Message ?? waiting.Reason}");
             }
 
             if (ConfigTroubles.Contains(waiting.Reason))
             {
-                return ("ContainerNotCreated", $"Pod {pod.Metadata.Name} cannot be made: {waiting.Message ?? waiting.Reason}");
+                return ("ContainerNotCreated", $"Pod {pod.Metadata.Name} cannot create its container: {waiting.Message ?? waiting.Reason}");
             }
 
             if (waiting.Reason == "CrashLoopBackOff")
             {
                 var last = container.LastState?.Terminated;
-                return ("CrashLoop", $"Pod {pod.Metadata.Name} ends again and again, last with exit status {last?.ExitCode}"
+                return ("CrashLoop", $"Pod {pod.Metadata.Name} is crash-looping, last with exit status {last?.ExitCode}"
                     + (last?.Reason == "OOMKilled" ? " (OOMKilled): raise the memory limit in the spec" : ": see its log"));
             }
         }

@@ -24,7 +24,7 @@ internal static partial class PodMetadataPlan
         var (labels, annotations) = (draft.Spec.PodMetadata?.Labels, draft.Spec.PodMetadata?.Annotations);
         if (Bad(labels).Concat(Bad(annotations)).FirstOrDefault() is { } bad)
         {
-            draft.Problems.Add(new Problem("PodMetadataInvalid", $"'{bad}' in spec.podMetadata is no name of a label or annotation and is left out: write for example example.com/team"));
+            draft.Problems.Add(new Problem("PodMetadataInvalid", $"'{bad}' in spec.podMetadata is not a valid label or annotation key and is left out: write for example example.com/team"));
         }
 
         foreach (var pod in draft.Snapshot.Pods.Where(p => p.IsLiving()))

@@ -32,26 +32,26 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     public Problem ToProblem(DatabaseClusterSpec spec)
     {
         var blocks = PodsNeedIt;
-        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not brought to the pods, because a new one would be refused: {Error.Message}"
+        var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not rolled out, because a new pod would be refused: {Error.Message}"
             : Subject == Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Error.IsNotFound && Subject.StartsWith(ResourceType.Certificates.Kind + " ", StringComparison.Ordinal)
-                ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef asks: install it, or remove issuerRef", blocks)
+                ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef requires: install it, or remove issuerRef", blocks)
             : Error.Reason == "NameTaken" ? new Problem("NameTaken", message, blocks)
             : Error.Causes.Contains("NamespaceTerminating") || Says("because it is being terminated")
-                ? new Problem("NamespaceTerminating", "The namespace is being deleted, so nothing new can be made in it", blocks)
+                ? new Problem("NamespaceTerminating", "The namespace is being deleted, so nothing can be created in it", blocks)
             : Says("exceeded quota") || Says("failed quota")
-                ? new Problem("QuotaExceeded", $"{message}: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources", blocks)
+                ? new Problem("QuotaExceeded", $"{message}: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources", blocks)
             : Says("must be less than or equal to") && Says(".resources.requests") && !RequestsMoreThanItsLimit(spec)
                 ? new Problem("LimitRange", $"{message}: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); "
-                    + "write a limit of at least the request into spec.compute.resources and spec.storage.resources", blocks)
+                    + "set a limit of at least the request in spec.compute.resources and spec.storage.resources", blocks)
             : Says(" usage per ") || Says(" ratio per ")
-                ? new Problem("LimitRange", $"{message}: write requests and limits inside the namespace's LimitRange into spec.compute.resources and spec.storage.resources, or a spec.storage.size inside it", blocks)
-            : Says("violates PodSecurity") ? new Problem("PodSecurity", $"{message}: let the namespace take pods of the restricted level", blocks)
-            : Says("admission webhook") || Says("failed calling webhook") ? new Problem("WebhookRefused", $"{message}: see who runs the webhook", blocks)
+                ? new Problem("LimitRange", $"{message}: set spec.compute.resources, spec.storage.resources and spec.storage.size within the namespace's LimitRange", blocks)
+            : Says("violates PodSecurity") ? new Problem("PodSecurity", $"{message}: allow pods of the restricted Pod Security level in the namespace", blocks)
+            : Says("admission webhook") || Says("failed calling webhook") ? new Problem("WebhookRefused", $"{message}: ask the webhook's administrator", blocks)
             : Says("ValidatingAdmissionPolicy") ? new Problem("WebhookRefused", message, blocks)
             : Says(" cannot create ") || Says(" cannot patch ") || Says(" cannot delete ")
-                ? new Problem("OperatorForbidden", $"{message}: the operator lacks this right, which its chart gives; install the chart's roles", blocks)
+                ? new Problem("OperatorForbidden", $"{message}: the operator lacks this RBAC permission, which its chart grants; install the chart's roles", blocks)
             : Error.IsPermanent || Error.IsNotFound ? new Problem("ApplyFailed", message, blocks)
             : new Problem("ServerError", $"The API server answers with an error: {message}", blocks);
     }

@@ -46,7 +46,7 @@ internal static class RepairPlan
         copy.Zone is not null && IsHeldByVolume(copy) && LastNode(copy) is null
         && draft.Snapshot.StorageClasses.FirstOrDefault(s => s.Metadata.Name == copy.Claim?.Spec.StorageClassName) is { VolumeBindingMode: null or "Immediate" } immediate
             ? $" StorageClass {immediate.Metadata.Name} has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone ({copy.Zone}): "
-                + $"create the class anew with WaitForFirstConsumer, then kubectl delete pvc {copy.Name}"
+                + $"recreate the class with WaitForFirstConsumer, then kubectl delete pvc {copy.Name}"
             : "";
 
     private static bool IsHeldByVolume(CopyState copy) =>
@@ -59,7 +59,7 @@ internal static class RepairPlan
     {
         if (copy.Answers && copy.Report!.Storage!.Segments.Any(s => s.Quarantined))
         {
-            return $"the disk of {copy.Name} gives back other bytes than were written";
+            return $"the disk of {copy.Name} repeatedly returns corrupt data";
         }
 
         if (copy.Pod is null || !IsHeldByVolume(copy) || LastNode(copy) is not { Length: > 0 } node || draft.Snapshot.Nodes.Count == 0 || draft.Snapshot.Nodes.Any(n => n.Metadata.Name == node))

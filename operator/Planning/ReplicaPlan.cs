@@ -209,7 +209,7 @@ internal static class ReplicaPlan
 
         foreach (var pod in next)
         {
-            Remove(draft, living, pod, "the spec asks for another pod, or for parameters that need a restart", new PlannedEvent(false, "ReplicaUpgrading", "A replica is replaced by what the spec asks for"));
+            Remove(draft, living, pod, "the pod spec has changed, or parameters need a restart", new PlannedEvent(false, "ReplicaUpgrading", "A replica is replaced to match the spec"));
         }
     }
 
@@ -227,12 +227,12 @@ internal static class ReplicaPlan
                 if (ComputePlan.PauseAfter(draft, before, out attempt) is var left && left > TimeSpan.Zero)
                 {
                     draft.CheckAgain(left);
-                    draft.Problems.Add(new Problem("ReplicaFails", $"A replica ends soon after each start: {how}; see kubectl logs {before.Metadata.Name}"));
+                    draft.Problems.Add(new Problem("ReplicaFails", $"A replica exits soon after each start: {how}; see kubectl logs {before.Metadata.Name}"));
                     return;
                 }
 
                 ended.RemoveAt(0);
-                draft.DeletePod(before, "it has ended and another takes its place");
+                draft.DeletePod(before, "it has terminated and another takes its place");
                 told.Add(new PlannedEvent(true, "ReplicaEnded", $"A replica is replaced: {how}"));
                 why = how;
             }
@@ -249,7 +249,7 @@ internal static class ReplicaPlan
 
         if (have >= draft.Spec.Replicas)
         {
-            ended.ForEach(p => draft.DeletePod(p, "it has ended and is not needed"));
+            ended.ForEach(p => draft.DeletePod(p, "it has terminated and is not needed"));
         }
     }
 
@@ -273,7 +273,7 @@ internal static class ReplicaPlan
                 {
                     Told = was == fresh ? []
                         : isAway ? [new PlannedEvent(true, "ReplicaUnreachable", $"A replica does not answer and is left out of Service {Names.ReadOnlyService(draft.Name)}")]
-                        : [new PlannedEvent(!isFresh, isFresh ? "ReplicaCaughtUp" : "ReplicaLags", isFresh ? "A replica has caught up and is read from again" : $"A replica is more than {(MostLagMs / 1000).ToString(CultureInfo.InvariantCulture)} s behind and left out of Service {Names.ReadOnlyService(draft.Name)}")],
+                        : [new PlannedEvent(!isFresh, isFresh ? "ReplicaCaughtUp" : "ReplicaLags", isFresh ? "A replica has caught up and serves reads again" : $"A replica is more than {(MostLagMs / 1000).ToString(CultureInfo.InvariantCulture)} s behind and left out of Service {Names.ReadOnlyService(draft.Name)}")],
                 });
             }
         }

@@ -24,7 +24,7 @@ internal static class RestartPlan
             && draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         if (reopened || words != told)
         {
-            draft.Event("PostgresRestarted", $"PostgreSQL ended inside its pod and was started again: {words}", warning: true);
+            draft.Event("PostgresRestarted", $"PostgreSQL exited and was restarted inside its pod: {words}", warning: true);
         }
 
         return words;

@@ -53,7 +53,7 @@ internal static class RestorePlan
         if (!draft.Restore.Copied && draft.Copies.All(c => c.IsComplete(draft.Groups) && Enumerable.Range(0, draft.Groups).All(g => c.Segment(g)!.Hydrating is null)))
         {
             draft.Restore = draft.Restore.With(r => r.Copied = true);
-            draft.Event("Restored", draft.IsFollowing ? $"All pages are copied; the cluster goes on following {SourceOf(draft)}" : $"All pages are copied; the cluster needs {SourceOf(draft)} no more");
+            draft.Event("Restored", draft.IsFollowing ? $"All pages are copied; the cluster keeps following {SourceOf(draft)}" : $"All pages are copied; the cluster no longer needs {SourceOf(draft)}");
         }
 
         if (FileOf(draft) is { } file)
@@ -98,7 +98,7 @@ internal static class RestorePlan
         {
             draft.Problems.Add(new Problem(
                 Failed,
-                $"The volumes of an earlier {draft.Name} are there, and do not tell whether it was promoted. Write spec.promote: Now to go on with what they hold, as a cluster of its own; or delete them to follow anew: "
+                $"The volumes of an earlier {draft.Name} exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: "
                 + $"kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
                 Blocks: true));
             return false;
@@ -127,9 +127,9 @@ internal static class RestorePlan
         {
             draft.Problems.Add(new Problem(
                 Failed,
-                snapshot is null ? $"There is no DatabaseSnapshot {name} in this namespace: make it, or write another name into spec.bootstrap.snapshot"
-                : source is null ? $"DatabaseSnapshot {name} cannot be used: there is no DatabaseCluster {snapshot.Spec.Cluster}, whose storage has it"
-                : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not made yet"}",
+                snapshot is null ? $"There is no DatabaseSnapshot {name} in this namespace: create it, or set another name in spec.bootstrap.snapshot"
+                : source is null ? $"DatabaseSnapshot {name} cannot be used: there is no DatabaseCluster {snapshot.Spec.Cluster}, whose storage holds it"
+                : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not ready yet"}",
                 Blocks: true));
         }
         else if (!Differs(draft, $"{source.Metadata.Name} is", source.Spec.Postgres.Version, null))
@@ -142,7 +142,7 @@ internal static class RestorePlan
     private static void Begin(PlanDraft draft)
     {
         draft.CopyId = draft.VolumeId;
-        draft.Event("Restoring", $"The cluster begins with {draft.Restore!.Lsn} of volume {draft.Restore.VolumeId}{(draft.Restore.Time is null ? "" : $", as of {draft.Restore.Time}")}");
+        draft.Event("Restoring", $"The cluster is being restored to {draft.Restore!.Lsn} of volume {draft.Restore.VolumeId}{(draft.Restore.Time is null ? "" : $", as of {draft.Restore.Time}")}");
         draft.CheckAgain(TimeSpan.Zero);
     }
 
@@ -156,7 +156,7 @@ internal static class RestorePlan
 
         draft.Problems.Add(new Problem(
             "RestoreDiffers",
-            $"{what} of PostgreSQL {version}{(groups is null ? "" : $" in {Processes.Plural.Of(groups.Value, "group")}")}: delete this cluster, and make it with spec.postgres.version: {version}{(groups is null ? "" : $" and spec.storage.groups: {groups}")}",
+            $"{what} from PostgreSQL {version}{(groups is null ? "" : $" in {Processes.Plural.Of(groups.Value, "group")}")}: delete this cluster, and create it with spec.postgres.version: {version}{(groups is null ? "" : $" and spec.storage.groups: {groups}")}",
             Blocks: true));
         return true;
     }

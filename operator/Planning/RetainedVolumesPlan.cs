@@ -14,7 +14,7 @@ internal static class RetainedVolumesPlan
             draft.Problems.Add(new Problem(
                 "RetainedVolumesDiffer",
                 $"Volume {different.Metadata.Name} was left by a cluster of shape {different.Metadata.Label(Names.ShapeLabel)}, and this one is {shape}: "
-                + "make a cluster of that shape to take the data up, or delete the old volumes",
+                + "create a cluster of that shape to reuse the data, or delete the old volumes",
                 Blocks: true));
             return true;
         }

@@ -37,7 +37,7 @@ public sealed record SchedulePlan(
             // Its snapshots could only wait, one more each time.
             if (view.Cluster is not { Metadata.DeletionTimestamp: null })
             {
-                string missing = $"There is no DatabaseCluster {view.ClusterName} in this namespace, so no snapshot is made: create it, or delete the schedule";
+                string missing = $"There is no DatabaseCluster {view.ClusterName} in this namespace, so no snapshot is taken: create it, or delete the schedule";
                 statuses.Add((schedule, new SnapshotScheduleStatus { LastTime = Text(last), Message = missing }));
                 continue;
             }
@@ -70,7 +70,7 @@ public sealed record SchedulePlan(
             {
                 LastTime = Text(last),
                 NextTime = Text(next),
-                Message = schedule.Spec.Paused ? "Paused" : next is null ? "spec.schedule names no time that ever comes; write for example \"0 3 * * *\"" : "Active",
+                Message = schedule.Spec.Paused ? "Paused" : next is null ? "spec.schedule never matches a date; write for example \"0 3 * * *\"" : "Active",
             }));
         }
 

@@ -57,8 +57,8 @@ internal static class SecretsPlan
             // Created, not applied: should one exist that was not seen yet, its password must win.
             PlannedEvent[] told = draft.OldStatus.ComputeGeneration is null ? []
                 : [known is not null
-                    ? new PlannedEvent(true, "SecretRestored", $"Secret {name} was deleted and is made again with the same password")
-                    : new PlannedEvent(true, "SecretRenewed", $"Secret {name} is gone and is made again with a new password; PostgreSQL takes it over: read it again")];
+                    ? new PlannedEvent(true, "SecretRestored", $"Secret {name} was deleted and is recreated with the same password")
+                    : new PlannedEvent(true, "SecretRenewed", $"Secret {name} is gone and is recreated with a new password; the role gets that password: read the Secret again")];
             draft.Create(build(restored, null), $"{name} is missing", told);
             return known;
         }
@@ -147,7 +147,7 @@ internal static class SecretsPlan
             "a password has changed")
         {
             Told = pod.Metadata.Annotation(Names.SecretsHashAnnotation) is null ? []
-                : [new PlannedEvent(false, "PasswordChanged", "A password in a Secret has changed and is handed to PostgreSQL; the connection strings follow when it is in force")],
+                : [new PlannedEvent(false, "PasswordChanged", "A password in a Secret has changed and is being set in PostgreSQL; the connection strings are updated when it takes effect")],
         });
     }
 }

@@ -26,7 +26,7 @@ internal static class SlowCopyPlan
 
         draft.Problems.Add(new Problem(
             "CopySlow",
-            $"{slowest.Name} takes {Rounded(slowest.Ms)} ms to make log durable, and the others {Rounded(usual)}: commits do not wait for it as long as those are there. See what its disk or node is busy with; "
+            $"{slowest.Name} takes {Rounded(slowest.Ms)} ms to make WAL durable, and the others {Rounded(usual)}: commits do not wait for it while those are available. Check the load on its disk and node; "
             + $"kubectl delete pvc {slowest.Name} --wait=false gives it another volume"));
     }
 

@@ -40,13 +40,13 @@ public static class SnapshotPhases
         var same = new DatabaseSnapshotStatus { Lsn = of.Status?.Lsn, Time = of.Status?.Time, VolumeId = of.Status?.VolumeId, Pin = of.Status?.Pin };
         string name = of.Spec.Cluster;
         return same.Pin is null || !claims.Any(c => c.Metadata.Label(Names.VolumeLabel) == same.VolumeId)
-                ? Status(of, Gone, "VolumeGone", $"The volume that kept this moment is gone; its LSN may still be in the archive of {name}. Delete the snapshot", now, same)
+                ? Status(of, Gone, "VolumeGone", $"The volume that held this snapshot is gone; its LSN may still be in the archive of {name}. Delete the snapshot", now, same)
             : cluster is { Metadata.DeletionTimestamp: null } ? Status(of, Ready, "Kept", Keeps(of), now, same)
             : cluster?.Spec.DeletionPolicy == "Delete" ? Status(of, Waiting, "ClusterDeleted", $"DatabaseCluster {name} is being deleted with its volumes, and this snapshot with them", now, same)
             : Status(of, Waiting, "ClusterDeleted", $"DatabaseCluster {name} was deleted; its retained volumes still hold this snapshot. Create the cluster again to use it", now, same);
     }
 
-    private static string Keeps(DatabaseSnapshot of) => $"Storage of {of.Spec.Cluster} keeps this moment";
+    private static string Keeps(DatabaseSnapshot of) => $"Storage of {of.Spec.Cluster} holds this snapshot";
 
     private static DatabaseSnapshotStatus Status(DatabaseSnapshot of, string phase, string reason, string message, DateTime now, DatabaseSnapshotStatus status)
     {

@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -38,7 +39,7 @@ internal static class StatusPlan
         var lacking = draft.GroupsWithoutWriteQuorum().ToList();
         conditions.Set(ConditionTypes.WriteQuorum, lacking.Count == 0, lacking.Count == 0 ? "QuorumReached" : "QuorumMissing", lacking.Count == 0
             ? "Every group has a write quorum"
-            : string.Join("; ", lacking.Select(l => $"group {l.Group} has {l.Count} of the {draft.Shape.WriteQuorum} segments that a commit needs")));
+            : string.Join("; ", lacking.Select(l => $"group {l.Group} has {l.Count} of the {Plural.Of(draft.Shape.WriteQuorum, "segment")} that a commit needs")));
 
         var bad = segments.Where(s => s.State != SegmentStates.Complete).ToList();
         conditions.Set(ConditionTypes.StorageHealthy, bad.Count == 0, bad.Count == 0 ? "AllComplete" : "SegmentsIncomplete", bad.Count == 0
@@ -48,14 +49,14 @@ internal static class StatusPlan
         var hindrance = Hindrance(draft);
         var progressing = draft.Activities.Count > 0 && hindrance is null;
         conditions.Set(ConditionTypes.Progressing, progressing, progressing ? "Reconciling" : hindrance is null ? "UpToDate" : "Hindered",
-            progressing ? string.Join("; ", draft.Activities) : hindrance is null ? "The cluster is what its spec asks for" : hindrance.Message);
+            progressing ? string.Join("; ", draft.Activities) : hindrance is null ? "The cluster matches its spec" : hindrance.Message);
 
         var degraded = draft.Problems.Count > 0 || (draft.WasOpened && !deleting && (bad.Count > 0 || (!ready && !draft.IsFirstStart)));
         conditions.Set(ConditionTypes.Degraded, degraded,
             !degraded ? "Sound" : draft.Problems.Count > 0 ? (hindrance ?? draft.Problems[0]).Reason : bad.Count > 0 ? "SegmentsIncomplete" : "NotReady",
             !degraded ? "Nothing is wrong"
             : draft.Problems.Count > 0 ? string.Join("; ", draft.Problems.Select(p => p.Message))
-            : bad.Count > 0 ? $"{complete} of {segments.Count} segments are complete" : sentence,
+            : bad.Count > 0 ? $"{complete} of {Plural.Of(segments.Count, "segment")} {(segments.Count == 1 ? "is" : "are")} complete" : sentence,
             draft.Problems.Count > 0 ? (hindrance ?? draft.Problems[0]).Message : null);
 
         if (archive is not null)
@@ -63,7 +64,7 @@ internal static class StatusPlan
             var behind = draft.Problems.FirstOrDefault(p => p.Reason is ArchivePlan.Behind or ArchivePlan.Mismatch or ArchivePlan.NotRestorable);
             conditions.Set(
                 ConditionTypes.Archiving, behind is null && archive.Lsn is not null, behind?.Reason ?? (archive.Lsn is null ? "Beginning" : "UpToDate"),
-                behind?.Message ?? (archive.Lsn is null ? "The archive begins" : $"What is committed is in {draft.Spec.ObjectStore!.Url} within seconds"));
+                behind?.Message ?? (archive.Lsn is null ? "WAL archiving is starting" : $"Commits are archived to {draft.Spec.ObjectStore!.Url} within seconds"));
         }
 
         conditions.SetHeld(report?.HeldSubscriptions);
@@ -141,7 +142,7 @@ internal static class StatusPlan
     {
         if (!draft.WasOpened && complete < all && draft.Activities.Count == 0 && !ready)
         {
-            draft.Activities.Add($"Creating storage ({draft.Copies.Count(c => c.IsReady)} of {draft.Shape.Copies} pods ready)");
+            draft.Activities.Add($"Creating storage ({draft.Copies.Count(c => c.IsReady)} of {Plural.Of(draft.Shape.Copies, "pod")} ready)");
         }
 
         if (!ready && draft.Primary is not null)
@@ -154,7 +155,7 @@ internal static class StatusPlan
 
         if (ready && complete < all)
         {
-            draft.Activities.Add($"Waiting for storage ({complete} of {all} segments complete)");
+            draft.Activities.Add($"Waiting for storage ({complete} of {Plural.Of(all, "segment")} complete)");
         }
     }
 
@@ -179,13 +180,13 @@ internal static class StatusPlan
         if (!string.IsNullOrEmpty(report?.TlsProblem))
         {
             draft.Problems.Add(new Problem("ServerCertificate", $"{report.TlsProblem}: " + (draft.Spec.Tls.IssuerRef is null
-                ? $"put tls.crt and tls.key of Secret {draft.ServerCertificate ?? Names.TlsSecret(draft.Name, draft.StorageGeneration)} right"
+                ? $"fix tls.crt and tls.key of Secret {draft.ServerCertificate ?? Names.TlsSecret(draft.Name, draft.StorageGeneration)}"
                 : $"see kubectl describe certificate {Names.ServerCertificate(draft.Name)}")));
         }
     }
 
     private static string RejectionSentence(IReadOnlyList<RejectedParameter> rejected) =>
-        $"PostgreSQL does not take {string.Join("; ", rejected)}. What was in force stays so: put spec.postgres.{(rejected.All(r => r.Name == "pg_hba.conf") ? "pgHBA" : "parameters")} right";
+        $"PostgreSQL rejects {string.Join("; ", rejected)}. The previous settings stay in effect: fix spec.postgres.{(rejected.All(r => r.Name == "pg_hba.conf") ? "pgHBA" : "parameters")}";
 
     /// <summary>The largest size that a volume asks for that exists; null before there is one.</summary>
     private static string? LargestSize(PlanDraft draft) => draft.Copies
@@ -202,7 +203,7 @@ internal static class StatusPlan
         if (ready)
         {
             return draft.Problems.FirstOrDefault(p => p.Reason is not ("Placement" or "CopySlow")) is { } problem ? Phases.Of(ClusterPhases.Degraded, problem.Reason)
-                : upgrade is not null ? ClusterPhases.Upgrading + upgrade["Upgrading storage".Length..].Replace(" pods done", "", StringComparison.Ordinal)
+                : upgrade is not null ? ClusterPhases.Upgrading + upgrade["Upgrading storage".Length..].Replace(" pods done", "", StringComparison.Ordinal).Replace(" pod done", "", StringComparison.Ordinal)
                 : incomplete ? Phases.Of(ClusterPhases.Degraded, "SegmentsIncomplete")
                 : draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Degraded, draft.Problems[0].Reason)
                 : draft.IsFollowing ? ClusterPhases.Following
@@ -244,15 +245,15 @@ internal static class StatusPlan
             var upgrade = draft.Activities.FirstOrDefault(a => a.StartsWith("Upgrading", StringComparison.Ordinal));
             return draft.Problems.Count > 0 ? string.Join("; ", draft.Problems.Select(p => p.Message))
                 : upgrade is not null ? "Ready; " + upgrade[..1].ToLowerInvariant() + upgrade[1..]
-                : complete < all ? $"Ready, {complete} of {all} segments complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"
+                : complete < all ? $"Ready, {complete} of {Plural.Of(all, "segment")} complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"
                 : RestorePlan.Progress(draft) is { } copying ? $"Ready; {copying}"
-                : draft.IsFollowing ? $"Follows {RestorePlan.SourceOf(draft)}, and is read-only until it is promoted"
+                : draft.IsFollowing ? $"Standby cluster of {RestorePlan.SourceOf(draft)}; read-only until it is promoted"
                 : "Ready";
         }
 
         if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().ToList() is [{ Count: var count }, ..])
         {
-            return $"Unavailable: {count} of the {draft.Shape.WriteQuorum} storage segments that a commit needs";
+            return $"Unavailable: {count} of the {Plural.Of(draft.Shape.WriteQuorum, "storage segment")} that a commit needs";
         }
 
         return RestorePlan.Seeding(draft) ?? draft.Activities.FirstOrDefault() ?? "Creating";
@@ -348,8 +349,8 @@ internal static class StatusPlan
         {
             var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.ParametersValid);
             var text = rejected is null ? old?.Status ?? "Unknown" : rejected.Count > 0 ? "False" : "True";
-            var message = rejected is null ? old?.Message ?? "PostgreSQL has not judged the parameters yet"
-                : rejected.Count > 0 ? RejectionSentence(rejected) : string.Join(". Warning: ", warnings.Prepend("PostgreSQL takes all parameters"));
+            var message = rejected is null ? old?.Message ?? "PostgreSQL has not validated the parameters yet"
+                : rejected.Count > 0 ? RejectionSentence(rejected) : string.Join(". Warning: ", warnings.Prepend("PostgreSQL accepts all parameters"));
             All.Add(new V1Condition
             {
                 Type = ConditionTypes.ParametersValid,

@@ -29,8 +29,8 @@ internal static class StoragePlan
         {
             draft.Problems.Add(new Problem(
                 "AllVolumesLost",
-                "The volumes of all copies are gone, and no empty ones are made in their place; "
-                + "put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore",
+                "The volumes of all copies are gone, and no empty ones are created in their place; "
+                + "restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore",
                 Blocks: true));
             return wanted;
         }
@@ -63,10 +63,10 @@ internal static class StoragePlan
         if (IsTooLargeToBind(draft, copy.Claim))
         {
             // A claim that is not bound cannot be changed, and holds nothing.
-            draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(copy.Claim), copy.Claim.Metadata.Uid, null, $"the volume of {copy.Name} was never made, and the spec asks for a smaller one"));
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.Claims, ObjectKey.Of(copy.Claim), copy.Claim.Metadata.Uid, null, $"the volume of {copy.Name} was never provisioned, and the spec asks for a smaller one"));
             if (copy.Pod is not null)
             {
-                draft.DeletePod(copy.Pod, $"the volume of {copy.Name} is asked for anew");
+                draft.DeletePod(copy.Pod, $"the volume of {copy.Name} is requested again");
             }
 
             return false;
@@ -105,7 +105,7 @@ internal static class StoragePlan
         draft.CopyGoes = true;
         if (copy.Pod is not null)
         {
-            draft.DeletePod(copy.Pod, $"the volume of {copy.Name} is going; the copy is rebuilt on a new one");
+            draft.DeletePod(copy.Pod, $"the volume of {copy.Name} is being deleted; the copy is rebuilt on a new one");
         }
 
         draft.Activities.Add($"Replacing the volume of {copy.Name}");
@@ -131,8 +131,8 @@ internal static class StoragePlan
         else if (pod.IsTerminal())
         {
             draft.DeletePod(
-                pod, $"it has ended ({pod.Status?.Reason ?? pod.Status?.Phase})",
-                new PlannedEvent(true, "StoragePodEnded", $"{copy.Name} was ended by its node ({pod.Status?.Reason ?? pod.Status?.Phase}){(string.IsNullOrEmpty(pod.Status?.Message) ? "" : $": {pod.Status.Message}")}"));
+                pod, $"it has terminated ({pod.Status?.Reason ?? pod.Status?.Phase})",
+                new PlannedEvent(true, "StoragePodEnded", $"{copy.Name} was terminated by its node ({pod.Status?.Reason ?? pod.Status?.Phase}){(string.IsNullOrEmpty(pod.Status?.Message) ? "" : $": {pod.Status.Message}")}"));
         }
         else if (draft.NodeTrouble(pod) is { } trouble && (pod.Status?.Phase != "Running" || !pod.IsLiving() || draft.IsSilent(pod)))
         {
@@ -174,7 +174,7 @@ internal static class StoragePlan
             draft.Problems.Add(new Problem(
                 "VolumeCannotGrow",
                 $"Volume {claim.Metadata.Name} cannot grow from {have} to {want}: StorageClass {className} does not allow expansion; "
-                + $"set allowVolumeExpansion: true on the class, or write {have} into spec.storage.size"));
+                + $"set allowVolumeExpansion: true on the class, or set spec.storage.size to {have}"));
             return have.ToString();
         }
 
@@ -195,7 +195,7 @@ internal static class StoragePlan
         {
             draft.Problems.Add(new Problem(
                 "StorageClassMissing",
-                $"StorageClass {named} does not exist, so {(draft.Shape.Copies == 1 ? "the volume waits" : $"{unbound.Count} of {draft.Shape.Copies} volumes wait")}: make it, or make the cluster with one of "
+                $"StorageClass {named} does not exist, so {(draft.Shape.Copies == 1 ? "the volume waits" : $"{unbound.Count} of {draft.Shape.Copies} volumes wait")}: create it, or create the cluster with one of "
                 + (classes.Count == 0 ? "your own" : string.Join(", ", classes.Select(s => s.Metadata.Name).Order(StringComparer.Ordinal))),
                 Blocks: true));
         }
@@ -204,7 +204,7 @@ internal static class StoragePlan
         {
             draft.Problems.Add(new Problem(
                 "StorageClassMissing",
-                "The Kubernetes cluster has no default StorageClass: mark one as the default, or make the cluster with spec.storage.storageClassName",
+                "The Kubernetes cluster has no default StorageClass: mark one as the default, or create the cluster with spec.storage.storageClassName",
                 Blocks: true));
         }
     }

@@ -22,10 +22,10 @@ internal static class StorageRollPlan
         }
 
         var done = draft.Shape.Copies - outdated.Count;
-        draft.Activities.Add($"Upgrading storage ({done} of {draft.Shape.Copies} pods done)");
+        draft.Activities.Add($"Upgrading storage ({done} of {Processes.Plural.Of(draft.Shape.Copies, "pod")} done)");
         foreach (var copy in outdated.Where(c => draft.IsDown(c.Pod!)))
         {
-            draft.DeletePod(copy.Pod!, $"{copy.Name} does not serve and is replaced by what the spec asks for");
+            draft.DeletePod(copy.Pod!, $"{copy.Name} does not serve and is replaced to match the spec");
         }
 
         if (outdated.Any(c => !c.IsReady))
@@ -38,8 +38,8 @@ internal static class StorageRollPlan
         if (!draft.CopyGoes && next is not null && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
         {
             draft.DeletePod(
-                next.Pod!, $"{next.Name} is replaced by what the spec asks for; all others are complete",
-                new PlannedEvent(false, "StorageUpgrading", $"{next.Name} is replaced by what the spec asks for"));
+                next.Pod!, $"{next.Name} is replaced to match the spec; all others are complete",
+                new PlannedEvent(false, "StorageUpgrading", $"{next.Name} is replaced to match the spec"));
         }
     }
 

@@ -75,7 +75,7 @@ internal static class TlsPlan
         else
         {
             draft.Apply(secret);
-            draft.Event("AuthorityRenewed", $"The certificate authority in Secret {name} is a new one; it signs the processes' certificates in an hour, when all of them trust it");
+            draft.Event("AuthorityRenewed", $"The certificate authority in Secret {name} is new; it signs the processes' certificates in an hour, when all of them trust it");
         }
 
         return made;
@@ -101,7 +101,7 @@ internal static class TlsPlan
         catch (TlsFilesException e)
         {
             string from = Names.AuthoritySecret(draft.Name);
-            draft.Problems.Add(new Problem("AuthorityDamaged", $"Secret {from} is of no use ({e.Message}); delete it, and a new one is made"));
+            draft.Problems.Add(new Problem("AuthorityDamaged", $"Secret {from} is invalid ({e.Message}); delete it, and the operator creates a new one"));
             return;
         }
 
@@ -113,7 +113,7 @@ internal static class TlsPlan
         else
         {
             draft.Apply(secret);
-            draft.Event("CertificatesRenewed", $"The processes' certificates in Secret {name} are renewed; they take them over by themselves");
+            draft.Event("CertificatesRenewed", $"The processes' certificates in Secret {name} are renewed; the processes reload them automatically");
         }
     }
 

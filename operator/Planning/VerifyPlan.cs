@@ -75,7 +75,7 @@ public sealed record VerifyPlan(VerifyStatus? Status)
         {
             return CronExpression.Parse(schedule).GetNextOccurrence(view.Now) is { } next
                 ? status with { Phase = VerifyPhases.Scheduled, NextTime = next, Message = $"The next test restore is at {Text(next)}" }
-                : status with { Message = $"spec.objectStore.verify names no time that ever comes; {Example}" };
+                : status with { Message = $"spec.objectStore.verify never matches a date; {Example}" };
         }
         catch (CronFormatException e)
         {

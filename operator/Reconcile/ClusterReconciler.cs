@@ -163,7 +163,7 @@ public sealed class ClusterReconciler(
                 cluster,
                 new PlannedEvent(
                     true, "TwoOperators",
-                    $"Operator {options.Name} watches this namespace too and stands aside, because {other.Operator} looks after the cluster: exclude the namespace in one of them "
+                    $"Operator {options.Name} watches this namespace too and ignores the cluster, because {other.Operator} manages it: exclude the namespace in one of them "
                     + "(watchNamespace or excludeNamespaces of the chart)"),
                 cancel);
         }

@@ -19,7 +19,7 @@ public static class Definitions
     /// <summary>What is told on a cluster whose status the server does not take because its definition is too old.</summary>
     public static PlannedEvent Old { get; } = new(
         true, "DefinitionOld",
-        "The definition of DatabaseCluster is older than the operator, which may not change it, so the status is not up to date: "
+        "The DatabaseCluster CRD is older than the operator, which may not update it, so the status is not up to date: "
         + "kubectl apply --server-side --force-conflicts -f crds/, with the files of the operator's version");
 
     /// <summary>Whether the server refused a status because of a field that the definition lacks.</summary>

@@ -219,7 +219,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         catch (KubeApiException e) when (step.Optional && (e.IsNotFound || e.IsPermanent))
         {
             applied[(type, key)] = (hash, "");
-            events.Add(new PlannedEvent(true, "PodMonitorNotMade", $"No {type.Kind} could be made: {e.Message}; install the Prometheus operator or set spec.monitoring.podMonitor to false"));
+            events.Add(new PlannedEvent(true, "PodMonitorNotMade", $"No {type.Kind} could be created: {e.Message}; install the Prometheus operator or set spec.monitoring.podMonitor to false"));
         }
     }
 
@@ -264,7 +264,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         {
             throw new KubeApiException(
                 HttpStatusCode.UnprocessableEntity, NameTaken,
-                $"{type.Kind} {key.Name} exists and was not made for this cluster: delete it, or choose another name for the cluster");
+                $"{type.Kind} {key.Name} exists and does not belong to this cluster: delete it, or choose another name for the cluster");
         }
 
         return found is not null;

@@ -155,7 +155,7 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         {
             foreach (var snapshot in missing)
             {
-                string why = view.Cluster is null ? $"There is no DatabaseCluster {key.Name} in this namespace: make it, or delete the snapshot"
+                string why = view.Cluster is null ? $"There is no DatabaseCluster {key.Name} in this namespace: create it, or delete the snapshot"
                     : view.Cluster.Metadata.DeletionTimestamp is not null ? $"DatabaseCluster {key.Name} is being deleted" : $"{key.Name} has no database yet";
                 await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, why, view.Now), cancel);
             }
@@ -198,7 +198,7 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
             string why = e is RpcException rpc ? rpc.Reason() : e.Message;
             foreach (var snapshot in left)
             {
-                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, $"Storage of {key.Name} does not make it yet: {why}", view.Now), cancel);
+                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, $"Storage of {key.Name} cannot take the snapshot yet: {why}", view.Now), cancel);
             }
 
             throw;

@@ -57,7 +57,7 @@ public static class Uninstall
             var key = ObjectKey.Of(cluster);
             if (!force)
             {
-                await errors.WriteLineAsync($"DatabaseCluster {key} is there; delete it first: kubectl -n {key.Namespace} delete dbc {key.Name}");
+                await errors.WriteLineAsync($"DatabaseCluster {key} still exists; delete it first: kubectl -n {key.Namespace} delete dbc {key.Name}");
                 continue;
             }
 
@@ -67,7 +67,7 @@ public static class Uninstall
                 key,
                 new JsonObject { ["metadata"] = new JsonObject { ["finalizers"] = finalizers, ["annotations"] = new JsonObject { [Names.OperatorAnnotation] = claim.ToString() } } },
                 CancellationToken.None);
-            await output.WriteLineAsync($"DatabaseCluster {key} goes on without an operator; deleting it leaves its volumes.");
+            await output.WriteLineAsync($"DatabaseCluster {key} keeps running without an operator; deleting it leaves its volumes.");
         }
 
         if (clusters.Count > 0 && !force)

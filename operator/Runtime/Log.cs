@@ -20,13 +20,13 @@ internal static partial class Log
     [LoggerMessage(5, LogLevel.Information, "Caches are filled; reconciling")]
     public static partial void CachesFilled(ILogger log);
 
-    [LoggerMessage(6, LogLevel.Warning, "Watch of {Kind} failed and is tried again: {Error} (times: {Times})")]
+    [LoggerMessage(6, LogLevel.Warning, "Watch of {Kind} failed and is retried: {Error} (times: {Times})")]
     public static partial void WatchFailed(ILogger log, string kind, string error, int times);
 
     [LoggerMessage(7, LogLevel.Information, "Watch of {Kind} is too old at {Version}; listing again")]
     public static partial void ListAgain(ILogger log, string kind, string? version);
 
-    [LoggerMessage(8, LogLevel.Warning, "Cluster {Cluster} could not be reconciled and is tried again: {Error} (times: {Times})")]
+    [LoggerMessage(8, LogLevel.Warning, "Cluster {Cluster} could not be reconciled and is retried: {Error} (times: {Times})")]
     public static partial void ReconcileFailed(ILogger log, string cluster, string error, int times);
 
     [LoggerMessage(9, LogLevel.Information, "Cluster {Cluster}: {Step}")]
@@ -41,33 +41,33 @@ internal static partial class Log
     [LoggerMessage(12, LogLevel.Error, "Cluster {Cluster}: unexpected error")]
     public static partial void Unexpected(ILogger log, Exception e, string cluster);
 
-    [LoggerMessage(13, LogLevel.Error, "Reconciling ended with an unexpected error; it starts anew")]
+    [LoggerMessage(13, LogLevel.Error, "Reconciling ended with an unexpected error; restarting")]
     public static partial void WorkFailed(ILogger log, Exception e);
 
-    [LoggerMessage(14, LogLevel.Warning, "Cluster {Cluster}: {Step} was refused and is tried again after a pause: {Error} (times: {Times})")]
+    [LoggerMessage(14, LogLevel.Warning, "Cluster {Cluster}: {Step} was refused and is retried with backoff: {Error} (times: {Times})")]
     public static partial void Refused(ILogger log, string cluster, string step, string error, int times);
 
-    [LoggerMessage(16, LogLevel.Information, "Definition {Name} was missing or older than this operator and is brought up to date")]
+    [LoggerMessage(16, LogLevel.Information, "CRD {Name} was missing or older than this operator and was updated")]
     public static partial void DefinitionRenewed(ILogger log, string name);
 
-    [LoggerMessage(17, LogLevel.Warning, "Definition {Name} could not be compared with this operator's or brought up to date: {Error}")]
+    [LoggerMessage(17, LogLevel.Warning, "CRD {Name} could not be compared with this operator's or updated: {Error}")]
     public static partial void DefinitionNotRenewed(ILogger log, string name, string error);
 
-    [LoggerMessage(15, LogLevel.Information, "Cluster {Cluster} is looked after by operator {Other}; standing aside")]
+    [LoggerMessage(15, LogLevel.Information, "Cluster {Cluster} is managed by operator {Other}; ignoring it")]
     public static partial void StandingAside(ILogger log, string cluster, string other);
 
-    [LoggerMessage(16, LogLevel.Warning, "Snapshots of cluster {Cluster} are not as asked for yet: {Error} (times: {Times})")]
+    [LoggerMessage(16, LogLevel.Warning, "Snapshots of cluster {Cluster} are not reconciled yet: {Error} (times: {Times})")]
     public static partial void SnapshotsFailed(ILogger log, string cluster, string error, int times);
 
-    [LoggerMessage(25, LogLevel.Warning, "The test restore of cluster {Cluster} cannot go on: {Error} (times: {Times})")]
+    [LoggerMessage(25, LogLevel.Warning, "The test restore of cluster {Cluster} cannot continue: {Error} (times: {Times})")]
     public static partial void VerifyFailed(ILogger log, string cluster, string error, int times);
 
-    [LoggerMessage(20, LogLevel.Warning, "No configuration can be issued for cluster {Cluster}: {Error} (times: {Times})")]
+    [LoggerMessage(20, LogLevel.Warning, "No membership configuration can be issued for cluster {Cluster}: {Error} (times: {Times})")]
     public static partial void MembershipFailed(ILogger log, string cluster, string error, int times);
 
-    [LoggerMessage(60, LogLevel.Information, "Cluster {Cluster}: Pod {Pod} has taken the order to {Action}")]
+    [LoggerMessage(60, LogLevel.Information, "Cluster {Cluster}: Pod {Pod} has accepted the request to {Action}")]
     public static partial void Ordered(ILogger log, ObjectKey cluster, string pod, string action);
 
-    [LoggerMessage(61, LogLevel.Warning, "Cluster {Cluster}: Pod {Pod} has not taken the order to {Action}: {Error} (times: {Times})")]
+    [LoggerMessage(61, LogLevel.Warning, "Cluster {Cluster}: Pod {Pod} has not accepted the request to {Action}: {Error} (times: {Times})")]
     public static partial void OrderFailed(ILogger log, ObjectKey cluster, string pod, string action, string error, int times);
 }

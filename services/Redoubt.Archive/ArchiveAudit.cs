@@ -47,7 +47,7 @@ public sealed class ArchiveAudit(VolumeArchive archive)
                 foreach (var (before, to) in log.GapsAfter(start, archived).Take(1))
                 {
                     isOpen = false;
-                    problem ??= $"the archive lacks the log of group {start.Group} from {new Lsn(before.To)} to {new Lsn(to)}";
+                    problem ??= $"the archive lacks the WAL of group {start.Group} from {new Lsn(before.To)} to {new Lsn(to)}";
                 }
             }
 

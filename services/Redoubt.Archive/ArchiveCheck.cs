@@ -36,7 +36,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
         var bases = await planner.CompleteBasesAsync(cancellation).ConfigureAwait(false);
         if (bases.Count == 0)
         {
-            throw new ArchiveException($"the archive of volume {archive.Volume} has no whole base yet: nothing can be made of it");
+            throw new ArchiveException($"the archive of volume {archive.Volume} has no complete base backup yet: nothing can be restored");
         }
 
         var problems = new List<string>();
@@ -57,7 +57,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                         wanted.ToAsyncEnumerable(), _ => UsualPartBytes, (id, token) => archive.ReadPartAsync(manifest.Group, id, token), cancellation);
                     await foreach (var (_, part) in parts.ConfigureAwait(false))
                     {
-                        bytes += await TryAsync(() => part, $"base {new Lsn(at)}", problems).ConfigureAwait(false);
+                        bytes += await TryAsync(() => part, $"base backup {new Lsn(at)}", problems).ConfigureAwait(false);
                     }
 
                     // Behind the first base; behind a later one only when the log did not get so far.
@@ -70,7 +70,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                 }
                 catch (ArchiveException e)
                 {
-                    problems.Add($"base {new Lsn(at)}: {e.Message}");
+                    problems.Add($"base backup {new Lsn(at)}: {e.Message}");
                 }
             }
         }
@@ -105,7 +105,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
                     last = Follow(frames, last, piece);
                     return frames;
                 },
-                $"log of group {start.Group} from {new Lsn(piece.From)} to {new Lsn(piece.To)}",
+                $"WAL of group {start.Group} from {new Lsn(piece.From)} to {new Lsn(piece.To)}",
                 problems).ConfigureAwait(false);
             bytes += read;
             (at, time) = (Math.Max(at, piece.At), Math.Max(time, piece.Time));
@@ -122,7 +122,7 @@ public sealed class ArchiveCheck(VolumeArchive archive, Action<long, long> progr
             {
                 if (entry.End.Value > last)
                 {
-                    last = entry.PrevEnd.Value == last ? entry.End.Value : throw new ArchiveException($"an entry follows {entry.PrevEnd}, the log reaches {new Lsn(last)}");
+                    last = entry.PrevEnd.Value == last ? entry.End.Value : throw new ArchiveException($"an entry follows {entry.PrevEnd}, the WAL reaches {new Lsn(last)}");
                 }
             }
         }

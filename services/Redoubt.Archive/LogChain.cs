@@ -62,7 +62,7 @@ public static class LogChain
         if (beyondGap is { } next)
         {
             throw new ArchiveException(
-                $"the archive lacks the log of group {group} from {new Lsn(end)} to {new Lsn(next)}; moments up to {new Lsn(end)} can be restored");
+                $"the archive lacks the WAL of group {group} from {new Lsn(end)} to {new Lsn(next)}; points in time up to {new Lsn(end)} can be restored");
         }
     }
 }

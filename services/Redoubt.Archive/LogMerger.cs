@@ -234,17 +234,17 @@ public sealed class LogMerger(VolumeArchive archive, int group, ulong from, Time
             {
                 var frame = LogFrame.Checked(bytes.Span);
                 end = frame.PrevEnd.Value == end ? frame.End.Value
-                    : throw new ArchiveException($"the log for {piece.Name} goes on at {frame.PrevEnd} after {new Lsn(end)}");
+                    : throw new ArchiveException($"the WAL for {piece.Name} continues at {frame.PrevEnd} after {new Lsn(end)}");
             }
         }
         catch (LogFrameException e)
         {
-            throw new ArchiveException($"the log for {piece.Name} is damaged: {e.Message}");
+            throw new ArchiveException($"the WAL for {piece.Name} is damaged: {e.Message}");
         }
 
         if (end != piece.To)
         {
-            throw new ArchiveException($"the log for {piece.Name} ends at {new Lsn(end)}");
+            throw new ArchiveException($"the WAL for {piece.Name} ends at {new Lsn(end)}");
         }
     }
 

@@ -118,7 +118,7 @@ public sealed class ObjectSeal
     {
         if (bytes.Count < HeaderLength || (bytes[5] == 1 && bytes.Count < EncryptedAt) || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)
         {
-            throw new ArchiveException($"{name} is no object of an archive");
+            throw new ArchiveException($"{name} is not an archive object");
         }
 
         if (bytes[4] != Format)

@@ -93,7 +93,7 @@ public sealed class PagePack
         long count = bytes.Length < CountLength ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(bytes.Span);
         if (count == 0 || CountLength + (count * PrefixLength) > bytes.Length)
         {
-            throw new ArchiveException($"{bytes.Length} bytes are no {count} pages");
+            throw new ArchiveException($"{bytes.Length} bytes are not {count} pages");
         }
 
         var keys = bytes.Slice(CountLength, (int)count * PageKey.EncodedLength);
@@ -105,12 +105,12 @@ public sealed class PagePack
             int length = BinaryPrimitives.ReadUInt16LittleEndian(lengths[(i * 2)..]);
             if (length is 0 or > PackedPage.MostBytes || length > rest.Length)
             {
-                throw new ArchiveException($"page {i} of {count} is said to take {length} bytes");
+                throw new ArchiveException($"page {i} of {count} claims {length} bytes");
             }
 
             (pages[i], rest) = (rest[..length], rest[length..]);
         }
 
-        return rest.Length == 0 ? new PagePack(keys, pages) : throw new ArchiveException($"{rest.Length} bytes stand behind {count} pages");
+        return rest.Length == 0 ? new PagePack(keys, pages) : throw new ArchiveException($"{rest.Length} bytes are left after {count} pages");
     }
 }

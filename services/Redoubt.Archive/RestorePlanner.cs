@@ -85,7 +85,7 @@ public sealed class RestorePlanner(VolumeArchive archive)
         if (start.Time > wanted)
         {
             throw new ArchiveException(
-                $"the archive begins at {TransactionTime.ToMoment(start.Time):yyyy-MM-dd HH:mm:ss.ffffff'+00'} ({new Lsn(start.At)}); what was before is not in it");
+                $"the archive begins at {TransactionTime.ToMoment(start.Time):yyyy-MM-dd HH:mm:ss.ffffff'+00'} ({new Lsn(start.At)}); earlier times are not in it");
         }
 
         start = await WholeBaseAsync(bases, index, cancellation).ConfigureAwait(false);
@@ -95,7 +95,7 @@ public sealed class RestorePlanner(VolumeArchive archive)
             var end = await EndAfterAsync(start, cancellation).ConfigureAwait(false);
             ulong later = (await archive.ReadBaseAsync(bases[^1], 0, cancellation).ConfigureAwait(false)).GroupEnd;
             return end.At >= bases[^1] || later == start.GroupEnd || await archive.LogAsync(0, later, cancellation).AnyAsync(cancellation).ConfigureAwait(false) ? end : throw new ArchiveException(
-                $"the archive lacks the log from {new Lsn(end.At)} to {new Lsn(bases.Find(b => b > end.At))}; moments up to {new Lsn(end.At)} can be restored");
+                $"the archive lacks the WAL from {new Lsn(end.At)} to {new Lsn(bases.Find(b => b > end.At))}; points in time up to {new Lsn(end.At)} can be restored");
         }
 
         // A base that was made after the time may hold the beginning of a later transaction.
@@ -179,7 +179,7 @@ public sealed class RestorePlanner(VolumeArchive archive)
 
     private async Task<List<ulong>> RequireBasesAsync(CancellationToken cancellation) =>
         await CompleteBasesAsync(cancellation).ConfigureAwait(false) is { Count: > 0 } bases ? bases
-        : throw new ArchiveException($"the archive of volume {archive.Volume} has no whole base yet: nothing can be made of it");
+        : throw new ArchiveException($"the archive of volume {archive.Volume} has no complete base backup yet: nothing can be restored");
 
     /// <summary>The newest base that is there with all that it needs, of those up to one.</summary>
     /// <exception cref="ArchiveException">None is; says what the newest one lacks.</exception>
@@ -226,8 +226,8 @@ public sealed class RestorePlanner(VolumeArchive archive)
         if (missing > 0)
         {
             throw new ArchiveException(
-                $"the archive lacks {missing} of {looked.Length} objects that the base at {new Lsn(manifest.At)} needs, and no earlier base is whole; "
-                + $"put back what was deleted from {archive.Volume}/{folder}");
+                $"the archive lacks {missing} of {looked.Length} objects that the base backup at {new Lsn(manifest.At)} needs, and no earlier base backup is complete; "
+                + $"recover the objects that were deleted from {archive.Volume}/{folder}");
         }
     }
 

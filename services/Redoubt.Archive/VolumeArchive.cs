@@ -92,7 +92,7 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
     public async Task<ReadOnlyMemory<byte>> ReadPartAsync(int group, string id, CancellationToken cancellation, byte[]? spare = null)
     {
         var contents = await ReadAsync(PartName(group, id), cancellation, spare).ConfigureAwait(false);
-        return seal.NameOf(contents.Span) == id ? contents : throw new ArchiveException($"{Full(PartName(group, id))} does not hold what its name says");
+        return seal.NameOf(contents.Span) == id ? contents : throw new ArchiveException($"{Full(PartName(group, id))} does not match the hash in its name");
     }
 
     /// <summary>Stores a group's manifest of a base: from then on it is there.</summary>
@@ -107,11 +107,11 @@ public sealed class VolumeArchive(IObjectStore store, ObjectSeal seal, string vo
         try
         {
             return JsonSerializer.Deserialize(contents.Span, ManifestJson.Default.BaseManifest) is { } manifest && manifest.Volume == volume && manifest.Name == name && manifest.IsSound ? manifest
-                : throw new ArchiveException($"{Full(name)} is not the manifest that its name says");
+                : throw new ArchiveException($"{Full(name)} is a manifest that does not match its name");
         }
         catch (JsonException e)
         {
-            throw new ArchiveException($"{Full(name)} is no manifest: {e.Message}");
+            throw new ArchiveException($"{Full(name)} is not a manifest: {e.Message}");
         }
     }
 

@@ -17,19 +17,19 @@ internal static partial class LogMessages
     [LoggerMessage(4, LogLevel.Information, "Another writer is opening the volume; trying again with a higher epoch: {Detail}")]
     public static partial void Raced(this ILogger logger, string detail);
 
-    [LoggerMessage(5, LogLevel.Information, "Epoch {Epoch}: the log ends at {Vdl}")]
+    [LoggerMessage(5, LogLevel.Information, "Epoch {Epoch}: the WAL ends at {Vdl}")]
     public static partial void Recovered(this ILogger logger, ulong epoch, Lsn vdl);
 
     [LoggerMessage(6, LogLevel.Information, "{Segment} group {Group} is at {Scl}, catching up to {Target}")]
     public static partial void CatchingUp(this ILogger logger, string segment, int group, Lsn scl, Lsn target);
 
-    [LoggerMessage(7, LogLevel.Warning, "{Segment} group {Group}: the log's stream is down: {Detail}")]
+    [LoggerMessage(7, LogLevel.Warning, "{Segment} group {Group}: the WAL stream is down: {Detail}")]
     public static partial void SegmentLost(this ILogger logger, string segment, int group, string detail);
 
-    [LoggerMessage(8, LogLevel.Information, "{Segment} group {Group}: the log's stream is up")]
+    [LoggerMessage(8, LogLevel.Information, "{Segment} group {Group}: the WAL stream is up")]
     public static partial void SegmentConnected(this ILogger logger, string segment, int group);
 
-    [LoggerMessage(9, LogLevel.Warning, "{WindowMb} MiB of log wait for a write quorum; reading PostgreSQL's log pauses")]
+    [LoggerMessage(9, LogLevel.Warning, "{WindowMb} MiB of WAL wait for a write quorum; reading PostgreSQL's WAL is paused")]
     public static partial void LogWindowFull(this ILogger logger, long windowMb);
 
     [LoggerMessage(10, LogLevel.Warning, "{First} ({Count} pages) not served: {Detail}")]
@@ -47,10 +47,10 @@ internal static partial class LogMessages
     [LoggerMessage(13, LogLevel.Information, "Data directory of {Files} files at {Lsn} written in {Ms} ms")]
     public static partial void Bootstrapped(this ILogger logger, int files, Lsn lsn, long ms);
 
-    [LoggerMessage(60, LogLevel.Information, "Going on with the data directory that PostgreSQL left cleanly at {Lsn}")]
+    [LoggerMessage(60, LogLevel.Information, "Reusing the data directory of a clean shutdown at {Lsn}")]
     public static partial void GoingOn(this ILogger logger, Lsn lsn);
 
-    [LoggerMessage(78, LogLevel.Information, "Rolled back {Transactions} transaction(s) that died with the compute before, and the {Files} relation(s) that they had made")]
+    [LoggerMessage(78, LogLevel.Information, "Rolled back {Transactions} transaction(s) that the previous compute left open, and the {Files} relation(s) that they had created")]
     public static partial void RolledBack(this ILogger logger, int transactions, int files);
 
     [LoggerMessage(14, LogLevel.Information, "Ready: postgres {Pid} accepts connections on port {Port}, epoch {Epoch}, {Ms} ms after the start ({Stages})")]
@@ -59,7 +59,7 @@ internal static partial class LogMessages
     [LoggerMessage(15, LogLevel.Warning, "{Detail}")]
     public static partial void Warn(this ILogger logger, string detail);
 
-    [LoggerMessage(16, LogLevel.Warning, "Parameter is not taken: {Parameter}")]
+    [LoggerMessage(16, LogLevel.Warning, "Parameter rejected: {Parameter}")]
     public static partial void ParameterRefused(this ILogger logger, string parameter);
 
     [LoggerMessage(5060, LogLevel.Warning, "Parameter {Warning}")]
@@ -68,19 +68,19 @@ internal static partial class LogMessages
     [LoggerMessage(17, LogLevel.Error, "Fenced: {Detail}; postgres is killed")]
     public static partial void Fenced(this ILogger logger, string detail);
 
-    [LoggerMessage(18, LogLevel.Error, "PostgreSQL's log cannot be stored: {Detail}; postgres is killed, nothing from here on was acknowledged")]
+    [LoggerMessage(18, LogLevel.Error, "PostgreSQL's WAL cannot be stored: {Detail}; postgres is killed, nothing from here on was acknowledged")]
     public static partial void LogBroken(this ILogger logger, string detail);
 
     [LoggerMessage(28, LogLevel.Error, "Isolated: {Detail}; connections are closed until storage answers")]
     public static partial void Isolated(this ILogger logger, string detail);
 
-    [LoggerMessage(19, LogLevel.Error, "{Words}; starting again from storage in {Ms} ms")]
+    [LoggerMessage(19, LogLevel.Error, "{Words}; restarting from storage in {Ms} ms")]
     public static partial void PostgresDied(this ILogger logger, string words, long ms);
 
     [LoggerMessage(20, LogLevel.Information, "Stopping postgres")]
     public static partial void Stopping(this ILogger logger);
 
-    [LoggerMessage(21, LogLevel.Information, "Stopped; the log is durable to {Vdl}")]
+    [LoggerMessage(21, LogLevel.Information, "Stopped; the WAL is durable to {Vdl}")]
     public static partial void Stopped(this ILogger logger, Lsn vdl);
 
     [LoggerMessage(22, LogLevel.Warning, "postgres did not stop within {Ms} ms; killed")]
@@ -101,10 +101,10 @@ internal static partial class LogMessages
     [LoggerMessage(40, LogLevel.Error, "A PostgreSQL process's connection for pages was refused, and its read fails: {Why}")]
     public static partial void PageConnectionRefused(this ILogger logger, string why);
 
-    [LoggerMessage(41, LogLevel.Error, "The agent ends because of an error that nobody expected; please report it")]
+    [LoggerMessage(41, LogLevel.Error, "The agent exits because of an unexpected error; please report it")]
     public static partial void Unexpected(this ILogger logger, Exception error);
 
-    [LoggerMessage(42, LogLevel.Warning, "The TLS files have changed and the last good ones stay in force: {Problem}")]
+    [LoggerMessage(42, LogLevel.Warning, "The TLS files have changed but are unusable; the previous ones stay in use: {Problem}")]
     public static partial void TlsFilesRefused(this ILogger logger, string problem);
 
     [LoggerMessage(29, LogLevel.Warning, "{Problem}")]
@@ -116,10 +116,10 @@ internal static partial class LogMessages
     [LoggerMessage(70, LogLevel.Warning, "Pages cannot be evicted from the local disk: {Why}")]
     public static partial void EvictionFailed(this ILogger logger, string why);
 
-    [LoggerMessage(83, LogLevel.Warning, "The local disk is full, and nothing else could go: {Bytes} bytes of log that replication slots need are given up, and their consumers cannot go on")]
+    [LoggerMessage(83, LogLevel.Warning, "The local disk is full, and nothing else can be evicted: {Bytes} bytes of WAL that replication slots need are removed, and their consumers cannot continue")]
     public static partial void SlotsLogGone(this ILogger logger, long bytes);
 
-    [LoggerMessage(30, LogLevel.Warning, "Nobody may log in ({Refusal}): giving the bootstrap superuser its login back in single-user mode")]
+    [LoggerMessage(30, LogLevel.Warning, "No superuser can log in ({Refusal}): restoring the bootstrap superuser's login in single-user mode")]
     public static partial void LockedOut(this ILogger logger, string refusal);
 
     [LoggerMessage(82, LogLevel.Warning, "{Statement} failed: {Problem}")]
@@ -131,33 +131,33 @@ internal static partial class LogMessages
     [LoggerMessage(72, LogLevel.Information, "postgres {Pid} answers reads on port {Port} after {TotalMs} ms ({Stages})")]
     public static partial void ReplicaReady(this ILogger logger, int pid, int port, long totalMs, string stages);
 
-    [LoggerMessage(73, LogLevel.Warning, "The log of group {Group} comes from another copy now than {Segment}: {Reason}")]
+    [LoggerMessage(73, LogLevel.Warning, "The WAL of group {Group} is now read from a copy other than {Segment}: {Reason}")]
     public static partial void LogMovesOn(this ILogger logger, int group, string segment, string reason);
 
-    [LoggerMessage(74, LogLevel.Warning, "The replica starts anew: {Reason}")]
+    [LoggerMessage(74, LogLevel.Warning, "The replica restarts: {Reason}")]
     public static partial void ReplicaStartsAnew(this ILogger logger, string reason);
 
-    [LoggerMessage(75, LogLevel.Warning, "PostgreSQL's walreceiver has gone: {Reason}")]
+    [LoggerMessage(75, LogLevel.Warning, "PostgreSQL's walreceiver disconnected: {Reason}")]
     public static partial void WalReceiverGone(this ILogger logger, string reason);
 
     [LoggerMessage(76, LogLevel.Information, "This replica becomes the primary, on port {Port}")]
     public static partial void Promoting(this ILogger logger, int port);
 
-    [LoggerMessage(81, LogLevel.Warning, "Nothing is kept for queries of replicas (hot_standby_feedback): {Problem}")]
+    [LoggerMessage(81, LogLevel.Warning, "The replicas' hot_standby_feedback is not applied: {Problem}")]
     public static partial void NoFeedback(this ILogger logger, string problem);
 
     [LoggerMessage(79, LogLevel.Information, "Following the archive in {Place} from {Lsn} on")]
     public static partial void Following(this ILogger logger, string place, Lsn lsn);
 
-    [LoggerMessage(80, LogLevel.Warning, "The archive in {Place} is not followed now: {Why}")]
+    [LoggerMessage(80, LogLevel.Warning, "The archive in {Place} cannot be followed now: {Why}")]
     public static partial void FollowFailing(this ILogger logger, string place, string why);
 
-    [LoggerMessage(77, LogLevel.Warning, "The replica's files are not gone on with: {Reason}")]
+    [LoggerMessage(77, LogLevel.Warning, "The replica's files are not reused: {Reason}")]
     public static partial void PromotedCold(this ILogger logger, string reason);
 
-    [LoggerMessage(5050, LogLevel.Information, "Unlogged index {Index} in database {Database} was made again: its first page was never in the log")]
+    [LoggerMessage(5050, LogLevel.Information, "Unlogged index {Index} in database {Database} was rebuilt: its first page was never in the WAL")]
     public static partial void IndexRemade(this ILogger logger, string index, string database);
 
-    [LoggerMessage(5051, LogLevel.Warning, "Unlogged indexes may be unusable until they are made again (REINDEX): {Problem}")]
+    [LoggerMessage(5051, LogLevel.Warning, "Unlogged indexes may be unusable until they are rebuilt (REINDEX): {Problem}")]
     public static partial void IndexNotRemade(this ILogger logger, string problem);
 }

@@ -128,7 +128,7 @@ try
 }
 catch (Exception e)
 {
-    status.Set(ProcessStates.Failed, $"an error that nobody expected: {e.Message}");
+    status.Set(ProcessStates.Failed, $"an unexpected error: {e.Message}");
     logger.Unexpected(e);
     exitStatus = 1;
 }

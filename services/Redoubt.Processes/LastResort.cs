@@ -12,7 +12,7 @@ public static partial class LastResort
     /// <param name="name">Of the process, for people.</param>
     public static void Install(string name) => AppDomain.CurrentDomain.UnhandledException += (_, e) =>
     {
-        ClosingWords.Say(name, $"{name} ends because of an error that nobody expected in thread '{Thread.CurrentThread.Name}'; please report it: {e.ExceptionObject}");
+        ClosingWords.Say(name, $"{name} exits because of an unexpected error in thread '{Thread.CurrentThread.Name}'; please report it: {e.ExceptionObject}");
 
         // At once: what the other threads would write now may follow from the same error.
         Exit(Failed);

@@ -77,7 +77,7 @@ public static partial class NativeFile
     public static long? SeekData(SafeFileHandle file, long offset)
     {
         long at = Seek(file, offset, SeekToData);
-        return at >= 0 ? at : Marshal.GetLastPInvokeError() == NoSuchOffset ? null : throw new IOException($"holes cannot be looked for: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+        return at >= 0 ? at : Marshal.GetLastPInvokeError() == NoSuchOffset ? null : throw new IOException($"cannot search a sparse file for holes: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
     }
 
     /// <summary>Offset of the first hole at or after an offset before the end (<c>SEEK_HOLE</c>); the end of the file is one.</summary>
@@ -95,7 +95,7 @@ public static partial class NativeFile
     {
         // struct statvfs: f_bsize, f_frsize, f_blocks, f_bfree, f_bavail, f_files, f_ffree, f_favail, …
         ulong* s = stackalloc ulong[32];
-        Check(StatVfs(path, s), "look for room in", path);
+        Check(StatVfs(path, s), "get the free space of", path);
         return ((long)(s[4] * s[1]), (long)(s[2] * s[1]), s[5] == 0 ? null : (long)s[7]);
     }
 
@@ -104,7 +104,7 @@ public static partial class NativeFile
     public static unsafe (ulong Inode, long Born) Identity(string path)
     {
         byte* s = stackalloc byte[256];
-        Check(StatX(WorkingDirectory, path, 0, InodeAndBirth, s), "look at", path);
+        Check(StatX(WorkingDirectory, path, 0, InodeAndBirth, s), "stat", path);
         return Identity(s);
     }
 
@@ -112,7 +112,7 @@ public static partial class NativeFile
     public static unsafe (ulong Inode, long Born) Identity(SafeFileHandle file)
     {
         byte* s = stackalloc byte[256];
-        Check(StatXHandle(file, "", EmptyPath, InodeAndBirth, s), "look at", "an open file");
+        Check(StatXHandle(file, "", EmptyPath, InodeAndBirth, s), "stat", "an open file");
         return Identity(s);
     }
 

@@ -42,7 +42,7 @@ public static class StoreStream
         Span<byte> prefix = stackalloc byte[sizeof(int)];
         channel.ReceiveExactly(prefix);
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(prefix);
-        byte[] bytes = length <= MaxMessage ? new byte[length] : throw new IOException($"a message of {length} bytes is not legal in a store stream");
+        byte[] bytes = length <= MaxMessage ? new byte[length] : throw new IOException($"a message of {length} bytes is not valid in a store stream");
         channel.ReceiveExactly(bytes);
         return parser.ParseFrom(bytes);
     }

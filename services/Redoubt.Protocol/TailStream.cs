@@ -49,7 +49,7 @@ public static class TailStream
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(received);
         if (length > MaxPayload)
         {
-            throw new LogFrameException($"a message of {length} bytes is not legal in a tail stream");
+            throw new LogFrameException($"a message of {length} bytes is not valid in a tail stream");
         }
 
         if (received.Length < HeaderLength + length)

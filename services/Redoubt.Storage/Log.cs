@@ -17,7 +17,7 @@ internal static partial class Log
     [LoggerMessage(3, LogLevel.Information, "group {Group}: epoch {Epoch} granted to {Writer} at scl {Scl}")]
     public static partial void EpochGranted(this ILogger log, int group, ulong epoch, string writer, Lsn scl);
 
-    [LoggerMessage(4, LogLevel.Warning, "group {Group}: epoch {Epoch} refused to {Writer}; epoch {Current} is obeyed")]
+    [LoggerMessage(4, LogLevel.Warning, "group {Group}: epoch {Epoch} refused to {Writer}; the current epoch is {Current}")]
     public static partial void EpochRefused(this ILogger log, int group, ulong epoch, string writer, ulong current);
 
     [LoggerMessage(5, LogLevel.Information, "group {Group}: epoch {Epoch} truncated above {Above} (group end {GroupEnd}); scl {Before} → {After}")]
@@ -26,7 +26,7 @@ internal static partial class Log
     [LoggerMessage(6, LogLevel.Information, "group {Group}: learned epoch {Epoch} from {Peer}; scl {Before} → {After}")]
     public static partial void HistoryLearned(this ILogger log, int group, ulong epoch, string peer, Lsn before, Lsn after);
 
-    [LoggerMessage(7, LogLevel.Warning, "group {Group}: writer of epoch {Epoch} is fenced; epoch {Current} is obeyed")]
+    [LoggerMessage(7, LogLevel.Warning, "group {Group}: writer of epoch {Epoch} is fenced; the current epoch is {Current}")]
     public static partial void Fenced(this ILogger log, int group, ulong epoch, ulong current);
 
     [LoggerMessage(8, LogLevel.Error, "group {Group}: corruption found in {Where}: {What}")]
@@ -41,7 +41,7 @@ internal static partial class Log
     [LoggerMessage(11, LogLevel.Information, "group {Group}: the log can be written again")]
     public static partial void LogWorking(this ILogger log, int group);
 
-    [LoggerMessage(12, LogLevel.Error, "group {Group}: applying stopped after {Applied} ({Times} time(s) since this was said) and is tried again: {Error}")]
+    [LoggerMessage(12, LogLevel.Error, "group {Group}: applying stopped after {Applied} ({Times} time(s) since the last report) and is retried: {Error}")]
     public static partial void ApplyFailed(this ILogger log, int group, Lsn applied, int times, string error);
 
     [LoggerMessage(13, LogLevel.Information, "group {Group}: fetched {Frames} frames from {Peer}; scl {Before} → {After}")]
@@ -65,7 +65,7 @@ internal static partial class Log
     [LoggerMessage(18, LogLevel.Information, "group {Group}: joined the volume at scl {Scl}")]
     public static partial void Joined(this ILogger log, int group, Lsn scl);
 
-    [LoggerMessage(19, LogLevel.Error, "group {Group}: log of epoch {Epoch} contradicts what is stored: {Error}")]
+    [LoggerMessage(19, LogLevel.Error, "group {Group}: WAL of epoch {Epoch} contradicts what is stored: {Error}")]
     public static partial void Contradiction(this ILogger log, int group, ulong epoch, string error);
 
     [LoggerMessage(20, LogLevel.Information, "group {Group}: removed log up to {Base}, {Bytes} bytes are left")]
@@ -77,10 +77,10 @@ internal static partial class Log
     [LoggerMessage(22, LogLevel.Warning, "drill: {What}")]
     public static partial void Drill(this ILogger log, string what);
 
-    [LoggerMessage(23, LogLevel.Warning, "group {Group}: background work failed and goes on later: {Error}")]
+    [LoggerMessage(23, LogLevel.Warning, "group {Group}: background work failed and is retried later: {Error}")]
     public static partial void BackgroundFailed(this ILogger log, int group, string error);
 
-    [LoggerMessage(27, LogLevel.Warning, "group {Group}: the page store failed and is opened again; log after {Applied} is applied again")]
+    [LoggerMessage(27, LogLevel.Warning, "group {Group}: the page store failed and is reopened; WAL after {Applied} is applied again")]
     public static partial void StoreReopened(this ILogger log, int group, Lsn applied);
 
     [LoggerMessage(28, LogLevel.Warning, "{What}")]
@@ -95,25 +95,25 @@ internal static partial class Log
     [LoggerMessage(26, LogLevel.Error, "a page read failed")]
     public static partial void PageReadFailed(this ILogger log, Exception error);
 
-    [LoggerMessage(27, LogLevel.Error, "group {Group}: log from {Scl} to {Promised} that this copy may have acknowledged is lost here: it counts in no quorum until it is back")]
+    [LoggerMessage(27, LogLevel.Error, "group {Group}: WAL from {Scl} to {Promised} that this copy may have acknowledged is lost here: the copy counts in no quorum until that is repaired")]
     public static partial void LogLacking(this ILogger log, int group, Lsn scl, Lsn promised);
 
     [LoggerMessage(29, LogLevel.Error, "group {Group}: {What}")]
     public static partial void Quarantined(this ILogger log, int group, string what);
 
-    [LoggerMessage(42, LogLevel.Warning, "the TLS files have changed and the last good ones stay in force: {Problem}")]
+    [LoggerMessage(42, LogLevel.Warning, "the TLS files have changed but are unusable; the previous ones stay in use: {Problem}")]
     public static partial void TlsFilesRefused(this ILogger log, string problem);
 
     [LoggerMessage(40, LogLevel.Warning, "{Count} connection(s) were refused since the last such line, the last one because {Reason}")]
     public static partial void ConnectionsRefused(this ILogger log, int count, string reason);
 
-    [LoggerMessage(41, LogLevel.Error, "no connection can be accepted now: {Error}; it is tried again")]
+    [LoggerMessage(41, LogLevel.Error, "no connection can be accepted now: {Error}; retrying")]
     public static partial void AcceptFailing(this ILogger log, string error);
 
-    [LoggerMessage(42, LogLevel.Error, "a stream broke on an error that nobody expected")]
+    [LoggerMessage(42, LogLevel.Error, "a stream failed with an unexpected error")]
     public static partial void StreamFailed(this ILogger log, Exception error);
 
-    [LoggerMessage(43, LogLevel.Error, "background thread {Thread} failed and goes on")]
+    [LoggerMessage(43, LogLevel.Error, "background thread {Thread} failed and continues")]
     public static partial void ThreadFailed(this ILogger log, string thread, Exception error);
 
     [LoggerMessage(44, LogLevel.Warning, "this process may open {Descriptors} files and sockets: at most {Connections} connections are served (REDOUBT_MAX_CONNECTIONS)")]
@@ -131,10 +131,10 @@ internal static partial class Log
     [LoggerMessage(81, LogLevel.Error, "no configuration can be issued with {File}: {Error}")]
     public static partial void IssuerFailed(this ILogger log, string file, string error);
 
-    [LoggerMessage(52, LogLevel.Information, "group {Group}: begins with {Source}")]
+    [LoggerMessage(52, LogLevel.Information, "group {Group}: restoring from {Source}")]
     public static partial void Seeded(this ILogger log, int group, string source);
 
-    [LoggerMessage(53, LogLevel.Information, "group {Group}: all {Pages} pages of {Source} are copied: it stands alone")]
+    [LoggerMessage(53, LogLevel.Information, "group {Group}: all {Pages} pages of {Source} are copied: the source is no longer needed")]
     public static partial void Hydrated(this ILogger log, int group, long pages, string source);
 
     [LoggerMessage(60, LogLevel.Information, "group {Group}: the archive begins at {At}")]
@@ -143,19 +143,19 @@ internal static partial class Log
     [LoggerMessage(61, LogLevel.Information, "group {Group}: this copy writes the archive from {At} on")]
     public static partial void ArchiveTaken(this ILogger log, int group, Lsn at);
 
-    [LoggerMessage(62, LogLevel.Error, "group {Group}: log from {From} to {To} went before the archive took it: no moment from there to the next base can be restored")]
+    [LoggerMessage(62, LogLevel.Error, "group {Group}: WAL from {From} to {To} was removed before it was archived: no point in time from there to the next base backup can be restored")]
     public static partial void ArchiveBroken(this ILogger log, int group, Lsn from, Lsn to);
 
-    [LoggerMessage(63, LogLevel.Warning, "group {Group}: the archive does not get on and is tried again: {Problem}")]
+    [LoggerMessage(63, LogLevel.Warning, "group {Group}: WAL archiving is stalled and is retried: {Problem}")]
     public static partial void ArchiveFailing(this ILogger log, int group, string problem);
 
-    [LoggerMessage(64, LogLevel.Information, "group {Group}: the archive gets on again")]
+    [LoggerMessage(64, LogLevel.Information, "group {Group}: WAL archiving has resumed")]
     public static partial void ArchiveWorking(this ILogger log, int group);
 
-    [LoggerMessage(65, LogLevel.Information, "group {Group}: the archive has a base at {At}: {Pages} pages, {Bytes} bytes of objects were new")]
+    [LoggerMessage(65, LogLevel.Information, "group {Group}: the archive has a base backup at {At}: {Pages} pages, {Bytes} bytes of objects were new")]
     public static partial void BaseArchived(this ILogger log, int group, Lsn at, long pages, long bytes);
 
-    [LoggerMessage(66, LogLevel.Information, "group {Group}: {Objects} objects of the archive that no moment since {From} needs are deleted")]
+    [LoggerMessage(66, LogLevel.Information, "group {Group}: {Objects} objects of the archive that no restore to {From} or later needs are deleted")]
     public static partial void ArchiveTrimmed(this ILogger log, int group, long objects, Lsn from);
 
     [LoggerMessage(120, LogLevel.Warning, "group {Group}: the archive has lost objects: {What}")]

@@ -69,7 +69,7 @@ internal static class StandbyPass
             result.FilesCompared += files.Files;
             result.WalBytes += follower.Bytes;
             result.Counts.Add(oracle.Counts);
-            Progress($"{oracle.Counts.BlockChanges:N0} block changes, {pages.Pages:N0} pages and {files.Files:N0} other files compared, {oracle.Counts.Mismatches:N0} differences, {follower.Bytes >> 20:N0} MiB of log");
+            Progress($"{oracle.Counts.BlockChanges:N0} block changes, {pages.Pages:N0} pages and {files.Files:N0} other files compared, {oracle.Counts.Mismatches:N0} differences, {follower.Bytes >> 20:N0} MiB of WAL");
         }
 
         OutsideTablespaces.Empty(standby.DataFolder);
@@ -107,14 +107,14 @@ internal static class StandbyPass
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new StockPostgresException($"The stock standby did not replay the log within {allowed.TotalMinutes:N0} minutes.");
+            throw new StockPostgresException($"The stock standby did not replay the WAL within {allowed.TotalMinutes:N0} minutes.");
         }
 
         string log = await File.ReadAllTextAsync(standby.LogFile, cancel).ConfigureAwait(false);
         if (!log.Contains("recovery stopping after", StringComparison.Ordinal))
         {
             string reason = log.Split('\n').FirstOrDefault(line => line.Contains("FATAL", StringComparison.Ordinal) || line.Contains("PANIC", StringComparison.Ordinal)) ?? log.Trim();
-            throw new StockPostgresException($"The stock standby could not replay the log: {reason}");
+            throw new StockPostgresException($"The stock standby could not replay the WAL: {reason}");
         }
     }
 }

@@ -104,7 +104,7 @@ public static class VerifyRedo
             result.FinalPages += comparison.Pages;
             result.WalBytes += follower.Bytes;
             result.Counts.Add(oracle.Counts);
-            Progress($"{oracle.Counts.BlockChanges:N0} block changes, {oracle.Counts.PagesCompared:N0} pages compared, {oracle.Counts.Mismatches:N0} mismatches, {follower.Bytes >> 20:N0} MiB of log");
+            Progress($"{oracle.Counts.BlockChanges:N0} block changes, {oracle.Counts.PagesCompared:N0} pages compared, {oracle.Counts.Mismatches:N0} mismatches, {follower.Bytes >> 20:N0} MiB of WAL");
         }
 
         OutsideTablespaces.Empty(server.DataFolder);

@@ -29,5 +29,5 @@ public sealed class VerifyRedoResult(PgVersion version)
     /// <summary>Kinds that PostgreSQL has and no record was seen of, each with the reason when there is one.</summary>
     public IEnumerable<string> Unseen() => Counts.Kinds()
         .Where(kind => kind.Seen == 0)
-        .Select(kind => $"{RmgrNames.Rmgr(kind.Rmgr)} {kind.Name}: {UnreachableKinds.Reason(kind.Rmgr, kind.Info) ?? "no workload of this run brought it about"}");
+        .Select(kind => $"{RmgrNames.Rmgr(kind.Rmgr)} {kind.Name}: {UnreachableKinds.Reason(kind.Rmgr, kind.Info) ?? "no workload of this run produced it"}");
 }

@@ -669,7 +669,7 @@ static ssize_t log_read(int fd, void *buf, size_t count, off_t off)
     while (got <= 0 && comes && (!is_header || (client && *client)) && still_comes(since));
     if (got > 0) return got;
     if (is_header) return read_kept(fd, buf, count, off, at);
-    if (!told) dprintf(2, "pgshim: the log before %X/%08X was written by an earlier compute and is not here; a standby that lacks it needs a new base backup\n",
+    if (!told) dprintf(2, "pgshim: the WAL before %X/%08X was written by an earlier compute and is not here; a standby that lacks it needs a new base backup\n",
                        (unsigned) (first >> 32), (unsigned) first);
     told = 1;
     errno = ENODATA;
@@ -849,7 +849,7 @@ static int fetch(const char *path, uint32_t block, uint32_t count, char *const *
         {
             /* PostgreSQL would repeat a read that ends with EINTR, and takes any other unusual number for a fault in itself. */
             obey_interrupt();
-            dprintf(2, "pgshim: block %u of %s was not waited for any longer: the session was told to stop\n", block, path);
+            dprintf(2, "pgshim: stopped waiting for block %u of %s: the session was told to stop\n", block, path);
             errno = EIO;
             return -1;
         }
@@ -931,7 +931,7 @@ static void not_kept(int fd)
 {
     static int told;
     if (log_page) __atomic_add_fetch(&log_page->not_kept, 1, __ATOMIC_RELAXED);
-    if (!told) dprintf(2, "pgshim: a page of %s from storage cannot be kept: %s\n", paths[fd], strerror(errno));
+    if (!told) dprintf(2, "pgshim: a page of %s from storage cannot be cached: %s\n", paths[fd], strerror(errno));
     told = 1;
 }
 
@@ -1514,7 +1514,7 @@ static void stay_standby(const char *to)
 {
     uint64_t timeline;
     if (log_page || !log_file_start(to) || !hex_digits(to + 7, 8, &timeline) || timeline == 1) return;
-    dprintf(2, "pgshim: PostgreSQL was told to promote itself; a replica becomes the primary by `redoubt failover` or `kubectl redoubt promote`, and starts anew now\n");
+    dprintf(2, "pgshim: PostgreSQL was told to promote itself; a replica becomes the primary by `redoubt failover` or `kubectl redoubt promote`, and this one restarts now\n");
     _exit(1);
 }
 

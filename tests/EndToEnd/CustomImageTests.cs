@@ -44,7 +44,7 @@ public sealed class CustomImageTests(InstalledFixture installed)
         using var steady = await target.KeepOperatorAsync();
         await database.PatchAsync($$$"""{"postgres":{"image":"{{{other}}}"}}""");
         await Wait.UntilAsync(
-            async () => await database.ConditionAsync("Degraded") is { Status: "True", Message: { } m } && m.Contains($"goes on with {image}") && (await database.ConditionAsync("Ready")).Status == "True",
+            async () => await database.ConditionAsync("Degraded") is { Status: "True", Message: { } m } && m.Contains($"keeps running on {image}") && (await database.ConditionAsync("Ready")).Status == "True",
             TimeSpan.FromMinutes(2), database.StoryAsync);
         Assert.Equal(10001L, await database.SqlAsync("select count(*) from t where h = md5(i::text) and similarity(h, h) = 1"));
         await Wait.UntilAsync(

@@ -47,7 +47,7 @@ public sealed class FollowTests(InstalledFixture installed)
         var told = away.PluginAsync("promote", "shop-elsewhere");
         await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["spec"]!["promote"] == "Complete", TimeSpan.FromMinutes(1), away.StoryAsync);
         await Target.KillOperatorAsync();
-        Assert.Contains("shop-elsewhere is a cluster of its own", await told);
+        Assert.Contains("shop-elsewhere is promoted and no longer follows an archive", await told);
         Assert.Equal(20002L, await away.SqlAsync("select count(*) from orders"));
         await away.SqlAsync("insert into orders values (-2, 'written there')");
         await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["status"]!["phase"] == "Ready", TimeSpan.FromMinutes(1), away.StoryAsync);

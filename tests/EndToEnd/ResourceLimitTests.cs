@@ -36,7 +36,7 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
         using (await Target.KeepOperatorAsync())
         {
             await Target.KubectlAsync(null, "-n", database.Namespace, "exec", first.Name(), "--", "sh", "-c", ManySmallProcesses);
-            await IsToldAsync(database, "killed for its memory (OOMKilled): raise spec.compute.resources.limits.memory");
+            await IsToldAsync(database, "ran out of memory (OOMKilled): raise spec.compute.resources.limits.memory");
         }
 
         await database.IsWholeAsync();
@@ -50,7 +50,7 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
         using (await Target.KeepOperatorAsync())
         {
             await cluster.OnNodeAsync(second.Spec.NodeName, "fallocate", "--length", $"{cache.EmptyDir.SizeLimit.ToInt64()}", ballast);
-            await IsToldAsync(database, $"ended by its node (Evicted: Usage of EmptyDir volume \"{cache.Name}\" exceeds the limit");
+            await IsToldAsync(database, $"terminated by its node (Evicted: Usage of EmptyDir volume \"{cache.Name}\" exceeds the limit");
         }
 
         await database.IsWholeAsync();

@@ -20,7 +20,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
         await shop.ApplyAsync(OrdinaryWeekTests.Small.Replace("name: small", "name: shop") + archive);
         await shop.IsWholeAsync();
         await shop.SqlAsync("create table orders as select i, md5(i::text) h from generate_series(1, 20000) i");
-        Assert.Contains("is kept at", await shop.PluginAsync("snapshot", "shop", "good"));
+        Assert.Contains("is ready at", await shop.PluginAsync("snapshot", "shop", "good"));
         await shop.SqlAsync("update orders set h = 'wrong'");
         await shop.SqlAsync("create table later as select 1 as one");
         Console.WriteLine($"ready after {clock.Elapsed.TotalSeconds:0.0} s");
@@ -29,7 +29,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
         var told = shop.PluginAsync("restore", "shop", "--snapshot", "good");
         await Wait.UntilAsync(async () => (await shop.ReadAsync())["status"]?["restoring"] is not null || told.IsCompleted, TimeSpan.FromMinutes(1), shop.StoryAsync);
         await Target.KillOperatorAsync();
-        Assert.Contains("The way back: kubectl redoubt restore shop --snapshot shop-until-", await told);
+        Assert.Contains("To undo: kubectl redoubt restore shop --snapshot shop-until-", await told);
         Assert.Equal(20000L, await shop.SqlAsync("select count(*) from orders where h = md5(i::text)"));
         Assert.Equal(DBNull.Value, await shop.SqlAsync("select to_regclass('later')::text"));
         await shop.SqlAsync("insert into orders values (0, 'new')");

@@ -44,7 +44,7 @@ public sealed class ArchiveUsageTests : IDisposable
         using var store = new FolderStore(_store);
         var archive = new VolumeArchive(store, new ObjectSeal(), volume);
         await archive.BeginAsync(default);
-        await AssertFailsAsync("has no whole base yet");
+        await AssertFailsAsync("has no complete base backup yet");
 
         await archive.PutBaseAsync(
             new BaseManifest
@@ -59,7 +59,7 @@ public sealed class ArchiveUsageTests : IDisposable
         await File.WriteAllBytesAsync(manifest, (await File.ReadAllBytesAsync(manifest))[..^5]);
         await AssertFailsAsync("is damaged");
         await File.WriteAllTextAsync(manifest, "");
-        await AssertFailsAsync("is no object of an archive");
+        await AssertFailsAsync("is not an archive object");
 
         await new VolumeArchive(store, new ObjectSeal(), other).BeginAsync(default);
         var several = await CommandLine.RunAsync(_home, "restore", "--from", $"file://{_store}", "--as", "made");

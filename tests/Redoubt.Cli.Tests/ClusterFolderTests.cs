@@ -19,7 +19,7 @@ public sealed class ClusterFolderTests : IDisposable
         Write(folder, file);
         var up = await CommandLine.RunAsync(_home, "up", "--dir", folder, "--copies", "1", "--detach");
         Assert.Equal(2, up.ExitCode);
-        Assert.Contains("is no cluster and is not empty", up.Error, StringComparison.Ordinal);
+        Assert.Contains("is neither a cluster nor empty", up.Error, StringComparison.Ordinal);
         Assert.Equal([file], FilesIn(folder));
     }
 

@@ -45,7 +45,7 @@ public sealed class DiskFaultTests
         faults.SetPages(Eio);
         var pages = LoadAsync(cluster, "load_pages");
         await TestCluster.UntilAsync(
-            () => Task.FromResult(before.Processes.Where(p => p.Role == "storage").All(p => cluster.LogOf(p.Name).Contains("the page store failed and is opened again", StringComparison.Ordinal))),
+            () => Task.FromResult(before.Processes.Where(p => p.Role == "storage").All(p => cluster.LogOf(p.Name).Contains("the page store failed and is reopened", StringComparison.Ordinal))),
             "page stores to fail");
         faults.SetPages(0);
         await pages;

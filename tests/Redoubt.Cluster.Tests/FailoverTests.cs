@@ -60,7 +60,7 @@ public sealed class FailoverTests
         }
 
         string logs = string.Concat(((string[])["compute", "replica-0", "replica-1"]).Select(cluster.LogOf));
-        Assert.Contains("Going on with the data directory", logs, StringComparison.Ordinal);
+        Assert.Contains("Reusing the data directory", logs, StringComparison.Ordinal);
         foreach (var replica in (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica"))
         {
             await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT sum(i) FROM t", process: replica.Name) == turns * Rounds * ((turns * Rounds) - 1) / 2, $"{replica.Name} to follow");

@@ -39,7 +39,7 @@ public sealed class ManifestEffectTests : IAsyncDisposable
             retention: 7d
             """;
         var first = await UpAsync("shop", Shop("host all clerk 127.0.0.1/32 reject", 0));
-        Assert.Contains("only Kubernetes can: spec.storage.size.", first.Error, StringComparison.Ordinal);
+        Assert.Contains("only Kubernetes supports them: spec.storage.size.", first.Error, StringComparison.Ordinal);
         string dir = Path.Combine(_home, "shop"), uri = await UriAsync(dir);
         Assert.Equal(@"C:\temp\new's", await ExecuteAsync(uri, "SHOW app.dir"));
         Assert.Equal(false, await ExecuteAsync(uri, "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'auditors'"));

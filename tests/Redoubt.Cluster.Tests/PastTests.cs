@@ -33,8 +33,8 @@ public sealed class PastTests
         }
 
         var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.AddReplicaAsync("FF/0"));
-        Assert.Contains("the log ends at", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("was not there yet", (await Assert.ThrowsAsync<CliException>(() => ShowAsync(cluster, "0/10"))).Message, StringComparison.Ordinal);
+        Assert.Contains("the WAL ends at", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("did not exist yet", (await Assert.ThrowsAsync<CliException>(() => ShowAsync(cluster, "0/10"))).Message, StringComparison.Ordinal);
         Assert.Equal([lsn, time], (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica").Select(p => p.AsOf));
     }
 

@@ -117,7 +117,7 @@ public sealed class SmallCacheTests
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
         await cluster.DownAndUpAsync();
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
-        Assert.Equal(hasSlot, cluster.LogOf("compute").Contains("replication slots need are given up", StringComparison.Ordinal));
+        Assert.Equal(hasSlot, cluster.LogOf("compute").Contains("replication slots need are removed", StringComparison.Ordinal));
     }
 
     [Fact]

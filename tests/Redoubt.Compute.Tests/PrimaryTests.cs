@@ -100,7 +100,7 @@ public class PrimaryTests
         var third = await volume.StartAgentAsync("compute");
         Assert.Equal("0", await third.QueryAsync("SELECT count(*) FROM scratch"));
         Assert.Equal("10000", await third.QueryAsync("SELECT count(*) FROM t"));
-        await third.WhenAsync("an index whose first page is nowhere", _ => third.Log.Contains("past_the_log in database postgres was made again", StringComparison.Ordinal));
+        await third.WhenAsync("an index whose first page is nowhere", _ => third.Log.Contains("past_the_log in database postgres was rebuilt", StringComparison.Ordinal));
         await third.ExecuteAsync("INSERT INTO scratch SELECT generate_series(1, 100)");
         Assert.Equal(0, await third.StopAsync());
 
@@ -124,7 +124,7 @@ public class PrimaryTests
         Assert.EndsWith("/0", await fifth.QueryAsync("SELECT count(*) || '/' || count(*) FILTER (WHERE i IS NULL) FROM t"), StringComparison.Ordinal);
         Assert.Equal(1, GoingOn(fifth));
 
-        static int GoingOn(RealAgent agent) => agent.Log.Split("Going on with the data directory").Length - 1;
+        static int GoingOn(RealAgent agent) => agent.Log.Split("Reusing the data directory").Length - 1;
 
         static void Run(string program, params string[] arguments)
         {

@@ -141,8 +141,8 @@ public sealed class ServerSettingsTests
         int first = (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32();
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("COPY (SELECT 1) TO PROGRAM 'kill -9 $PPID'", "postgres"));
         await agent.WhenAsync("another postgres", s => s.GetProperty("state").GetString() == "ready" && s.GetProperty("postgresPid").GetInt32() != first);
-        Assert.Matches(@"postgres ended with status [1-9]\d* \(LOG: .* was terminated by signal 9: Killed\); starting again", agent.Log);
-        Assert.DoesNotContain("postgres ended with status 0", agent.Log, StringComparison.Ordinal);
+        Assert.Matches(@"postgres exited with status [1-9]\d* \(LOG: .* was terminated by signal 9: Killed\); restarting", agent.Log);
+        Assert.DoesNotContain("postgres exited with status 0", agent.Log, StringComparison.Ordinal);
     }
 
     private static Dictionary<string, string> Settings(RealVolume volume, string parameters) =>

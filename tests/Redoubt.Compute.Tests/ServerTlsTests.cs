@@ -41,7 +41,7 @@ public sealed class ServerTlsTests
 
         // Damaged: told, and the one before stays.
         volume.WriteFile("server-tls/tls.crt", "no certificate");
-        Assert.Contains("the one before stays", (await agent.WhenAsync("the damage", HasProblem)).GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains("the previous one stays in use", (await agent.WhenAsync("the damage", HasProblem)).GetProperty("message").GetString(), StringComparison.Ordinal);
         Assert.Equal("t", await AskAsync(agent, volume, second));
         Assert.Equal(postgres, (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32());
 

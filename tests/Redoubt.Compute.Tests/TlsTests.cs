@@ -18,7 +18,7 @@ public sealed class TlsTests
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
         string other = Guid.NewGuid().ToString();
         var foreign = await volume.StartAgentAsync("foreign", With(volume.MakeCertificates("foreign", foreign: true)), untilReady: false);
-        await foreign.WhenAsync("a foreign authority", s => s.GetProperty("message").GetString()!.Contains("its certificate is not signed by an authority that this process trusts", StringComparison.Ordinal));
+        await foreign.WhenAsync("a foreign authority", s => s.GetProperty("message").GetString()!.Contains("its certificate is not signed by a CA that this process trusts", StringComparison.Ordinal));
         var expired = await volume.StartAgentAsync("expired", With(volume.MakeCertificates("expired", isExpired: true)), untilReady: false);
         await expired.WhenAsync("an expired certificate", s => s.GetProperty("message").GetString()!.Contains("the certificate of this process has expired", StringComparison.Ordinal));
         var mistaken = await volume.StartAgentAsync("mistaken", With(volume.MakeCertificates("mistaken", volume: other)), untilReady: false);

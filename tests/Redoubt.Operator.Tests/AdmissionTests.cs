@@ -18,7 +18,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
 
     [Theory]
     [InlineData("{storage: {copies: 5}}", "write one of these")]
-    [InlineData("{objectStore: {url: 's3://backups', region: r, verify: nightly}}", "five fields of cron")]
+    [InlineData("{objectStore: {url: 's3://backups', region: r, verify: nightly}}", "cron expression of five fields")]
     [InlineData("{objectStore: {url: 's3://backups', region: r, verifyTimeout: 1h}}", "write verify")]
     [InlineData("{storage: {copies: 0}}", "must be 6")]
     [InlineData("{storage: {size: 1Ki}}", "write at least 64Mi")]
@@ -92,7 +92,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
         Assert.Contains(advice, Assert.Throws<ApiException>(() => harness.Apply("{}", name)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("{storage: {copies: 6}}", "{storage: {copies: 3}}", "cannot change on a living cluster")]
+    [InlineData("{storage: {copies: 6}}", "{storage: {copies: 3}}", "cannot change on an existing cluster")]
     [InlineData("{storage: {storageClassName: a}}", "{storage: {storageClassName: b}}", "cannot change")]
     [InlineData("{storage: {storageClassName: a}}", "{storage: {}}", "cannot be added or removed")]
     [InlineData("{postgres: {version: 17}}", "{postgres: {version: 18}}", "pg_dump")]

@@ -86,7 +86,7 @@ public sealed class SchedulePlanTests
 
     [Theory]
     [InlineData("61 * * * *", false, "write for example")]
-    [InlineData("0 0 30 2 *", false, "no time that ever comes")]
+    [InlineData("0 0 30 2 *", false, "never matches a date")]
     [InlineData("* * * * *", true, "Paused")]
     public void A_schedule_that_makes_none_says_why(string times, bool paused, string why)
     {

@@ -93,7 +93,7 @@ public sealed class TlsPlanTests
         _secrets["demo-ca"].Data["tls.key"] = "x"u8.ToArray();
         _now = Begin.AddDays(60);
         var plan = Plan();
-        Assert.Contains("demo-ca is of no use", string.Join(' ', plan.Status!.Conditions!.Select(c => c.Message)), StringComparison.Ordinal);
+        Assert.Contains("demo-ca is invalid", string.Join(' ', plan.Status!.Conditions!.Select(c => c.Message)), StringComparison.Ordinal);
         Assert.Equal(first, Text("demo-tls", "storage.crt"));
     }
 

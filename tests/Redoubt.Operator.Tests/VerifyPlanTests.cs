@@ -17,7 +17,7 @@ public sealed class VerifyPlanTests
     [Theory]
     [InlineData("61 3 * * *", "cannot be read")]
     [InlineData("@often", "cannot be read")]
-    [InlineData("0 3 30 2 *", "no time that ever comes")]
+    [InlineData("0 3 30 2 *", "never matches a date")]
     public void A_bad_schedule_gets_one_sentence(string schedule, string words)
     {
         var plan = VerifyPlan.Of(new VerifyView(Source(Due, schedule), null, Three));

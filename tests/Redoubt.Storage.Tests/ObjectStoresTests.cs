@@ -11,7 +11,7 @@ public sealed class ObjectStoresTests
         new S3Access("https://minio:9000/x", "eu", "/keys"), S3Access.Parse("?endpoint=https%3A%2F%2Fminio%3A9000%2Fx&region=eu&credentials=/keys"));
 
     [Theory]
-    [InlineData("s3://bucket?endpoint=minio", "no URL")]
+    [InlineData("s3://bucket?endpoint=minio", "not a URL")]
     [InlineData("s3://bucket?password=x", "write endpoint=URL")]
     [InlineData("s3://bucket?credentials=here", "credentials=/FOLDER")]
     [InlineData("file:///folder?region=eu", "write s3://bucket/prefix")]

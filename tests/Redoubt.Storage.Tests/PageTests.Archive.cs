@@ -105,7 +105,7 @@ public sealed partial class PageTests
             var beyond = newest with { From = newest.To + 8, To = newest.To + 16, At = newest.To + 16 };
             File.Copy(Path.Combine(folder, archive.Volume, newest.Name), Path.Combine(folder, archive.Volume, beyond.Name));
             var problems = (await new ArchiveCheck(archive, (_, _) => { }).RunAsync(default)).Problems;
-            Assert.Contains(problems, problem => problem.Contains($"lacks the log of group 0 from {new Lsn(newest.To)}", StringComparison.Ordinal));
+            Assert.Contains(problems, problem => problem.Contains($"lacks the WAL of group 0 from {new Lsn(newest.To)}", StringComparison.Ordinal));
 
             async Task<int> CountAsync() => await archive.ListAsync("", default).CountAsync((StoredObject found) => !found.Name.StartsWith("base/retired-", StringComparison.Ordinal));
         }

@@ -75,7 +75,7 @@ public sealed class RecoveryTargetTests : IDisposable
         await RefusesAsync(First, Time(26), "complete only until 2026-01-01 12:00:25+00");
         await new Heartbeat(Noon.AddSeconds(25), At(3), Noon.AddSeconds(30)).WriteAsync(Open(First), default);
         await RefusesAsync(First, Time(20), "complete only until 2026-01-01 12:00:10+00");
-        await RefusesAsync(First, new RecoveryTarget.AtTime(DateTimeOffset.UtcNow.AddHours(1)), "has not come");
+        await RefusesAsync(First, new RecoveryTarget.AtTime(DateTimeOffset.UtcNow.AddHours(1)), "is in the future");
         await RefusesAsync(First, Time(-1), "begins at");
     }
 
@@ -85,9 +85,9 @@ public sealed class RecoveryTargetTests : IDisposable
         await BaseAsync(First, 0, time: 0);
         await LogAsync(First, 0, 1, Commit(10));
         await BaseAsync(First, 5, time: 30);
-        await RefusesAsync(First, Time(20), "lacks the log");
+        await RefusesAsync(First, Time(20), "lacks the WAL");
         await LogAsync(First, 5, 1, Commit(40));
-        await RefusesAsync(First, Time(20), "lacks the log");
+        await RefusesAsync(First, Time(20), "lacks the WAL");
         Assert.Equal((First, At(5)), await FindAsync(First, Time(35)));
     }
 

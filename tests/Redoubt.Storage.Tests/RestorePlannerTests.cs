@@ -28,7 +28,7 @@ public sealed class RestorePlannerTests
                 Assert.Equal((lsn, 1000UL, false), (point.At, point.Base.At, point.IsEnd));
             }
 
-            string lacks = $"the archive lacks the log of group 1 from {new Lsn(2000)} to {new Lsn(3000)}; moments up to {new Lsn(2000)} can be restored";
+            string lacks = $"the archive lacks the WAL of group 1 from {new Lsn(2000)} to {new Lsn(3000)}; points in time up to {new Lsn(2000)} can be restored";
             Assert.Equal(lacks, (await Assert.ThrowsAsync<ArchiveException>(() => planner.AtLsnAsync(new Lsn(4000), default))).Message);
             Assert.Equal(lacks, (await Assert.ThrowsAsync<ArchiveException>(() => planner.EndAsync(default))).Message);
         }
@@ -67,7 +67,7 @@ public sealed class RestorePlannerTests
 
             await archive.DeleteAsync(VolumeArchive.PartFolder(0) + "1000-b", default);
             string says = (await Assert.ThrowsAsync<ArchiveException>(() => planner.EndAsync(default))).Message;
-            Assert.Contains($"lacks 1 of 2 objects that the base at {new Lsn(2000)} needs", says, StringComparison.Ordinal);
+            Assert.Contains($"lacks 1 of 2 objects that the base backup at {new Lsn(2000)} needs", says, StringComparison.Ordinal);
         }
         finally
         {

@@ -175,7 +175,7 @@ public sealed class StartupTests
         await File.WriteAllBytesAsync(file, damaged);
         await Refused(volume.Options(0), "damaged");
         File.Delete(file);
-        await Refused(volume.Options(0), "promised");
+        await Refused(volume.Options(0), "epoch state is lost");
         await File.WriteAllBytesAsync(file, good);
         await volume.StartAsync(0);
         Assert.Equal(1UL, (await volume.StateAsync(0)).Epoch);

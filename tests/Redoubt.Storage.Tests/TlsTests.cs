@@ -60,7 +60,7 @@ public sealed class TlsTests
     }
 
     [Theory]
-    [InlineData("foreign", "not signed by an authority")]
+    [InlineData("foreign", "not signed by a CA")]
     [InlineData("volume", "is for volume 00000000-0000-0000-0000-000000000001")]
     [InlineData("expired", "is valid from")]
     [InlineData("future", "is valid from")]

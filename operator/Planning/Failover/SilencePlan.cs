@@ -60,7 +60,7 @@ internal static class SilencePlan
         bool isStarved = IsStarved(draft, pod) && !(witness.HasLostLease && HasSuccessorElsewhere(draft, pod));
         if (isJudged && IsOver(draft, pod, silence, isStarved ? LimitOnStarvedNode : limit))
         {
-            return (Reason, witness.HasLostLease ? "neither storage nor the operator hears it" : "it does not answer while storage does");
+            return (Reason, witness.HasLostLease ? "storage and the operator cannot reach it" : "it does not answer while storage does");
         }
 
         string node = pod.Spec.NodeName;

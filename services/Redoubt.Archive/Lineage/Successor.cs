@@ -8,5 +8,5 @@ public sealed record Successor(string Volume, VolumeRecord Record)
     /// <summary>What that means to a follower of the volume before, without a full stop.</summary>
     public string Warning =>
         $"{Record.Cluster ?? "the source cluster"} was restored in place at {VolumeRecord.Show(Record.Began)} "
-        + $"and goes on as volume {Volume}, so this cluster gets nothing new and may hold what that restore has undone";
+        + $"and continues as volume {Volume}, so this cluster gets no new WAL and may hold changes that the restore has undone";
 }

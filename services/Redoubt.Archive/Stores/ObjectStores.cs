@@ -28,5 +28,5 @@ public static class ObjectStores
         };
     }
 
-    private static FormatException Refused(string url) => new($"'{url}' is no place for an archive; write s3://bucket/prefix or file:///folder");
+    private static FormatException Refused(string url) => new($"'{url}' is not an archive URL; write s3://bucket/prefix or file:///folder");
 }

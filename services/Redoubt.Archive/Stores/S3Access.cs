@@ -21,11 +21,11 @@ public sealed record S3Access(string? Endpoint, string? Region, string? Credenti
             access = part[..Math.Max(0, equals)] switch
             {
                 "endpoint" when Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" => access with { Endpoint = value },
-                "endpoint" => throw new FormatException($"the endpoint '{value}' is no URL; write one such as https://minio.example:9000"),
+                "endpoint" => throw new FormatException($"the endpoint '{value}' is not a URL; write one such as https://minio.example:9000"),
                 "region" when value.Length > 0 => access with { Region = value },
                 "credentials" when value.StartsWith('/') => access with { Credentials = value },
                 "ca" when value.StartsWith('/') => access with { Authorities = value },
-                _ => throw new FormatException($"'{part}' says nothing about a bucket; behind the ? write endpoint=URL, region=NAME, credentials=/FOLDER or ca=/FILE"),
+                _ => throw new FormatException($"'{part}' is not a known URL parameter; after the ? write endpoint=URL, region=NAME, credentials=/FOLDER or ca=/FILE"),
             };
         }
 

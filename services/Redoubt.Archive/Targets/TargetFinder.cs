@@ -22,7 +22,7 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     {
         if (target is RecoveryTarget.AtTime future && future.Time > DateTimeOffset.UtcNow)
         {
-            throw new ArchiveException($"{Show(future.Time)} has not come yet");
+            throw new ArchiveException($"{Show(future.Time)} is in the future");
         }
 
         string holder = volume;

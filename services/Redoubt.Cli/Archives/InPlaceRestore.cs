@@ -15,15 +15,15 @@ internal static class InPlaceRestore
     /// <exception cref="CliException">There is none, or another one is copied from it, or it still copies itself.</exception>
     public static ClusterSpec Require(string name, ClusterPaths paths)
     {
-        var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder} to put back; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
+        var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder} to restore in place; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
         if (spec.Follows is { } followed)
         {
-            throw new CliException($"{name} follows {followed.Place}, and has no past of its own; name a new cluster with --as.", CliException.WrongUsage);
+            throw new CliException($"{name} is a standby cluster of {followed.Place} and cannot be restored in place; name a new cluster with --as.", CliException.WrongUsage);
         }
 
         if (spec.RestoredFrom is not null)
         {
-            throw new CliException($"{name} still copies pages of what it was made from; wait until ./redoubt status {paths.Options(name)} says nothing of it any more.");
+            throw new CliException($"{name} is still copying pages from its restore source; wait until ./redoubt status {paths.Options(name)} no longer reports that.");
         }
 
         return RestoreFiles.Needing(paths, spec) is not { Count: > 0 } needing ? spec with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
@@ -34,7 +34,7 @@ internal static class InPlaceRestore
     /// <exception cref="CliException">The point is of another major version.</exception>
     public static VolumeFork ForkOf(ClusterSpec before, RestorePoint point) => point.Base.PgVersion == before.Postgres
         ? new VolumeFork(before.Volume.ToString("D"), point.Base.Volume, new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time))
-        : throw new CliException($"The archive is of PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
+        : throw new CliException($"The archive is from PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
 
     /// <summary>Stops a cluster, puts it aside, and puts another one in its place.</summary>
     /// <param name="before">The cluster.</param>
@@ -51,7 +51,7 @@ internal static class InPlaceRestore
         {
             write(made);
             await DownCommand.RunAsync(paths, destroy: false, force: false, cancellation);
-            Console.WriteLine($"What {name} was until now is kept, and stopped. The way back: ./redoubt down {paths.Options(name)}, then ./redoubt up --name {kept} --dir {folder}");
+            Console.WriteLine($"The previous state of {name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(name)}, then ./redoubt up --name {kept} --dir {folder}");
             Console.WriteLine($"The snapshots stay with {kept}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
             Directory.Move(paths.Folder, folder);
             Directory.Move(made.Folder, paths.Folder);
@@ -63,7 +63,7 @@ internal static class InPlaceRestore
                 Directory.Move(folder, paths.Folder);
             }
 
-            throw new CliException($"{paths.Folder} cannot be put aside ({e.Message.TrimEnd('.')}); {name} is as it was; ./redoubt status {paths.Options(name)} says whether it runs.");
+            throw new CliException($"{paths.Folder} cannot be renamed ({e.Message.TrimEnd('.')}); {name} is unchanged; ./redoubt status {paths.Options(name)} says whether it runs.");
         }
         finally
         {

@@ -18,7 +18,7 @@ internal static class RestoreWithManifest
         var spec = DesiredSpec.Of(null, request with { IsRestored = true });
         var replaced = ((string[])["spec.bootstrap.restore", "spec.bootstrap.snapshot"])
             .Where(path => option is not null && manifest.Has(path))
-            .Select(path => $"{path} is not applied: {option} counts before it.");
+            .Select(path => $"{path} is not applied: {option} takes precedence.");
         foreach (string notice in ManifestNotices.Of(manifest, null, spec).Concat(replaced))
         {
             Console.Error.WriteLine(notice);
@@ -62,7 +62,7 @@ internal static class RestoreWithManifest
             request);
         if (target is not null && declared.Target is not RecoveryTarget.Latest)
         {
-            Console.Error.WriteLine("The recovery target in spec.bootstrap.restore is not applied: the option counts before it.");
+            Console.Error.WriteLine("The recovery target in spec.bootstrap.restore is not applied: the option takes precedence.");
         }
 
         return declared with { Target = target ?? declared.Target };

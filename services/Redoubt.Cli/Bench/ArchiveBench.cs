@@ -57,7 +57,7 @@ internal static class ArchiveBench
         {
             if (clock.Elapsed > TimeSpan.FromMinutes(30))
             {
-                throw new CliException("The log was not archived within half an hour.");
+                throw new CliException("The WAL was not archived within half an hour.");
             }
 
             await Task.Delay(200, cancellation);
@@ -145,7 +145,7 @@ internal static class ArchiveBench
         await CaughtUpAsync(archive.Archive, archived, cancellation);
 
         // A backup as it is found when it is needed: a base follows a load as soon as the volume rests.
-        options.Say("waiting for the base that follows");
+        options.Say("waiting for the next base backup");
         var clock = Stopwatch.StartNew();
         while (await LogBehindBaseAsync(archive, cancellation) > LogWithoutBase && clock.Elapsed < TimeSpan.FromMinutes(10))
         {
@@ -170,7 +170,7 @@ internal static class ArchiveBench
             log = await LogBehindBaseAsync(archive, cancellation);
         }
 
-        options.Say("making a cluster of the archive alone");
+        options.Say("restoring a cluster from the archive");
         var clock = Stopwatch.StartNew();
         await using var restored = await BenchCluster.RestoreAsync(options, url, cancellation);
         await BenchSql.UntilDoneAsync(restored.ConnectionString, "SELECT count(*) FROM pgbench_branches", TimeSpan.FromMinutes(2), cancellation);
@@ -180,13 +180,13 @@ internal static class ArchiveBench
 
         // What arrived is measured as it stands on the disk: pages are compressed there, and in the store.
         double arrived = (await restored.StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Storage).Sum(p => RepairBench.PagesIn(p.DataDir)) / 1e6;
-        options.Say($"it answered after {readable:0.0} s and was whole after {whole:0.0} s");
+        options.Say($"it answered after {readable:0.0} s and had all pages after {whole:0.0} s");
         double copied = await TransferProbe.CopyAsync(folder, (long)(arrived * 1e6), (await restored.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Storage).DataDir, cancellation);
         report.Add("restore until it answers", "s", readable);
         report.Add("restore until all pages are there", "s", whole);
         report.Add("pages restored, all copies together", "MB/s", arrived / whole, copied, "the archive's objects copied to this disk, durably");
         report.Notes.Add(
-            $"The restored cluster has {megabytes:0} MB, {options.Copies} times, which take {arrived:0} MB on the disk; {log / 1e6:0} MB of log behind the base were applied before it answered. MB are 10^6 bytes; the time has the start of all processes in it.");
+            $"The restored cluster has {megabytes:0} MB, {options.Copies} times, which take {arrived:0} MB on the disk; {log / 1e6:0} MB of WAL after the base backup were applied before it answered. MB are 10^6 bytes; the time includes the start of all processes.");
     }
 
     private static async Task<IReadOnlyList<(LogObject Piece, DateTimeOffset Written, long Length)>> PiecesAsync(ArchiveLocator archive, CancellationToken cancellation) =>

@@ -53,7 +53,7 @@ internal static class CommitBench
         report.Add("resident memory of the agent", "MiB", agent);
         report.Add("resident memory of a storage process", "MiB", storage);
         report.Add($"fdatasync of 4 KiB, {options.Copies} at once", "us", disk.TogetherUs);
-        report.Notes.Add("Processor time is of /proc/PID/stat and schedstat, children that ended included; a context switch is a wait that ended or a processor taken away.");
+        report.Notes.Add("CPU time is from /proc/PID/stat and schedstat, children that ended included; a context switch is the end of a wait or a preemption.");
         if (obstacle is not null)
         {
             report.Notes.Add($"System calls were not counted: {obstacle}. Context switches stand in for them.");

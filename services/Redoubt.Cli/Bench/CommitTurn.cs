@@ -54,7 +54,7 @@ internal static partial class CommitTurn
 
         if (figures is null)
         {
-            throw new CliException($"pgbench said nothing for {seconds} s: the server stands still.");
+            throw new CliException($"pgbench reported no progress for {seconds} s: the server is stalled.");
         }
 
         return counting is null || tpsWhileCounting.Count == 0 ? figures

@@ -67,7 +67,7 @@ internal static class PagesBench
         await enough.CancelAsync();
         int mibLoaded = await loading;
         Add(report, "4 clients while a COPY runs", loaded, null);
-        report.Notes.Add($"Latencies are a client's, ms, of one page each; pages/s a core are of the server's processor time. {mibLoaded} MiB or more were loaded beside the last row.");
+        report.Notes.Add($"Latencies are a client's, ms, of one page each; pages/s a core are based on the server's CPU time. {mibLoaded} MiB or more were loaded beside the last row.");
         report.Notes.Add("The peer has no versions, checksums or log behind its pages and speaks no TLS: it is what the sockets and the kernel's page cache cost.");
         return report;
     }

@@ -7,7 +7,7 @@ namespace Redoubt.Cli.Bench;
 internal sealed class PgBenchRun : IDisposable
 {
     private readonly Process _process;
-    private string _lastLine = "it said nothing";
+    private string _lastLine = "no output";
 
     public PgBenchRun(string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment)
     {

@@ -27,7 +27,7 @@ internal static class RecoveryBench
             await PrepareAsync(stock.ConnectionString, cancellation);
             foreach (int mib in options.MiB)
             {
-                options.Say($"stock: {mib} MiB of log since the last checkpoint");
+                options.Say($"stock: {mib} MiB of WAL since the last checkpoint");
                 theirs.Add(await MeasureAsync(stock, mib, options.UnderLoad, killed => stock.CrashAsync(killed, cancellation), cancellation));
                 options.Say($"stock: {theirs[^1].Ms:N0} ms");
             }
@@ -39,7 +39,7 @@ internal static class RecoveryBench
             await PrepareAsync(redoubt.ConnectionString, cancellation);
             foreach (int mib in options.MiB)
             {
-                options.Say($"Redoubt: {mib} MiB of log since the last checkpoint");
+                options.Say($"Redoubt: {mib} MiB of WAL since the last checkpoint");
                 var recovery = await MeasureAsync(redoubt, mib, options.UnderLoad, killed => CrashAsync(redoubt, killed), cancellation);
                 ours.Add(recovery with { Stages = await redoubt.StagesAsync(cancellation) });
                 options.Say($"Redoubt: {recovery.Ms:N0} ms");

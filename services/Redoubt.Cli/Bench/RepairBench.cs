@@ -37,7 +37,7 @@ internal static class RepairBench
 
         // What was copied, not what is empty log files made for later: those of a copy that was rebuilt are.
         double megabytes = Math.Max(1, PagesIn(folder)) / 1e6;
-        options.Say($"whole again after {seconds:0.0} s");
+        options.Say($"repaired after {seconds:0.0} s");
         var (disk, loopback) = await TransferProbe.MeasureAsync(Math.Min((long)mib << 20, 1L << 30), folder, cancellation);
         var report = new BenchReport("repair");
         report.Add("repair", "MB/s", megabytes / seconds, Math.Min(disk, loopback), disk < loopback ? "sequential durable writes to this disk" : "one TCP stream over loopback");
@@ -45,7 +45,7 @@ internal static class RepairBench
         report.AddPart("repair", "pages copied", "MB", megabytes, null);
         report.AddPart("repair", "disk", "MB/s", null, disk);
         report.AddPart("repair", "loopback", "MB/s", null, loopback);
-        report.Notes.Add("MB are 10^6 bytes of the page store as it stands on the disk (compressed); the time has the start of the process in it.");
+        report.Notes.Add("MB are 10^6 bytes of the page store as it stands on the disk (compressed); the time includes the start of the process.");
         return report;
     }
 

@@ -49,8 +49,8 @@ internal static class ReplicaBench
             our.AddTo(report, their, ours[0], theirs[0]);
         }
 
-        report.Notes.Add("Behind: from the moment that a write is acknowledged until a query on the replica finds its log replayed, asked again at once until it does. Each write is a transaction.");
-        report.Notes.Add("Had they a machine of their own: the processor time that the replicas took is given back to all the others in proportion. What is missing then, following them costs.");
+        report.Notes.Add("Behind: from the acknowledgement of a write until a query on the replica, polled continuously, finds its WAL replayed. Each write is a transaction.");
+        report.Notes.Add("A machine of their own is an estimate: the replicas' CPU time is credited to the other processes in proportion. The remaining loss is the primary's cost of replication.");
         return report;
     }
 
@@ -69,7 +69,7 @@ internal static class ReplicaBench
                 replica = await add();
             }
 
-            options.Say(string.Create(CultureInfo.InvariantCulture, $"{Clients} clients with {number}; then {string.Join(", ", rates)} and all the writes a second that there can be"));
+            options.Say(string.Create(CultureInfo.InvariantCulture, $"{Clients} clients with {number}; then {string.Join(", ", rates)} and the highest possible write rate"));
             var turn = await CommitTurn.RunAsync(side, Clients, options.Seconds, countSystemCalls: false, cancellation);
             var lags = new List<LagFigures>();
             foreach (int rate in rates.Append(0))

@@ -66,20 +66,20 @@ internal static class ArchiveCommand
             }
 
             Console.WriteLine($"{shown.Url}, volume {shown.Volume}");
-            Console.WriteLine(shown.From is null ? "No whole base: nothing can be restored." : $"Any moment from {shown.From}{(shown.FromTime is null ? "" : $" ({shown.FromTime})")} to {shown.To} can be restored; newest transaction {shown.LastCommit ?? "before that"}; {shown.Bases} base(s).");
+            Console.WriteLine(shown.From is null ? "No complete base backup: nothing can be restored." : $"Any point in time from {shown.From}{(shown.FromTime is null ? "" : $" ({shown.FromTime})")} to {shown.To} can be restored; newest transaction {shown.LastCommit ?? "before that"}; {shown.Bases} base backup(s).");
             if (shown.RestoreProblem is { } flaw)
             {
-                Console.WriteLine($"The archive cannot be relied on: {flaw}.");
+                Console.WriteLine($"The archive is not fully restorable: {flaw}.");
             }
 
             if (shown.EstimatedRestoreSeconds is { } seconds)
             {
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"A restore to the end would answer after about {seconds} s."));
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"A restore to the end would accept queries after about {seconds} s."));
             }
 
             if (shown.LagMs is { } lag)
             {
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Written by {(shown.Writer is "" ? "no copy" : shown.Writer)}, {lag / 1000.0:0.0} s behind.{(shown.Problem is null ? "" : $" It does not get on: {shown.Problem}")}"));
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Written by {(shown.Writer is "" ? "no copy" : shown.Writer)}, {lag / 1000.0:0.0} s behind.{(shown.Problem is null ? "" : $" Archiving is stalled: {shown.Problem}")}"));
             }
 
             return 0;
@@ -126,7 +126,7 @@ internal static class ArchiveCommand
             {
                 report.Problems.ToList().ForEach(p => Console.Error.WriteLine(p));
                 Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{report.Objects} objects read, {report.Bytes >> 20} MiB: ")
-                    + (report.Problems.Count == 0 ? $"any moment from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s){(parsed.GetValue(restore) ? ", so no restore was tried" : "")}."));
+                    + (report.Problems.Count == 0 ? $"any point in time from {report.From} to {report.To} can be restored." : $"{report.Problems.Count} problem(s){(parsed.GetValue(restore) ? ", so no restore was tried" : "")}."));
                 restored?.Print();
             }
 

@@ -58,7 +58,7 @@ internal static class BenchCommand
             int most = parsed.GetValue(log);
             if (most > 0 && parsed.GetResult(mib) is { Implicit: false })
             {
-                throw new CliException("--log and --mb both choose the amounts of log; give one.", CliException.WrongUsage);
+                throw new CliException("--log and --mb both choose the amounts of WAL; give one.", CliException.WrongUsage);
             }
 
             parsed.WarnNoEffect("here: this benchmark writes a table of its own", scale);

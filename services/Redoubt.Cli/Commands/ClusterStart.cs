@@ -41,7 +41,7 @@ internal static class ClusterStart
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                $"The folder {paths.Folder} cannot be made ({e.Message.TrimEnd('.')}); choose another one with --dir.");
+                $"The folder {paths.Folder} cannot be created ({e.Message.TrimEnd('.')}); choose another one with --dir.");
         }
 
         string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
@@ -223,7 +223,7 @@ internal static class ClusterStart
         PrintWarnings(status, Console.Error);
         foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []).Distinct())
         {
-            Console.Error.WriteLine($"Not in force: {parameter}");
+            Console.Error.WriteLine($"Not applied: {parameter}");
         }
 
         if (Refused(status) == 0)
@@ -232,7 +232,7 @@ internal static class ClusterStart
         }
 
         Console.Error.WriteLine(
-            "PostgreSQL goes on with the parameters it had; put the manifest right and run ./redoubt up -f again.");
+            "PostgreSQL keeps its previous parameters; fix the manifest and run ./redoubt up -f again.");
         return CliException.Failed;
     }
 }

@@ -40,7 +40,7 @@ internal static class DownCommand
         {
             string other = needing[0];
             throw new CliException(
-                $"{string.Join(", ", needing)} still cop{(needing.Count == 1 ? "ies" : "y")} pages from {spec.Name}: wait until ./redoubt status {RestoreFiles.FolderOf(paths, other).Options(other)} says nothing of copying, or destroy {other} first; --force destroys {spec.Name} all the same.");
+                $"{string.Join(", ", needing)} still cop{(needing.Count == 1 ? "ies" : "y")} pages from {spec.Name}: wait until ./redoubt status {RestoreFiles.FolderOf(paths, other).Options(other)} no longer reports copying, or destroy {other} first; --force destroys {spec.Name} anyway.");
         }
 
         var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
@@ -85,11 +85,11 @@ internal static class DownCommand
             if (foreign.Count > 0)
             {
                 await Console.Error.WriteLineAsync(
-                    $"{paths.Folder} stays, with what Redoubt did not make: {string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
+                    $"{paths.Folder} stays, with files that Redoubt did not create: {string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
             }
         }
 
-        Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list shows those that there are."
+        Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list lists them."
             : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
             : status is null ? $"{known} is stopped already."
             : $"{known} is stopped; its data is kept.");

@@ -23,7 +23,7 @@ internal static class PastTime
         }
 
         return moment <= now ? moment : throw new CliException(
-            $"{option} '{text}' is {moment.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, which has not come: it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC; write your zone behind it, such as +01.",
+            $"{option} '{text}' is {moment.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, which is in the future: it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC; append your time zone, such as +01.",
             CliException.WrongUsage);
     }
 }

@@ -49,7 +49,7 @@ internal static class PromoteCommand
         }
         catch (CliException e)
         {
-            throw new CliException($"{e.Message.TrimEnd('.')}; so nobody knows whether all that is archived is here: ./redoubt promote {paths.Options(name)} --force goes on with what is.");
+            throw new CliException($"{e.Message.TrimEnd('.')}; so it is unknown whether the whole archive has been replayed: ./redoubt promote {paths.Options(name)} --force promotes without the rest.");
         }
 
         if (successor is not null)
@@ -63,14 +63,14 @@ internal static class PromoteCommand
             var status = await ControlClient.StatusAsync(paths, cancellation);
             if (status.Vdl is { } vdl && Lsn.TryParse(vdl, out var at) && at.Value >= end.At)
             {
-                Console.WriteLine($"All up to {new Lsn(end.At)} is here{(end.Time == 0 ? "" : $", newest transaction {RestoreCommand.Show(end.Time)}")}");
+                Console.WriteLine($"WAL is replayed up to {new Lsn(end.At)}{(end.Time == 0 ? "" : $", newest transaction {RestoreCommand.Show(end.Time)}")}");
                 return;
             }
 
             if (clock.Elapsed > SayEvery)
             {
                 clock.Restart();
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"waiting for the log up to {new Lsn(end.At)}, {status.Vdl} is here; --force does without"));
+                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"waiting for WAL up to {new Lsn(end.At)}, now at {status.Vdl}; --force skips the wait"));
             }
         }
     }

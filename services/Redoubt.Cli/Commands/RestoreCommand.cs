@@ -50,7 +50,7 @@ internal static class RestoreCommand
             string? made = parsed.GetValue(restored) ?? manifest?.Cluster.Metadata.Name;
             if (puts == made is not null)
             {
-                throw new CliException("Name the new cluster with --as, or put one back with --in-place; not both.", CliException.WrongUsage);
+                throw new CliException("Name the new cluster with --as, or restore an existing one with --in-place; not both.", CliException.WrongUsage);
             }
 
             if (follows && (puts || parsed.GetValue(lsn) is not null || parsed.GetValue(time) is not null))
@@ -129,13 +129,13 @@ internal static class RestoreCommand
     {
         if (lsn is not null && time is not null)
         {
-            throw new CliException("--to-lsn and --to-time name two moments; choose one.", CliException.WrongUsage);
+            throw new CliException("--to-lsn and --to-time name two recovery targets; choose one.", CliException.WrongUsage);
         }
 
         if (lsn is not null)
         {
             return Lsn.TryParse(lsn, out var at) ? (new RecoveryTarget.AtLsn(at), null)
-                : throw new CliException($"--to-lsn {lsn} is no LSN; write one such as 0/1A2B3C4.", CliException.WrongUsage);
+                : throw new CliException($"--to-lsn {lsn} is not an LSN; write one such as 0/1A2B3C4.", CliException.WrongUsage);
         }
 
         if (time is null)

@@ -62,14 +62,14 @@ internal static class SnapshotRestoreCommand
         if (ClusterSpec.Load(paths.Spec) is { } there)
         {
             throw new CliException(
-                $"There is a cluster in {paths.Folder} already{(there.RestoredFrom is null ? "" : $", made from {there.RestoredFrom.Cluster}")}: ./redoubt up {paths.Options(name)} starts it; choose another name with --as, or remove it with ./redoubt down {paths.Options(name)} --destroy",
+                $"There is a cluster in {paths.Folder} already{(there.RestoredFrom is null ? "" : $", restored from {there.RestoredFrom.Cluster}")}: ./redoubt up {paths.Options(name)} starts it; choose another name with --as, or remove it with ./redoubt down {paths.Options(name)} --destroy",
                 CliException.WrongUsage);
         }
 
         string[] leftovers = [paths.Logs, paths.Restore, paths.Restore + ".new", paths.Spec + ".new", paths.Tls];
         if (File.Exists(paths.Folder) || (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).Any(e => !leftovers.Contains(e))))
         {
-            throw new CliException($"{paths.Folder} is there already, and is no cluster; choose another folder with --as-dir, or another name with --as.", CliException.WrongUsage);
+            throw new CliException($"{paths.Folder} already exists and is not a cluster; choose another folder with --as-dir, or another name with --as.", CliException.WrongUsage);
         }
     }
 

@@ -31,7 +31,7 @@ internal static class UriCommand
             : status.Processes.FirstOrDefault(p => p.Role == ProcessRoles.Replica && p.Name == $"replica-{number}")?.Uri
                 ?? status.Endpoints!.Replicas.ElementAtOrDefault(number) // after a failover the former primary stands in its place
                 ?? throw new CliException(
-                    $"There is no replica-{number}; ./redoubt replica list shows those that there are.", CliException.WrongUsage);
+                    $"There is no replica-{number}; ./redoubt replica list lists them.", CliException.WrongUsage);
         return LocalDatabase.InDatabase(uri, ClusterSpec.Load(paths.Spec)?.AppDatabase);
     }
 }

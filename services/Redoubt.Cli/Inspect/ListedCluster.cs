@@ -25,7 +25,7 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
         timeout.CancelAfter(StatusTimeout);
         try
         {
-            var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"{paths.Spec} is no file.");
+            var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"{paths.Spec} is not a file.");
             if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), timeout.Token) is { Status: { } status })
             {
                 int? port = status.Endpoints?.Primary is { } uri ? new Uri(uri).Port : null;

@@ -24,7 +24,7 @@ internal static partial class ClusterFolder
         if (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).FirstOrDefault(IsInUse) is { } entry)
         {
             throw new CliException(
-                $"{paths.Folder} is no cluster and is not empty (it holds {Path.GetFileName(entry)}); choose an empty folder with --dir.",
+                $"{paths.Folder} is neither a cluster nor empty (it holds {Path.GetFileName(entry)}); choose an empty folder with --dir.",
                 CliException.WrongUsage);
         }
 

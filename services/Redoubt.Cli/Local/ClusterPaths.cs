@@ -123,7 +123,7 @@ public sealed partial record ClusterPaths(string Folder)
     {
         if (!NamePattern().IsMatch(name))
         {
-            throw new CliException($"{UserText.Quote(name)} is no name for a cluster; use small letters, digits and '-', at most 40.", CliException.WrongUsage);
+            throw new CliException($"{UserText.Quote(name)} is not a valid cluster name; use lower-case letters, digits and '-', at most 40.", CliException.WrongUsage);
         }
 
         return new ClusterPaths(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder ?? Path.Combine(RepositoryLayout.Home, name))));

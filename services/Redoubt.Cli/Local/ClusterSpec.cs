@@ -152,7 +152,7 @@ public sealed record ClusterSpec
         try
         {
             var members = JsonNode.Parse(File.ReadAllBytes(file), new JsonNodeOptions { PropertyNameCaseInsensitive = true }) as JsonObject
-                ?? throw new JsonException("it is no JSON object");
+                ?? throw new JsonException("it is not a JSON object");
             RequireKnownFormat(file, members);
             AddDefaults(members);
 
@@ -162,7 +162,7 @@ public sealed record ClusterSpec
         }
         catch (Exception e) when (e is JsonException or ArgumentException) // the latter: a member is there twice
         {
-            throw new CliException($"{file} is damaged ({e.Message}); put it right, or remove the cluster with ./redoubt down --destroy --force");
+            throw new CliException($"{file} is damaged ({e.Message}); fix it, or remove the cluster with ./redoubt down --destroy --force");
         }
     }
 
@@ -213,7 +213,7 @@ public sealed record ClusterSpec
 
         if (Port is < 1 or > 65535)
         {
-            throw new CliException($"--port {Port} is no port; use 1 to 65535.", CliException.WrongUsage);
+            throw new CliException($"--port {Port} is not a valid port; use 1 to 65535.", CliException.WrongUsage);
         }
     }
 
@@ -226,7 +226,7 @@ public sealed record ClusterSpec
 
         if (given is not JsonValue value || !value.TryGetValue(out int format) || format < 1)
         {
-            throw new JsonException("its format is no positive number");
+            throw new JsonException("its format is not a positive number");
         }
 
         if (format > CurrentFormat)

@@ -216,7 +216,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
             // A child that it has left may hold the pipe open. A process that was killed has no more to say, and is restarted at once.
             await Task.WhenAny(_errors, Task.Delay(status == ExitKilled ? TimeSpan.Zero : TimeSpan.FromSeconds(1), CancellationToken.None));
-            log.Note($"ended with status {status}");
+            log.Note($"exited with status {status}");
             if (wanted.IsCancellationRequested)
             {
                 return;

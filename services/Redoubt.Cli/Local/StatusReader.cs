@@ -13,7 +13,7 @@ namespace Redoubt.Cli.Local;
 /// <summary>Asks every process for its /status and makes one picture of the cluster.</summary>
 internal sealed class StatusReader : IDisposable
 {
-    private const string Unreached = "compute does not reach it";
+    private const string Unreached = "compute cannot reach it";
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1500);
     private readonly HttpClient _http = new() { Timeout = Patience };
 
@@ -273,8 +273,8 @@ internal sealed class StatusReader : IDisposable
     private static string? Copying(List<ClusterStatus.Member> storage)
     {
         var missing = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Hydrating).OfType<HydrationReport>().ToList();
-        return missing.Count == 0 ? null : $"copying pages of what it is made from: {100 * missing.Sum(h => h.Pages) / Math.Max(1, missing.Sum(h => h.Of))} %"
-            + (missing.Select(h => h.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"; it does not get on: {problem}" : "");
+        return missing.Count == 0 ? null : $"copying pages from the restore source: {100 * missing.Sum(h => h.Pages) / Math.Max(1, missing.Sum(h => h.Of))} %"
+            + (missing.Select(h => h.Problem).FirstOrDefault(p => p is not null) is { } problem ? $"; stalled: {problem}" : "");
     }
 
     /// <summary>Why the archive does not get on, or cannot be restored; null: all is well, or there is none.</summary>
@@ -282,7 +282,7 @@ internal sealed class StatusReader : IDisposable
     {
         var archives = storage.SelectMany(m => m.Segments ?? []).Select(s => s.Archive).OfType<ClusterStatus.ArchiveState>().ToList();
         return archives.Find(a => a.Problem is not null) is { } stalled ? $"nothing is archived: {stalled.Problem}"
-            : archives.Find(a => a.Window?.Problem is not null) is { } flawed ? $"the archive cannot be relied on: {flawed.Window!.Problem}"
+            : archives.Find(a => a.Window?.Problem is not null) is { } flawed ? $"the archive is not fully restorable: {flawed.Window!.Problem}"
             : archives.Exists(a => a.Window is { To: null }) ? "nothing can be restored from the archive yet: it has no base backup"
             : null;
     }

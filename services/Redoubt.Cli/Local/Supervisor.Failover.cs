@@ -102,7 +102,7 @@ internal sealed partial class Supervisor
             File.Delete(Path.Combine(compute.Is.DataDir, "promote"));
             AskToPromote(compute);
             await WaitUntilPrimaryAsync(compute);
-            return string.Create(null, $"{_spec.Name} is a cluster of its own after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s, and follows {followed.Place} no more");
+            return string.Create(null, $"{_spec.Name} is promoted after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s, and no longer follows {followed.Place}");
         }
         finally
         {
@@ -124,7 +124,7 @@ internal sealed partial class Supervisor
         if (to is not null)
         {
             var named = _replicas.FirstOrDefault(r => r.Is.Name == to && Follows(r))
-                ?? throw new CliException($"There is no replica '{to}' that follows the primary; ./redoubt replica list shows those that there are.", CliException.WrongUsage);
+                ?? throw new CliException($"There is no replica '{to}' that follows the primary; ./redoubt replica list lists them.", CliException.WrongUsage);
             return await named.IsKeptAliveAsync() ? named : throw new CliException($"{to} is {named.State}, so the primary stays; start it with ./redoubt drill start {to}.");
         }
 

@@ -18,7 +18,7 @@ internal sealed partial class Supervisor
         var old = Only(Find(target), ProcessRoles.Storage, "replace");
         if (_spec.Copies == 1)
         {
-            throw new CliException("The only copy cannot be replaced: there is nobody to copy from; make a snapshot and restore it.");
+            throw new CliException("The only copy cannot be replaced: there is no peer to copy from; take a snapshot and restore it.");
         }
 
         if (!await _replacing.WaitAsync(0))

@@ -47,7 +47,7 @@ internal sealed partial class Supervisor
             if (asOf is not null && await _status.FailureAsync(replica) is { } problem)
             {
                 await RemoveReplicaAsync(replica.Is.Name);
-                throw new CliException($"{asOf} cannot be shown: {problem}");
+                throw new CliException($"A point-in-time replica cannot start at {asOf}: {problem}");
             }
 
             if (replica.Failure is { } failure)
@@ -67,7 +67,7 @@ internal sealed partial class Supervisor
         try
         {
             var replica = _replicas.FirstOrDefault(r => r.Is.Name == name)
-                ?? throw new CliException($"There is no replica '{name}'; ./redoubt replica list shows those that there are.", CliException.WrongUsage);
+                ?? throw new CliException($"There is no replica '{name}'; ./redoubt replica list lists them.", CliException.WrongUsage);
             await replica.StopAsync(ComputePatience);
             _replicas = [.. _replicas.Where(r => r != replica)];
             Change(_spec with { Replicas = [.. _spec.Replicas.Where(r => r.Name != name)] });

@@ -26,7 +26,7 @@ internal static class KubernetesOnly
 
     /// <summary>The line that names it; null when the manifest has nothing of the kind.</summary>
     public static string? In(Manifest manifest) => Below(manifest.Written["spec"], "spec").Concat(manifest.Others).ToList() is [_, ..] names
-        ? $"Not applied, because only Kubernetes can: {string.Join(", ", names)}." : null;
+        ? $"Not applied, because only Kubernetes supports them: {string.Join(", ", names)}." : null;
 
     private static IEnumerable<string> Below(ManifestNode? node, string path) => path switch
     {

@@ -70,7 +70,7 @@ internal static class ManifestReader
         string => [document],
         _ => throw ManifestError.Refusal(
             file, document.Line,
-            "this is no Kubernetes object, because it has no kind; write kind: DatabaseCluster, or remove the --- before it"),
+            "this is not a Kubernetes object, because it has no kind; write kind: DatabaseCluster, or remove the --- before it"),
     };
 
     private static ManifestNode Choose(string file, List<ManifestNode> objects, string? name)

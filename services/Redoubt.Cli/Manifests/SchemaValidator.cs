@@ -129,7 +129,7 @@ internal sealed class SchemaValidator
             {
                 if (schema["x-kubernetes-preserve-unknown-fields"] is null)
                 {
-                    Refuse(field, $"{Below(name)} is no field; {Remedies.ForUnknownField(name, schema, path)}");
+                    Refuse(field, $"{Below(name)} is not a known field; {Remedies.ForUnknownField(name, schema, path)}");
                 }
                 else
                 {

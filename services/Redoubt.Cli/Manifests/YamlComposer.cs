@@ -191,7 +191,7 @@ internal sealed class YamlComposer
             ? scalar.Value : YamlScalar.Resolve(scalar.Value);
         return (tag, value) switch
         {
-            (_, double number) when !double.IsFinite(number) => throw Refusal(_line, $"{scalar.Value} is no JSON number; put it in quotes"),
+            (_, double number) when !double.IsFinite(number) => throw Refusal(_line, $"{scalar.Value} is not valid JSON; put it in quotes"),
             (null or "str", _) or ("null", null) or ("bool", bool) or ("int", long) or ("float", long or double) => value,
             _ => throw Refusal(_line, $"{ManifestNode.Show(scalar.Value)} cannot be read as !!{ManifestNode.Show(tag!)}; remove the tag"),
         };

@@ -66,12 +66,12 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
     {
         while (await ReleaseAsync(spec.Name, from, cancellation) is { } problem)
         {
-            Say($"all pages are copied; {from.Cluster} keeps the snapshot's versions still: {problem}");
+            Say($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
             await Task.Delay(LookEvery, cancellation);
         }
 
         (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
-        log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster stands alone");
+        log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster no longer needs its source");
     }
 
     /// <returns>Why not; null: it is done, or the source is gone.</returns>

@@ -33,7 +33,7 @@ internal static class DesiredArchive
             string how = spec.ArchiveKey is null ? "not encrypted" : $"encrypted with the key in {spec.ArchiveKey}";
             throw new CliException(
                 $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed; "
-                + "leave --archive-key out, or name another place with --archive.",
+                + "leave --archive-key out, or name another URL with --archive.",
                 CliException.WrongUsage);
         }
 

@@ -17,7 +17,7 @@ internal static class ManifestNotices
                     ? $", with the keys of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or AWS_PROFILE in place of the Secret {secret}."
                         : "."),
             !spec.ArchiveIsDeclared && manifest.Has("spec.objectStore")
-                ? "spec.objectStore is not applied: --archive counts before it." : null,
+                ? "spec.objectStore is not applied: --archive takes precedence." : null,
             before is { ArchiveIsDeclared: true, Archive: { } url } && !manifest.Has("spec.objectStore") && spec.Archive is null
                 ? $"The manifest has no spec.objectStore any more: archiving to {DesiredArchive.PlaceOf(url)} ends." : null,
             spec.Bootstrap is not null && manifest.Has("spec.bootstrap.initdb")

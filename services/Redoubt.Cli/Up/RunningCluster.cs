@@ -48,7 +48,7 @@ internal static class RunningCluster
         if (spec.Declared != before.Declared)
         {
             Console.WriteLine(
-                "Its roles, databases and extensions follow the manifest within seconds; ./redoubt status tells what cannot be.");
+                "Its roles, databases and extensions follow the manifest within seconds; ./redoubt status reports any failure.");
         }
 
         if (spec.CacheSizeMb != before.CacheSizeMb)

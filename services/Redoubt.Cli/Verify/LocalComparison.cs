@@ -62,7 +62,7 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
             if (again.Count > 0)
             {
                 written = await checkpoint();
-                again.RemoveAll(page => page.Local > written.End && Differs(page.Key, $"PostgreSQL's page is of {page.Local}, and its log ends at {written.End}"));
+                again.RemoveAll(page => page.Local > written.End && Differs(page.Key, $"PostgreSQL's page has LSN {page.Local}, but its WAL ends at {written.End}"));
             }
 
             waiting = again;
@@ -138,7 +138,7 @@ internal sealed class LocalComparison(string dataDir, RelationKinds kinds, Group
 
         if (page.Local < before.Stored && before.Stored <= written)
         {
-            return Differs(page.Key, $"PostgreSQL's page is of {page.Local}, and had to be of {before.Stored} at least");
+            return Differs(page.Key, $"PostgreSQL's page has LSN {page.Local}, but must have at least {before.Stored}");
         }
 
         if (page.Local != page.Stored && (found || page.Local > at))

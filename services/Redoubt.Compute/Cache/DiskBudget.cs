@@ -47,7 +47,7 @@ internal sealed class DiskBudget
     {
         string text = File.Exists(sizeFile) ? File.ReadAllText(sizeFile).Trim() : "0";
         return !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int mb) || mb is > 0 and < LeastMb
-            ? throw new ConfigurationException($"{sizeFile} says '{text}': write at least {LeastMb} (MiB; PostgreSQL outgrows less at once), or 0 for all that is free.")
+            ? throw new ConfigurationException($"{sizeFile} says '{text}': write at least {LeastMb} (MiB; less is too small for PostgreSQL), or 0 for all that is free.")
             : mb == 0 ? long.MaxValue : (long)mb << 20;
     }
 

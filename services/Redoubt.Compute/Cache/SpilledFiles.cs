@@ -198,7 +198,7 @@ internal sealed class SpilledFiles(IEnumerable<StorageProcess> processes, string
         }
         catch (RpcException e)
         {
-            throw new PageUnavailableException($"{place.Home.Process.Name} has it, and says: {e.Status.Detail}");
+            throw new PageUnavailableException($"{place.Home.Process.Name} holds it, and reports: {e.Status.Detail}");
         }
 
         lock (_gate)

@@ -74,7 +74,7 @@ internal sealed class ArchivedLog(VolumeArchive archive, RecoveredEnd end)
 
                 if (entry.PrevEnd.Value != _read[group])
                 {
-                    throw new ArchiveException($"the archive's log of group {group} goes on behind {entry.PrevEnd}, what is here ends at {new Lsn(_read[group])}: it is another one's log");
+                    throw new ArchiveException($"the archived WAL of group {group} continues after {entry.PrevEnd}, but this cluster's ends at {new Lsn(_read[group])}: the histories have diverged");
                 }
 
                 ulong groups = entry.GroupMask == 0 ? 1UL << group : entry.GroupMask;

@@ -34,12 +34,12 @@ internal static class InterimStandby
             var control = await volume.ControlAsync(vdl, cancellationToken).ConfigureAwait(false);
             if (control is { LastOnlineCheckpointStart.IsValid: true } && control.LastOnlineCheckpointRedo.Value >= volume.LogStart)
             {
-                return "the archive has brought commits, and a checkpoint to replay from";
+                return "new commits came from the archive, and a checkpoint to replay from";
             }
 
             if (waited >= ShortestRun)
             {
-                return "the archive has brought commits, and still no checkpoint to replay from";
+                return "new commits came from the archive, and still no checkpoint to replay from";
             }
         }
     }

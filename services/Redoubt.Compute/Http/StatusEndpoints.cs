@@ -26,8 +26,8 @@ public static class StatusEndpoints
     private static string Reason(AgentStatus status, ParametersJudgement parameters) => status.State != ProcessStates.Ready ? string.Join("; ", new[] { status.Message, status.Follow?.Problem ?? "" }.Where(m => m.Length > 0))
         : Waiting(status) is { } waiting ? waiting
         : status.Replica is null && status.Writer?.HasWriteQuorum != true ? "commits cannot reach a write quorum"
-        : string.Join("; ", parameters.Rejected.Select(p => $"not in force: {p}").Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem)
-            .Append(status.Writer?.MayGrow == false ? "storage is nearly full: tables do not grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
+        : string.Join("; ", parameters.Rejected.Select(p => $"not applied: {p}").Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem)
+            .Append(status.Writer?.MayGrow == false ? "storage is nearly full: tables cannot grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
 
     /// <summary>What waits for a write quorum longer than a commit ever should; null when nothing does.</summary>
     private static string? Waiting(AgentStatus status)

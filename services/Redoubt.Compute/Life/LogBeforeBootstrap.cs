@@ -116,14 +116,14 @@ internal sealed class LogBeforeBootstrap(EarlierLog log, ControlState control, L
             page.SetEarlierComes(false);
             for (var pause = FirstRetry; missing.Count > 0; pause = pause * 2 < LongestRetry ? pause * 2 : LongestRetry)
             {
-                logger.Warn($"replication slots need the log from {missing[^1]} on, which no copy that answers has; it is asked for again");
+                logger.Warn($"replication slots need WAL from {missing[^1]} on, which no reachable copy has; retrying");
                 await Task.Delay(pause, _ending.Token).ConfigureAwait(false);
                 missing = await PutFilesAsync(missing).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logger.Warn($"standbys and subscribers cannot have the log before {_page}: {e.Message}");
+            logger.Warn($"standbys and subscribers cannot get WAL before {_page}: {e.Message}");
         }
         catch (OperationCanceledException)
         {

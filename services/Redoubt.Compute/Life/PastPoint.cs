@@ -26,24 +26,24 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         Lsn at = moment.Lsn ?? await LocateAsync(moment.Time, cancellationToken).ConfigureAwait(false);
         if (at.Value > volume.Vdl)
         {
-            throw new NoSuchMomentException($"there is no {at} yet: the log ends at {new Lsn(volume.Vdl)}");
+            throw new NoSuchMomentException($"there is no {at} yet: the WAL ends at {new Lsn(volume.Vdl)}");
         }
 
         if (at.Value <= VdlRecovery.FirstRecord)
         {
-            throw new NoSuchMomentException($"the cluster was not there yet at {at}");
+            throw new NoSuchMomentException($"the cluster did not exist yet at {at}");
         }
 
         if (at.Value < volume.Horizon)
         {
-            throw new NoSuchMomentException($"storage keeps the past from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot");
+            throw new NoSuchMomentException($"storage keeps page versions from {new Lsn(volume.Horizon)} on, which does not reach back to {at}; before that, name the LSN of a snapshot");
         }
 
         var points = await volume.LocateAsync(at.Value, cancellationToken).ConfigureAwait(false);
         var control = await volume.ControlAsync(at.Value, cancellationToken).ConfigureAwait(false);
         if (points is null || control is null)
         {
-            throw new NoSuchMomentException($"too few copies know the log at {at}; try again");
+            throw new NoSuchMomentException($"too few copies have the WAL at {at}; try again");
         }
 
         ulong end = volume.Groups == 1 ? control.Lsn.Value : points.Max(p => p.GroupEnd);
@@ -72,7 +72,7 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
             null when last.IsValid || logStart.Value < VdlRecovery.FirstRecord => end,
             { } commit when last.IsValid && commit.End > horizon => horizon,
             { } commit => throw new NoSuchMomentException($"storage keeps nothing from before the commit of {commit.Time:u}, so it does not reach back to {time:u}"),
-            null => throw new NoSuchMomentException($"the log that storage keeps has no commit by which to find {time:u}; name an LSN"),
+            null => throw new NoSuchMomentException($"the WAL that storage keeps has no commit by which to find {time:u}; name an LSN"),
         };
     }
 

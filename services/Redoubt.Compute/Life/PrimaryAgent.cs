@@ -118,7 +118,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             long pause = end == LifeEnd.Broken ? 5_000 : quickDeaths <= 1 ? 0 : Math.Min(10_000, 250L << Math.Min(quickDeaths, 8));
             if (end == LifeEnd.Died)
             {
-                status.Set(ProcessStates.Failed, $"{status.LastWords}; starting again from storage");
+                status.Set(ProcessStates.Failed, $"{status.LastWords}; restarting from storage");
                 logger.PostgresDied(status.LastWords, pause);
             }
 

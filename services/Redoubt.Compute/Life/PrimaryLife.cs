@@ -196,7 +196,7 @@ internal sealed class PrimaryLife(
     private void SetRoom(bool mayGrow)
     {
         _page?.SetRoom(mayGrow);
-        logger.RoomChanged(mayGrow ? "storage has room again: tables may grow" : "storage is nearly full: tables do not grow until it is larger or data is deleted");
+        logger.RoomChanged(mayGrow ? "storage has free space again: tables can grow" : "storage is nearly full: tables cannot grow until it is expanded or data is deleted");
     }
 
     private Task WriteCheckpointAsync(CancellationToken stop) => _checkpoints?.RunAsync(stop) ?? Task.CompletedTask;
@@ -211,12 +211,12 @@ internal sealed class PrimaryLife(
 
     private async Task ImportAsync(CancellationToken stop)
     {
-        status.Set(ProcessStates.Importing, "making a fresh cluster with initdb");
+        status.Set(ProcessStates.Importing, "creating a new cluster with initdb");
         logger.Importing();
         string data = await new InitDb(options, account).RunAsync(stop).ConfigureAwait(false);
         await settings.SettleNewAsync(await File.ReadAllBytesAsync(Path.Combine(data, "global/pg_control"), stop).ConfigureAwait(false), stop).ConfigureAwait(false);
         clock.End("initdb");
-        status.Set(ProcessStates.Importing, "shipping the fresh cluster to storage");
+        status.Set(ProcessStates.Importing, "shipping the new cluster to storage");
         await new Importer(_writer!, options.PgVersion, _router).ImportAsync(data, stop).ConfigureAwait(false);
         _directory.Discard(Path.GetDirectoryName(data)!);
         clock.End("import");
@@ -259,7 +259,7 @@ internal sealed class PrimaryLife(
 
             if (control.Lsn.Value != end.Vdl)
             {
-                throw new InvalidOperationException($"storage's counters are of {control.Lsn}, but the log ends at {new Lsn(end.Vdl)}");
+                throw new InvalidOperationException($"storage's counters are as of {control.Lsn}, but the WAL ends at {new Lsn(end.Vdl)}");
             }
         }
 
@@ -544,7 +544,7 @@ internal sealed class PrimaryLife(
         bool byItself = _server.Exited.IsCompleted;
         _server.Kill();
         int exitStatus = await _server.Exited.ConfigureAwait(false);
-        status.LastWords = $"postgres ended with status {exitStatus}{(_server.Output.Reason is { } words ? $" ({words})" : "")}";
+        status.LastWords = $"postgres exited with status {exitStatus}{(_server.Output.Reason is { } words ? $" ({words})" : "")}";
         if (byItself && ReadyAt == 0)
         {
             settings.Died();

@@ -68,7 +68,7 @@ internal sealed class ReplicaLife(
     /// <summary>Runs until it has to start anew; the result says why.</summary>
     public async Task<string> RunAsync(CancellationToken stop)
     {
-        status.Set(ProcessStates.Recovering, "asking storage where the log ends");
+        status.Set(ProcessStates.Recovering, "asking storage where the WAL ends");
         ReplicaStart start;
         try
         {
@@ -86,7 +86,7 @@ internal sealed class ReplicaLife(
         status.Epoch = _volume.Epoch;
         if (await _volume.LocateAsync(_control.Lsn.Value, stop).ConfigureAwait(false) is not { } points)
         {
-            return "too few copies know where the log ends";
+            return "too few copies know where the WAL ends";
         }
 
         _volume.Begin(points);
@@ -166,7 +166,7 @@ internal sealed class ReplicaLife(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ConfigurationException)
         {
-            logger.AdministrationFailed($"The configuration is not in force yet: {e.Message}");
+            logger.AdministrationFailed($"The configuration is not applied yet: {e.Message}");
             return false;
         }
     }
@@ -270,7 +270,7 @@ internal sealed class ReplicaLife(
         var promotion = new Promotion(options, processes, _volume, metrics, status, logger);
         if (await promotion.RunAsync(_progress!, PromotionPatience, stop).ConfigureAwait(false) is not var (control, checkpoint))
         {
-            logger.PromotedCold("the log was not replayed to its end in time");
+            logger.PromotedCold("the WAL was not replayed to its end in time");
             return;
         }
 
@@ -283,7 +283,7 @@ internal sealed class ReplicaLife(
 
         if (!_freeSpace!.TryForget(options.PgData, options.PgVersion))
         {
-            logger.PromotedCold("its file system cannot make holes");
+            logger.PromotedCold("its file system cannot punch holes");
             return;
         }
 
@@ -386,7 +386,7 @@ internal sealed class ReplicaLife(
         }
 
         int exitStatus = await _server.Exited.ConfigureAwait(false);
-        status.LastWords = $"postgres ended with status {exitStatus}{(_server.Output.Reason is { } words ? $" ({words})" : "")}";
+        status.LastWords = $"postgres exited with status {exitStatus}{(_server.Output.Reason is { } words ? $" ({words})" : "")}";
         minimums.Died();
         if (ReadyAt == 0)
         {

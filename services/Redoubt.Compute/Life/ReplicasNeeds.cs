@@ -45,7 +45,7 @@ internal sealed class ReplicasNeeds(VolumeWriter writer, ulong atStart, StandbyF
         catch (Exception e) when (e is Postgres.PostgresException or NpgsqlException or IOException or SocketException or TimeoutException
             or LockedOutException or Pages.PageUnavailableException || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            logger.NoFeedback(e is OperationCanceledException ? "PostgreSQL has not taken the replicas' xmin in time" : e.Message);
+            logger.NoFeedback(e is OperationCanceledException ? "PostgreSQL has not accepted the replicas' xmin in time" : e.Message);
         }
     }
 

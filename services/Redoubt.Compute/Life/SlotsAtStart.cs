@@ -23,7 +23,7 @@ internal sealed class SlotsAtStart(EarlierLog log, ControlState control, ILogger
             if (restart.IsValid && restart < control.Lsn && await log.IsGoneAsync(restart, cancellationToken).ConfigureAwait(false))
             {
                 lost.Add(path);
-                logger.Warn($"replication slot {KeptFile.SlotOf(path)} is gone: storage no longer has the log from {restart} on, which it needs");
+                logger.Warn($"replication slot {KeptFile.SlotOf(path)} is gone: storage no longer has the WAL from {restart} on, which it needs");
             }
         }
 

@@ -51,7 +51,7 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
 
             if (isLate)
             {
-                status.Set(ProcessStates.Recovering, "the log has no checkpoint that a replica can begin with: waiting for a primary");
+                status.Set(ProcessStates.Recovering, "the WAL has no checkpoint that a replica can begin with: waiting for a primary");
             }
 
             // A young volume gets its first checkpoint too, so that its replicas can start again without a primary.
@@ -95,7 +95,7 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
                 return control;
             }
 
-            status.Set(ProcessStates.Recovering, "waiting for storage to say where the log ends");
+            status.Set(ProcessStates.Recovering, "waiting for storage to report where the WAL ends");
             await Task.Delay(PauseMs, cancellationToken).ConfigureAwait(false);
         }
     }

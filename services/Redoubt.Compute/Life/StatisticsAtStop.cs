@@ -32,7 +32,7 @@ internal sealed class StatisticsAtStop(ComputeOptions options, VolumeWriter writ
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException or FencedException or WalFormatException)
         {
-            logger.Warn($"statistics are not kept beyond this disk: {e.Message}");
+            logger.Warn($"statistics could not be saved to storage: {e.Message}");
         }
     }
 }

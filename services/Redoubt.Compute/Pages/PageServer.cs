@@ -127,7 +127,7 @@ public sealed class PageServer : IDisposable
         }
 
         _metrics.Refused.Inc();
-        SayRefused(_connections.Count < MaxConnections ? "the system has no thread for it" : $"{MaxConnections} are served");
+        SayRefused(_connections.Count < MaxConnections ? "no thread could be started for it" : $"the limit of {MaxConnections} connections is reached");
         connection.Dispose();
     }
 

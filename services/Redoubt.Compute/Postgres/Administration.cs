@@ -119,7 +119,7 @@ public sealed class Administration(
         }
         catch (Exception e) when (IsFailure(e))
         {
-            status.AdministrationProblem = $"The configuration is not in force yet: {e.Message}";
+            status.AdministrationProblem = $"The configuration is not applied yet: {e.Message}";
         }
         finally
         {
@@ -216,7 +216,7 @@ public sealed class Administration(
                 cancellationToken.ThrowIfCancellationRequested();
                 if (!server.Exited.IsCompleted)
                 {
-                    status.AdministrationProblem = $"Passwords are not set yet, and nobody is let in before: {e.Message}";
+                    status.AdministrationProblem = $"Passwords are not set yet, and clients are refused until they are: {e.Message}";
                     status.Set(ProcessStates.Recovering, status.AdministrationProblem);
                     logger.AdministrationFailed(status.AdministrationProblem);
                 }

@@ -63,7 +63,7 @@ public sealed class Declarations(ComputeOptions options, AgentLogin login)
         }
         catch (JsonException e)
         {
-            return (nothing, $"{options.DeclaredFile} declares nothing that can be read: {e.Message}");
+            return (nothing, $"{options.DeclaredFile} cannot be parsed: {e.Message}");
         }
     }
 

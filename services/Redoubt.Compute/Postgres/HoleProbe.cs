@@ -36,7 +36,7 @@ internal static class HoleProbe
             RandomAccess.SetLength(file, Length);
             if (NativeFile.SeekData(file, 0) is not null)
             {
-                return "a file that was made longer does not read as one hole there";
+                return "the file system does not keep an extended file sparse";
             }
 
             byte[] data = new byte[Page];
@@ -54,7 +54,7 @@ internal static class HoleProbe
                 return "a page of zeros that is written there becomes a hole";
             }
 
-            return NativeFile.PunchHole(file, Page, Page) && NativeFile.SeekData(file, 0) == 4 * Page ? null : "a page cannot be made a hole again there";
+            return NativeFile.PunchHole(file, Page, Page) && NativeFile.SeekData(file, 0) == 4 * Page ? null : "the file system cannot punch a hole for a page";
         }
         finally
         {

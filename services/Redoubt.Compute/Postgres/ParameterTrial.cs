@@ -71,7 +71,7 @@ public sealed class ParameterTrial(ComputeOptions options, OsAccount account)
         }
 
         var complaints = ServerWords.Complaints(error);
-        return status == 0 ? [] : complaints.Count > 0 ? complaints : [$"postgres -C ended with status {status}"];
+        return status == 0 ? [] : complaints.Count > 0 ? complaints : [$"postgres -C exited with status {status}"];
     }
 
     /// <summary>What PostgreSQL has against libraries that sessions load; null when nothing. In-between names in $libdir/plugins are local_preload_libraries'.</summary>

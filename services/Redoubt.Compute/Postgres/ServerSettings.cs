@@ -76,7 +76,7 @@ public sealed class ServerSettings
                 return;
             }
 
-            _status.Set(ProcessStates.Failed, $"the new cluster waits for its parameters to be put right: {string.Join("; ", rejected)}");
+            _status.Set(ProcessStates.Failed, $"the new cluster waits for its parameters to be fixed: {string.Join("; ", rejected)}");
             while (Read() == source)
             {
                 await Task.Delay(LookPeriod, cancellationToken).ConfigureAwait(false);

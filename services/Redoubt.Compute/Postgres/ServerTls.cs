@@ -42,8 +42,8 @@ public sealed class ServerTls(ComputeOptions options, ServerStatus status, ILogg
         }
         catch (Exception e) when (e is TlsFilesException or IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            string problem = $"The certificate for clients in {folder} is of no use ({e.Message.TrimEnd('.')}); "
-                + (_good is null ? "connections are encrypted with one that no client can verify" : "the one before stays");
+            string problem = $"The server certificate in {folder} is unusable ({e.Message.TrimEnd('.')}); "
+                + (_good is null ? "connections are encrypted with one that no client can verify" : "the previous one stays in use");
             if (problem != status.TlsProblem)
             {
                 status.TlsProblem = problem;

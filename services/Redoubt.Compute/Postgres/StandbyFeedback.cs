@@ -109,7 +109,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
             var header = new byte[5];
             await stream.ReadExactlyAsync(header, cancellationToken).ConfigureAwait(false);
             int length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4;
-            var body = length is >= 0 and <= MostMessage ? new byte[length] : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"a message of {length} bytes is not legal"));
+            var body = length is >= 0 and <= MostMessage ? new byte[length] : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"a message of {length} bytes is not valid"));
             await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
             if (header[0] == 'E')
             {

@@ -93,7 +93,7 @@ internal sealed class StandbyMinimums(PgVersion version)
         {
             // PostgreSQL would stop replaying and wait for somebody.
             throw new OutdatedReplicaException(
-                $"the primary's parameters have grown, and a replica's may not be smaller ({string.Join(", ", grown)})");
+                $"the primary's parameters were raised, and a replica's must not be lower ({string.Join(", ", grown)})");
         }
     }
 

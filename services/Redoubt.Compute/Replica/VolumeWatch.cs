@@ -288,7 +288,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         catch (Exception e)
         {
             // Without this storage would soon keep nothing for the replica any more.
-            _tooLate.TrySetResult($"an error that nobody expected: {e.Message}");
+            _tooLate.TrySetResult($"an unexpected error: {e.Message}");
         }
     }
 

@@ -108,6 +108,6 @@ internal sealed class WalReceiver(StreamChannel channel)
     private static int BodyLength(ReadOnlySpan<byte> prefix, int least)
     {
         int length = BinaryPrimitives.ReadInt32BigEndian(prefix) - 4;
-        return length >= least && length <= MaxMessage - HeaderLength ? length : throw new InvalidDataException($"a message of {length} bytes is not legal here");
+        return length >= least && length <= MaxMessage - HeaderLength ? length : throw new InvalidDataException($"a message of {length} bytes is not valid here");
     }
 }

@@ -73,7 +73,7 @@ internal sealed partial class WalSenderSession(
     private static ReplicationMessages Refusal(string query)
     {
         var answer = new ReplicationMessages();
-        answer.AddError("0A000", $"the log of this cluster is storage's: a replica is not asked for '{query}'");
+        answer.AddError("0A000", $"this cluster's WAL comes from storage: the replication command '{query}' is not supported");
         answer.AddReady();
         return answer;
     }

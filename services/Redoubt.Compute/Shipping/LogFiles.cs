@@ -33,7 +33,7 @@ public sealed class LogFiles(string folder, uint timeline) : IDisposable
 
         if (NativeFile.Identity(_path) != _identity)
         {
-            throw new IOException($"'{_path}' is another file than before");
+            throw new IOException($"'{_path}' was replaced by another file");
         }
 
         for (int done = 0; done < destination.Length;)
@@ -41,7 +41,7 @@ public sealed class LogFiles(string folder, uint timeline) : IDisposable
             int n = RandomAccess.Read(_file, destination[done..], WalAddress.SegmentOffset(at) + done);
             if (n == 0)
             {
-                throw new IOException($"the log file that holds {at} ends before {at + (ulong)destination.Length}");
+                throw new IOException($"the WAL file that holds {at} ends before {at + (ulong)destination.Length}");
             }
 
             done += n;

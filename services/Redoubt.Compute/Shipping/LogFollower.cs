@@ -155,7 +155,7 @@ public sealed class LogFollower : IDisposable
 
         if (_reader.ResumePosition < _reader.FinalUpTo)
         {
-            throw new WalFormatException(_reader.ResumePosition, $"The log stops here, but it was written up to {end}.");
+            throw new WalFormatException(_reader.ResumePosition, $"The WAL stops here, but it was written up to {end}.");
         }
     }
 

@@ -223,7 +223,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     {
         if (_channel is { } channel && _heardAt < tick)
         {
-            Break(channel, "the segment answers nothing any more");
+            Break(channel, "the segment stopped responding");
         }
     }
 

@@ -2,7 +2,7 @@ namespace Redoubt.Compute.Volume;
 
 /// <summary>A newer writer has opened the volume. This one must stop at once and may not acknowledge anything.</summary>
 public sealed class FencedException(ulong epoch, ulong newer, string segment)
-    : Exception($"{(epoch == 0 ? "a later primary has the volume" : $"epoch {epoch} is fenced")}: {segment} obeys epoch {newer}")
+    : Exception($"{(epoch == 0 ? "a later primary has the volume" : $"epoch {epoch} is fenced")}: {segment} is at epoch {newer}")
 {
     /// <summary>This writer's epoch.</summary>
     public ulong Epoch { get; } = epoch;

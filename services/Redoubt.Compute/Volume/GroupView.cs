@@ -62,7 +62,7 @@ public sealed class GroupView
         if (state.Scl != 0 && state.RecordEnd == 0)
         {
             throw new VolumeMismatchException(
-                $"{name} does not say where its last whole record ends: its program is older than this one; run the same version everywhere.");
+                $"{name} does not report where its last complete record ends: it runs an older release; run the same version everywhere.");
         }
 
         ulong known = state.Truncations.Count == 0 ? 0 : state.Truncations.Max(t => t.Epoch);

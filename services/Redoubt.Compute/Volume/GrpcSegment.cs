@@ -178,7 +178,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         }
         catch (LogFrameException e)
         {
-            throw new SegmentUnavailableException($"{Name} group {group}", "it sent damaged log: " + e.Message, e);
+            throw new SegmentUnavailableException($"{Name} group {group}", "it sent corrupt WAL: " + e.Message, e);
         }
     }
 

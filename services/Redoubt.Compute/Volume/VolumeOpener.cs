@@ -123,7 +123,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         if (views.FirstOrDefault(v => v.LacksDurableLog) is { } lacking)
         {
             events.WaitingForQuorum(
-                $"group {lacking.Group}: log is durable up to {new Lsn(lacking.KnownEnd)}, but no segment that answers has more than {new Lsn(lacking.HighestEnd)}; start the others, or repair their disks");
+                $"group {lacking.Group}: WAL is durable up to {new Lsn(lacking.KnownEnd)}, but no segment that answers has more than {new Lsn(lacking.HighestEnd)}; start the others, or repair their disks");
             return null;
         }
 
@@ -376,7 +376,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
                 var learners = ofGroup.Where(a => a.State.Vote is null).OrderBy(a => a.Segment.Name, StringComparer.Ordinal)
                     .GroupBy(a => WhyNoVote(a.State), a => a.Segment.Name).Select(names => $"; {string.Join(", ", names)}: {names.Key}");
                 missing = string.Create(CultureInfo.InvariantCulture, $"group {g}: {have} of {Plural.Of(shape.Copies, "segment")} available, {need} needed")
-                    + (silent.Length == 0 ? "" : $"; silent: {silent}{(_silence is null ? "" : $" ({_silence})")}") + string.Concat(learners);
+                    + (silent.Length == 0 ? "" : $"; unreachable: {silent}{(_silence is null ? "" : $" ({_silence})")}") + string.Concat(learners);
                 return false;
             }
         }
@@ -386,7 +386,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
     }
 
     private static string WhyNoVote(SegmentState state) =>
-        state.Disk.Length == 0 ? "its program is older than this one; upgrade storage first"
+        state.Disk.Length == 0 ? "it runs an older release; upgrade storage first"
         : state.Configuration is null ? "no configuration yet"
         : "not a member yet";
 
@@ -397,13 +397,13 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             if (s.Copies != 0 && (s.Copies != shape.Copies || s.WriteQuorum != shape.WriteQuorum || s.ReadQuorum != shape.ReadQuorum || s.Groups != shape.Groups))
             {
                 throw new VolumeMismatchException(
-                    $"{segment.Name} holds a volume of {Plural.Of(s.Copies, "copy", "copies")} with quorums {s.WriteQuorum}/{s.ReadQuorum} in {Plural.Of(s.Groups, "group")}, but {shape} is configured; these are fixed when a volume is made.");
+                    $"{segment.Name} holds a volume of {Plural.Of(s.Copies, "copy", "copies")} with quorums {s.WriteQuorum}/{s.ReadQuorum} in {Plural.Of(s.Groups, "group")}, but {shape} is configured; these are fixed when a volume is created.");
             }
 
             if (s.PgVersion != 0 && s.PgVersion != (uint)version)
             {
                 throw new VolumeMismatchException(
-                    $"{segment.Name} holds a volume of PostgreSQL {s.PgVersion}, but version {(int)version} is configured; the version is fixed when a volume is made.");
+                    $"{segment.Name} holds a volume of PostgreSQL {s.PgVersion}, but version {(int)version} is configured; the version is fixed when a volume is created.");
             }
         }
     }

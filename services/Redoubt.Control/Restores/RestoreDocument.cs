@@ -63,7 +63,7 @@ public sealed record RestoreDocument
     /// <summary>Reads the file's contents.</summary>
     /// <exception cref="JsonException">They are no such document.</exception>
     public static RestoreDocument Parse(ReadOnlySpan<byte> json) =>
-        JsonSerializer.Deserialize(json, RestoreJson.Default.RestoreDocument) ?? throw new JsonException("It is no JSON object.");
+        JsonSerializer.Deserialize(json, RestoreJson.Default.RestoreDocument) ?? throw new JsonException("It is not a JSON object.");
 
     /// <summary>The file's contents.</summary>
     public string ToJson() => JsonSerializer.Serialize(this, RestoreJson.Default.RestoreDocument);

@@ -28,7 +28,7 @@ public readonly record struct Duration(TimeSpan Length, string? Warning = null)
         }
 
         var interval = Interval.Read(text)
-            ?? throw new FormatException($"{UserText.Quote(text)} is no duration; write one such as 35d, 12h or '1h 30min'.");
+            ?? throw new FormatException($"{UserText.Quote(text)} is not a duration; write one such as 35d, 12h or '1h 30min'.");
         return interval.Months == 0
             ? new Duration(interval.Time)
             : throw new FormatException($"{UserText.Quote(text)} has no fixed length; write days, such as 30d or 365d.");

@@ -33,7 +33,7 @@ public static partial class PointInTime
         }
         catch (ArgumentOutOfRangeException)
         {
-            throw new FormatException($"{UserText.Quote(text)} is not in the calendar; write a time such as '2026-03-01 12:30:00+01'.");
+            throw new FormatException($"{UserText.Quote(text)} is not a valid date; write a time such as '2026-03-01 12:30:00+01'.");
         }
     }
 
@@ -42,7 +42,7 @@ public static partial class PointInTime
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.FFFFFF'+00'", CultureInfo.InvariantCulture);
 
     internal static FormatException NoTime(string text) =>
-        new($"{UserText.Quote(text)} is no time; write one such as '2026-03-01 12:30:00+01' or '10 minutes ago'.");
+        new($"{UserText.Quote(text)} is not a valid time; write one such as '2026-03-01 12:30:00+01' or '10 minutes ago'.");
 
     private static DateTimeOffset Before(DateTimeOffset now, Group written, string text)
     {

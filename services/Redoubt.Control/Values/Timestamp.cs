@@ -152,7 +152,7 @@ internal sealed partial class Timestamp(string text, DateTimeOffset now)
                 "yesterday" => today.AddDays(-1),
                 "tomorrow" => today.AddDays(1),
                 _ when numbers.Length >= 2 && Word().Matches(_rest).LastOrDefault(w => MonthOf(w.Value) == 0) is { Length: > 1 } word =>
-                    throw Refuse($"is no time: {word.Value} is no known month or time zone; write one such as '2026-03-01 12:30:00+01'"),
+                    throw Refuse($"has an unknown month or time zone, {word.Value}; write a time such as '2026-03-01 12:30:00+01'"),
                 _ => throw PointInTime.NoTime(text),
             };
         }

@@ -91,7 +91,7 @@ internal sealed class Grammar
         }
 
         return parsed.Errors is [var error, ..] ? error.Message.TrimEnd('.')
-            : words.Length > 2 ? $"Too many words after {verb.Name}"
+            : words.Length > 2 ? $"Too many arguments after {verb.Name}"
             : null;
     }
 

@@ -36,10 +36,10 @@ internal static class InPlaceRestore
         }
 
         var restore = cluster.Status!.Restore!;
-        Console.WriteLine($"{name} is as it was at {restore.Lsn}{(restore.Time is null ? "" : $" ({restore.Time})")}");
+        Console.WriteLine($"{name} is restored to {restore.Lsn}{(restore.Time is null ? "" : $" ({restore.Time})")}");
         Console.WriteLine(
-            $"What it was until now is DatabaseSnapshot {restore.Before}. "
-            + $"The way back: kubectl redoubt restore {name} --snapshot {restore.Before}");
+            $"Its previous state is saved as DatabaseSnapshot {restore.Before}. "
+            + $"To undo: kubectl redoubt restore {name} --snapshot {restore.Before}");
         cluster.PrintHeld();
 
         bool IsAsked(DatabaseCluster c) => c.Spec.RestoreTo?.Id == id;

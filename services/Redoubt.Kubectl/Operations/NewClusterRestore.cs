@@ -34,7 +34,7 @@ internal static class NewClusterRestore
             Console.WriteLine($"spec.tls.secretName and spec.tls.hosts are not copied, because they name the hosts of {source.Name()}");
         }
 
-        var wait = new Wait(deadline, $"{name} to be ready", $"The operator goes on; see kubectl redoubt status {name}");
+        var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see kubectl redoubt status {name}");
         var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
         var restore = ready.Status!.Restore;
         Console.WriteLine($"{name} is ready, as {source.Name()} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");

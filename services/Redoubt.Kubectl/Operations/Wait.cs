@@ -39,7 +39,7 @@ internal sealed record Wait(Deadline Deadline, string Awaited, Func<Task<string>
                 var cluster = await api.ClusterAsync(name);
                 if (!isPending(cluster))
                 {
-                    return $"The operator has begun and goes on; see kubectl redoubt status {name}";
+                    return $"The operator has begun and continues; see kubectl redoubt status {name}";
                 }
 
                 (removal["metadata"] ??= new JsonObject())["resourceVersion"] = cluster.Metadata.ResourceVersion;

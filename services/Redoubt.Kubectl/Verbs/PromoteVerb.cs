@@ -58,11 +58,11 @@ internal sealed class PromoteVerb : Verb
         Console.WriteLine($"Promoting the standby cluster {name} with {(force ? "what it has replayed" : "all that is archived")}");
         await api.PatchAsync(name, new JsonObject { ["spec"] = new JsonObject { ["promote"] = force ? "Now" : "Complete" } });
         string aftermath = force
-            ? $"The operator goes on; see kubectl redoubt status {name}"
-            : "The operator goes on; if the archive cannot be read, --force promotes without the rest of it.";
+            ? $"The operator continues; see kubectl redoubt status {name}"
+            : "The operator continues; if the archive cannot be read, --force promotes without the rest of it.";
         var promoted = await new Wait(invocation.Deadline, $"{name} to be promoted", aftermath).ForClusterAsync(
             api, name, c => !c.IsStandby() && c.Is(ConditionTypes.Ready) && c.Status!.Phase != "Following");
-        Console.WriteLine($"{name} is a cluster of its own and follows nobody any more");
+        Console.WriteLine($"{name} is promoted and no longer follows an archive");
         promoted.PrintHeld();
         return 0;
     }

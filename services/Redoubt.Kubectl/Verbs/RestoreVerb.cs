@@ -20,7 +20,7 @@ internal sealed class RestoreVerb : Verb
     public override string Details => """
         --as creates a cluster with the settings of NAME, but without its archive and TLS host names. NAME is not changed.
         Without a snapshot, time or LSN it restores all that is archived.
-        --in-place stops PostgreSQL, keeps the present as a snapshot, and starts from the earlier state. An in-place restore that
+        --in-place stops PostgreSQL, saves its state as a snapshot, and starts from the earlier state. An in-place restore that
         has not begun by --timeout is withdrawn.
         """;
 
@@ -45,7 +45,7 @@ internal sealed class RestoreVerb : Verb
         }
 
         string hint = invocation.Has(InPlace) ? "" : " (--as NEW makes a new cluster instead)";
-        Console.WriteLine($"Restoring {cluster.Name()} in place to {target}: PostgreSQL restarts, and a snapshot keeps the present{hint}");
+        Console.WriteLine($"Restoring {cluster.Name()} in place to {target}: PostgreSQL restarts, and a snapshot allows an undo{hint}");
         await InPlaceRestore.RunAsync(api, cluster, target, invocation.Deadline);
         return 0;
     }

@@ -39,7 +39,7 @@ internal sealed class SnapshotVerb : Verb
             async () => await api.FindSnapshotAsync(name) ?? throw new PluginException($"Somebody has deleted snapshot {name}."),
             s => s.Status?.Lsn is not null,
             s => s.Status?.Message ?? "The operator has not reported on it yet");
-        Console.WriteLine($"{name} is kept at {kept.Status!.Lsn}");
+        Console.WriteLine($"{name} is ready at {kept.Status!.Lsn}");
         return 0;
     }
 }

@@ -47,7 +47,7 @@ internal sealed class StatusVerb : Verb
 
         if (status.Restore is { Before: { } before, Groups: null } restore)
         {
-            Section($"Restored in place to {restore.Lsn}; the way back: kubectl redoubt restore {name} --snapshot {before}");
+            Section($"Restored in place to {restore.Lsn}; to undo: kubectl redoubt restore {name} --snapshot {before}");
         }
 
         Section(Events(await UnlessForbiddenAsync(api.EventsAsync(name))));

@@ -62,7 +62,7 @@ public static class ConfigurationRules
             : set.Any(m => m.Disks.Count != shape.Groups) ? "a member must name one disk for each group"
             : disks.Exists(d => d.Disk.Length == 0) || disks.Distinct().Count() < disks.Count ? "a disk id is empty or named twice"
             : set.Any(m => m.Role != MemberRole.Full) ? "this program knows only full copies"
-            : set.Any(m => m.Address.Length > 0 && !Uri.IsWellFormedUriString(m.Address, UriKind.Absolute)) ? "an address is no URL"
+            : set.Any(m => m.Address.Length > 0 && !Uri.IsWellFormedUriString(m.Address, UriKind.Absolute)) ? "an address is not a URL"
             : null;
     }
 }

@@ -79,5 +79,5 @@ public sealed class GroupWalk(string source, ulong from, ulong validEnd, IAsyncE
         }
     }
 
-    private SegmentUnavailableException CutShort(string what) => new(source, $"the log that it tells {what}");
+    private SegmentUnavailableException CutShort(string what) => new(source, $"the WAL that it reports {what}");
 }

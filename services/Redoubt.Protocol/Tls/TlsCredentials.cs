@@ -47,7 +47,7 @@ public sealed class TlsCredentials
             trusted.ImportFromPem(authorities);
             if (trusted.Count == 0)
             {
-                throw new TlsFilesException("there is no certificate of an authority in ca.crt");
+                throw new TlsFilesException("there is no CA certificate in ca.crt");
             }
 
             return OtherVolume(mine, volume) is { } other
@@ -171,14 +171,14 @@ public sealed class TlsCredentials
     {
         if (certificate is null)
         {
-            return "it shows no certificate";
+            return "it presents no certificate";
         }
 
         if ((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0)
         {
             var status = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
             return (status & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid)) != 0
-                ? "its certificate is not signed by an authority that this process trusts"
+                ? "its certificate is not signed by a CA that this process trusts"
                 : (status & X509ChainStatusFlags.NotTimeValid) != 0 ? $"its certificate is valid from {certificate.NotBefore:u} to {certificate.NotAfter:u} only"
                 : (status & X509ChainStatusFlags.NotValidForUsage) != 0 ? "its certificate is not for this end of a connection"
                 : $"its certificate is not valid ({status})";

@@ -78,7 +78,7 @@ internal sealed class ArchiveAuditor(
         {
             context.Metrics.ArchiveLoss();
             context.Logger.ArchiveLoss(context.Group, problem ?? (hasShrunk
-                ? $"nothing before {new Lsn(window!.From)} is in the window that can be restored any more"
+                ? $"nothing before {new Lsn(window!.From)} is in the restore window any more"
                 : $"{refilled + (isLoss ? 1 : 0)} object(s) were written again"));
         }
 
@@ -102,7 +102,7 @@ internal sealed class ArchiveAuditor(
         }
         catch (ObjectStoreException e)
         {
-            context.Logger.ArchiveFailing(context.Group, $"a piece of log in a cold tier cannot be deleted: {e.Message}");
+            context.Logger.ArchiveFailing(context.Group, $"a WAL object in a cold tier cannot be deleted: {e.Message}");
         }
     }
 

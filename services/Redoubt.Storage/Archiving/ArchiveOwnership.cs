@@ -132,7 +132,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
         {
             throw own == 0
                 ? new ArchiveException("this copy has not applied its system identifier yet")
-                : Mismatch($"the archive is of another database: its system identifier is {theirs}, this volume's is {own}; {Remedy}");
+                : Mismatch($"the archive belongs to another database: its system identifier is {theirs}, this volume's is {own}; {Remedy}");
         }
     }
 
@@ -158,7 +158,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
             {
                 // Log that is not durable may still be truncated.
                 return to > ledger.Durable().GroupEnd ? false : throw Mismatch(
-                    $"the archive's log from {new Lsn(from)} to {new Lsn(to)} differs from this volume's: the volume's disks were "
+                    $"the archived WAL from {new Lsn(from)} to {new Lsn(to)} differs from this volume's: the volume's disks were "
                     + $"rolled back, or another cluster has the same volume id; {Remedy}");
             }
         }
@@ -195,7 +195,7 @@ internal sealed class ArchiveOwnership(SegmentContext context, SegmentLedger led
             }
             catch (ArchiveException e) when (e.IsMismatch)
             {
-                throw Mismatch($"the archive does not open ({e.Message}); use the key that it was begun with, or {Remedy}");
+                throw Mismatch($"the archive cannot be opened ({e.Message}); use the key that it was created with, or {Remedy}");
             }
             catch (ArchiveException e)
             {

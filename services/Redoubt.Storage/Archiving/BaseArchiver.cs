@@ -93,7 +93,7 @@ internal sealed class BaseArchiver(
         {
             if (!cancellation.IsCancellationRequested && _repeated.IsDue(e.Message, out _))
             {
-                context.Logger.ArchiveFailing(context.Group, $"no base can be written: {e.Message}");
+                context.Logger.ArchiveFailing(context.Group, $"no base backup can be written: {e.Message}");
             }
 
             if (e is ArchiveException { IsMismatch: true })
@@ -197,7 +197,7 @@ internal sealed class BaseArchiver(
         catch (Exception e) when (e is ObjectStoreException or ArchiveException { IsMismatch: false })
         {
             _isKnown = false;
-            context.Logger.ArchiveFailing(context.Group, $"retention cannot delete what is old: {e.Message}");
+            context.Logger.ArchiveFailing(context.Group, $"retention cannot delete expired objects: {e.Message}");
         }
     }
 

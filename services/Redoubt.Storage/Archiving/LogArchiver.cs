@@ -121,7 +121,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
         catch (Exception e) when (e is ObjectStoreException or OperationCanceledException)
         {
-            context.Logger.ArchiveFailing(context.Group, $"stopped with log up to {new Lsn(_last.To)} in the archive: {e.Message}");
+            context.Logger.ArchiveFailing(context.Group, $"stopped with WAL up to {new Lsn(_last.To)} in the archive: {e.Message}");
         }
     }
 
@@ -246,7 +246,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         if (context.Time.GetElapsedTime(_waitsSince) > options.Every * TurnsToWaitForLog)
         {
             throw new ArchiveException(
-                $"the archive has log up to {new Lsn(end)}, which no copy that answers has; if the volume's disks were rolled back, archive to another URL");
+                $"the archive has WAL up to {new Lsn(end)}, which no reachable copy has; if the volume's disks were rolled back, archive to another URL");
         }
     }
 

@@ -25,7 +25,7 @@ public sealed record EpochState(ulong Epoch, TruncationHistory History)
     {
         if (point.Epoch < Epoch)
         {
-            throw new EpochRefusedException(Epoch, $"truncation of epoch {point.Epoch} is refused: epoch {Epoch} is obeyed");
+            throw new EpochRefusedException(Epoch, $"truncation of epoch {point.Epoch} is refused: the current epoch is {Epoch}");
         }
 
         if (History.LastEpoch == point.Epoch)

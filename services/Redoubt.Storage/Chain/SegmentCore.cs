@@ -102,7 +102,7 @@ public sealed class SegmentCore(Func<LogAddress, EntryMark[]?> readMarks)
         if (point.Above < promised && promised >= FirstRecordLsn)
         {
             throw new ChainException(
-                $"truncation above {new Lsn(point.Above)} of epoch {point.Epoch} would lose log that is durable up to {new Lsn(promised)}");
+                $"truncation above {new Lsn(point.Above)} of epoch {point.Epoch} would lose WAL that is durable up to {new Lsn(promised)}");
         }
 
         if (point.GroupEnd > point.Above)
@@ -118,13 +118,13 @@ public sealed class SegmentCore(Func<LogAddress, EntryMark[]?> readMarks)
     {
         if (epoch < Epochs.Epoch)
         {
-            throw new EpochRefusedException(Epochs.Epoch, $"epoch {epoch} is fenced: epoch {Epochs.Epoch} is obeyed");
+            throw new EpochRefusedException(Epochs.Epoch, $"epoch {epoch} is fenced: the current epoch is {Epochs.Epoch}");
         }
 
         if (epoch > Epochs.Epoch || !Epochs.IsSettled)
         {
             throw new SegmentNotReadyException(NotReadyReason.Unsettled,
-                $"the segment obeys epoch {Epochs.Epoch} and knows truncations up to epoch {Epochs.History.LastEpoch}: epoch {epoch} must send Truncate first");
+                $"the segment is at epoch {Epochs.Epoch} and knows truncations up to epoch {Epochs.History.LastEpoch}: epoch {epoch} must send Truncate first");
         }
     }
 

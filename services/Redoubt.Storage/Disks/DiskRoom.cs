@@ -11,9 +11,9 @@ public readonly record struct DiskRoom(long Total, long Free, DiskState State)
     /// <summary>One sentence for people; empty while there is room.</summary>
     public string Message => State switch
     {
-        DiskState.Low => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): grow it or delete data",
-        DiskState.Tight => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): tables do not grow until it is larger or data is deleted",
-        DiskState.Full => $"volume full ({Mib(Free)} of {Mib(Total)} are free): commits wait here until it is larger or data is deleted"
+        DiskState.Low => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): expand it or delete data",
+        DiskState.Tight => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): tables cannot grow until it is expanded or data is deleted",
+        DiskState.Full => $"volume full ({Mib(Free)} of {Mib(Total)} are free): commits wait here until it is expanded or data is deleted"
             + "; to DROP or TRUNCATE, stop the clients and restart the compute",
         _ => "",
     };

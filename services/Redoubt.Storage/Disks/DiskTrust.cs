@@ -28,7 +28,7 @@ internal sealed class DiskTrust(StorageOptions options, TimeProvider time)
 
     /// <summary>For people, once it <see cref="IsLost"/>.</summary>
     public string Message => string.Create(CultureInfo.InvariantCulture,
-        $"this copy has taken itself out: its disk gave back other bytes than were written {options.QuarantineAfter} times within a day; put it on another disk and start it with an empty data directory");
+        $"this copy is quarantined: its disk returned corrupt data {options.QuarantineAfter} times within a day; move it to another disk and start it with an empty data directory");
 
     /// <summary>Damage was found.</summary>
     public void Lied()

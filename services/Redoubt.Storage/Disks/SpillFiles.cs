@@ -81,7 +81,7 @@ internal sealed class SpillFiles(string folder, DiskSpace disk) : IDisposable
     {
         if (offset > MaxOffset || length is < 0 or > MaxLength)
         {
-            throw new ArgumentException($"{length} bytes at {offset} are none of a temporary file");
+            throw new ArgumentException($"{length} bytes at {offset} are not a valid range of a temporary file");
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class SpillFiles(string folder, DiskSpace disk) : IDisposable
             if (isKnown && epoch <= known.Epoch)
             {
                 return epoch == known.Epoch ? known.File
-                    : throw new EpochRefusedException(known.Epoch, $"epoch {epoch} is over: epoch {known.Epoch} has temporary files here");
+                    : throw new EpochRefusedException(known.Epoch, $"epoch {epoch} is fenced: epoch {known.Epoch} has temporary files here");
             }
 
             if (!isKnown && _files.Count >= MostOwners)

@@ -18,7 +18,7 @@ internal sealed class GrpcAdmission
     public GrpcAdmission(ConnectionContext connection, ServedConnections served, Func<Action, IDisposable> enter)
     {
         _served = served;
-        _place = enter(() => connection.Abort(new ConnectionAbortedException("the connection has not said who it is")));
+        _place = enter(() => connection.Abort(new ConnectionAbortedException("the connection is not authenticated")));
         connection.Features.Set(this);
         connection.ConnectionClosed.Register(End);
     }

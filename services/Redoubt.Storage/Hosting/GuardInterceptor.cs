@@ -44,7 +44,7 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
     {
         if (context.CancellationToken.IsCancellationRequested && e is OperationCanceledException or IOException or InvalidOperationException and not ObjectDisposedException)
         {
-            return Refusal.Cancelled.ToException("the caller went away");
+            return Refusal.Cancelled.ToException("the caller disconnected");
         }
 
         switch (e)

@@ -50,7 +50,7 @@ internal sealed class LogStreamReader(StreamChannel channel)
         int frameLength = BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(_start)) - (LogStream.BatchHeaderLength - 4);
         if (frameLength is < 0 or > LogFrame.MaxLength)
         {
-            throw new LogFrameException($"a batch of {frameLength} bytes is not legal");
+            throw new LogFrameException($"a batch of {frameLength} bytes is not valid");
         }
 
         _wanted = LogStream.BatchHeaderLength + frameLength;

@@ -64,7 +64,7 @@ internal sealed class PageStreamHandler(StreamChannel channel, Segment segment, 
         int keys = length + 4 - PageStream.RequestHeaderLength;
         return keys > 0 && keys % PageKey.EncodedLength == 0 && keys <= PageStream.MaxPages * PageKey.EncodedLength
             ? length + 4
-            : throw new LogFrameException($"a page request of {length} bytes is not legal");
+            : throw new LogFrameException($"a page request of {length} bytes is not valid");
     }
 
     /// <summary>Makes the reply; returns its length.</summary>

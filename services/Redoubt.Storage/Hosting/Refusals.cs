@@ -63,13 +63,13 @@ internal sealed class Refusals(StorageMetrics metrics, ILogger logger)
     /// <summary>For people.</summary>
     public static string Sentence(string reason) => reason switch
     {
-        Silent => "it did not say who it is in time",
-        Crowded => "too many had not said who they are",
-        Malformed => "what it sent is no beginning of a stream",
-        Plain => "it speaks without TLS",
+        Silent => "it did not authenticate in time",
+        Crowded => "too many connections were unauthenticated",
+        Malformed => "it sent an invalid stream header",
+        Plain => "it does not use TLS",
         Certificate => "its TLS handshake failed",
-        Full => "as many connections as REDOUBT_MAX_CONNECTIONS allows are served",
-        Thread => "the system has no thread for it",
+        Full => "the limit of REDOUBT_MAX_CONNECTIONS is reached",
+        Thread => "no thread could be started for it",
         _ => "this process is stopping",
     };
 }

@@ -341,7 +341,7 @@ internal sealed class SegmentHost : IDisposable
             if (room.State != saidState)
             {
                 saidState = room.State;
-                _logger.DiskChanged(room.State == DiskState.Ample ? "there is room on the volume again" : room.Message);
+                _logger.DiskChanged(room.State == DiskState.Ample ? "the volume has free space again" : room.Message);
             }
 
             bool scrubs = Environment.TickCount64 - scrubbedAt >= (long)UpkeepEvery.TotalMilliseconds;

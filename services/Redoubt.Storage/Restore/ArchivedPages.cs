@@ -115,7 +115,7 @@ internal sealed class ArchivedPages(VolumeArchive archive, int group, ArchivePoi
 
         if (!isWhole)
         {
-            throw new ArchiveException($"the log of group {group} ends before {new Lsn(point.At)}");
+            throw new ArchiveException($"the WAL of group {group} ends before {new Lsn(point.At)}");
         }
     }
 

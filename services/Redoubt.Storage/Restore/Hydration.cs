@@ -64,7 +64,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
             context,
             ledger,
             slot,
-            source ?? throw new ConfigurationException($"{lease.Store.Folder} is not whole yet, and REDOUBT_RESTORE_FILE does not say from where it is copied."),
+            source ?? throw new ConfigurationException($"{lease.Store.Folder} is not fully restored yet, and REDOUBT_RESTORE_FILE does not name its source."),
             at)
         {
             _cursor = cursor,
@@ -258,7 +258,7 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
     {
         if (store.Opening != _opening)
         {
-            throw new StoreCorruptException("the page store was opened again, without what it had not made durable: the copy goes on where it stands");
+            throw new StoreCorruptException("the page store was reopened and lost its unflushed writes: copying resumes from the last durable page");
         }
     }
 

@@ -71,7 +71,7 @@ internal static class MomentFinder
     private static RecoveryTarget TargetOf(Settings settings) =>
         settings.Optional(Variables.RestoreFollow) == "on" ? new RecoveryTarget.Standby()
         : settings.Optional(Variables.RestoreLsn) is { } lsn
-            ? Lsn.TryParse(lsn, out var at) ? new RecoveryTarget.AtLsn(at) : throw new FormatException($"{lsn} is no LSN; write one such as 0/1A2B3C4")
+            ? Lsn.TryParse(lsn, out var at) ? new RecoveryTarget.AtLsn(at) : throw new FormatException($"{lsn} is not an LSN; write one such as 0/1A2B3C4")
         : settings.Optional(Variables.RestoreTime) is { } time ? new RecoveryTarget.AtTime(PointInTime.Parse(time, DateTimeOffset.UtcNow))
         : new RecoveryTarget.Latest();
 }

@@ -32,7 +32,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
     {
         if (Checksum(chunk) != chunk.Crc32C || chunk.Keys.Length / PageKey.EncodedLength * PageRedo.PageSize != chunk.Pages.Length)
         {
-            throw new StoreCorruptException("a chunk of pages came damaged");
+            throw new StoreCorruptException("a chunk of pages arrived corrupt");
         }
     }
 

@@ -148,7 +148,7 @@ internal static class Seeding
             }
             else if (store.Get(StoreKeys.Applied) is null)
             {
-                throw new StoreCorruptException($"{path} has lost the rows of the base");
+                throw new StoreCorruptException($"{path} has lost the rows of the base backup");
             }
 
             end = await SeedingLog.ApplyAsync(options, group, store, pages, SnapshotPin.Of(pin), progress, cancellation).ConfigureAwait(false);
@@ -217,7 +217,7 @@ internal static class Seeding
         if (source.PgVersion != (uint)options.PgVersion || source.Groups != (uint)options.Shape.Groups)
         {
             throw new ConfigurationException(
-                $"the snapshot is of PostgreSQL {source.PgVersion} in {source.Groups} group(s), but PostgreSQL {(int)options.PgVersion} in {options.Shape.Groups} is configured.");
+                $"the snapshot is from PostgreSQL {source.PgVersion} in {source.Groups} group(s), but PostgreSQL {(int)options.PgVersion} in {options.Shape.Groups} is configured.");
         }
     }
 }

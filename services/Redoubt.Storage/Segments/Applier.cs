@@ -289,7 +289,7 @@ internal sealed class Applier : IDisposable
             _context.Logger.ApplyFailed(_context.Group, new Lsn(_apply.Applied), times, e.Message);
         }
 
-        string failure = $"log cannot be applied after {new Lsn(_apply.Applied)}: {e.Message}";
+        string failure = $"WAL cannot be applied after {new Lsn(_apply.Applied)}: {e.Message}";
         _ledger.SuspectStoreAfter(e);
 
         // What the failed batch left in memory must not leak into a later one. What it has written itself counts.
@@ -374,7 +374,7 @@ internal sealed class Applier : IDisposable
     private void CloseFailedStore()
     {
         ulong flushed = CloseStore();
-        _ledger.ApplyFailure = "the page store failed and is opened again";
+        _ledger.ApplyFailure = "the page store failed and is reopened";
         _failure.Works();
         _context.Logger.StoreReopened(_context.Group, new Lsn(flushed));
     }

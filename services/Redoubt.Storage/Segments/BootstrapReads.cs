@@ -201,7 +201,7 @@ internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledge
         foreach (var run in runs)
         {
             byte[] frame = ledger.Log.Read(run.At) ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete,
-                $"the log at {new Lsn(run.From)} is damaged and being repaired");
+                $"the log at {new Lsn(run.From)} is corrupt and being repaired");
             foreach (var entry in LogFrame.Parse(frame).Entries)
             {
                 ulong end = entry.End.Value;

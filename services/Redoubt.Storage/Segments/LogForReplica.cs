@@ -79,7 +79,7 @@ internal sealed class LogForReplica : IDisposable
         }
 
         _ledger.FoundBadFrame(run);
-        throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(run.From)} is damaged and being repaired");
+        throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(run.From)} is corrupt and being repaired");
     }
 
     private ReadOnlyMemory<byte> Cut(LogRun run, ulong limit)

@@ -83,7 +83,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         {
             if (ledger.Generation != generation)
             {
-                throw new SegmentNotReadyException(NotReadyReason.Incomplete, "the configuration has changed: where the log ends has to be found again");
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, "the configuration has changed: the end of the WAL must be determined again");
             }
 
             if (ledger.StateAt(request.Epoch, request.Target) is { } state)
@@ -278,7 +278,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     private async Task LearnAsync(Peer source, CancellationToken cancellation)
     {
         var state = await peers.StateAsync(source, context.Group, cancellation).ConfigureAwait(false)
-            ?? throw new RpcException(new Status(StatusCode.Unavailable, $"{source.Name} does not say by which truncations its pages are made"));
+            ?? throw new RpcException(new Status(StatusCode.Unavailable, $"{source.Name} does not report the truncation history of its pages"));
         ledger.Learn(state.Truncations, source.Name);
     }
 
@@ -308,7 +308,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 int length = LogFrame.PeekLength(rest.Span);
                 if (length == 0 || length > rest.Length)
                 {
-                    throw new LogFrameException($"{peer.Name} sent {rest.Length} bytes that are no log frame");
+                    throw new LogFrameException($"{peer.Name} sent {rest.Length} bytes that are not a log frame");
                 }
 
                 var frame = PendingAppend.Parse(rest[..length], writer: null);

@@ -346,7 +346,7 @@ internal sealed partial class Segment : IDisposable
         {
             (state.Hydrating, state.HydratedPages, state.PagesToHydrate) = (true, done, Math.Max(total, done));
             state.Message = state.Message.Length > 0 ? state.Message
-                : $"copying pages of what it is made from: {done} of about {Math.Max(total, done)}{(problem is null ? "" : $"; it does not get on: {problem}")}";
+                : $"copying pages from the restore source: {done} of about {Math.Max(total, done)}{(problem is null ? "" : $"; stalled: {problem}")}";
         }
 
         return state;

@@ -57,7 +57,7 @@ internal sealed record SegmentContext(
     {
         if (_failures.IsDue(error, out int times))
         {
-            Logger.BackgroundFailed(Group, times > 1 ? $"{error} ({times} times since this was said)" : error);
+            Logger.BackgroundFailed(Group, times > 1 ? $"{error} ({times} times since the last report)" : error);
         }
     }
 

@@ -110,7 +110,7 @@ internal sealed record SegmentFile
             return mine == shape && PgVersion == pgVersion
                 ? this
                 : throw new ShapeMismatchException(
-                    $"volume {Volume} was made for PostgreSQL {PgVersion} with {mine}; the caller says PostgreSQL {pgVersion} with {shape}");
+                    $"volume {Volume} was created for PostgreSQL {PgVersion} with {mine}; the caller says PostgreSQL {pgVersion} with {shape}");
         }
 
         return this with
@@ -144,7 +144,7 @@ internal sealed record SegmentFile
         }
         catch (ShapeMismatchException e)
         {
-            throw new ConfigurationException(e.Message + "; these are fixed when a volume is made.");
+            throw new ConfigurationException(e.Message + "; these are fixed when a volume is created.");
         }
 
         if (string.IsNullOrEmpty(file.DiskId))
@@ -226,7 +226,7 @@ internal sealed record SegmentFile
         if (disk.FolderExists(Path.Combine(folder, LogFolder)))
         {
             throw new LogFormatException(
-                $"{folder} has log files but no file '{FileName}': what it promised is lost; delete the whole folder to rebuild this copy from its peers.");
+                $"{folder} has log files but no file '{FileName}': its epoch state is lost; delete the whole folder to rebuild this copy from its peers.");
         }
 
         return new SegmentFile { Volume = volume, Group = group };

@@ -13,7 +13,7 @@ internal sealed partial class SegmentLedger
         : $"joining: complete to {new Lsn(_core.Chain.Scl)} of {new Lsn(_file.JoinTarget)}";
 
     private string LackingMessage =>
-        $"log up to {new Lsn(_core.Promised)} that may have been acknowledged is damaged from {new Lsn(_core.Chain.Scl)} on: "
+        $"WAL up to {new Lsn(_core.Promised)} that may have been acknowledged is corrupt from {new Lsn(_core.Chain.Scl)} on: "
         + (_hasPeers ? "it is fetched from the other copies" : "there is no other copy to fetch it from; restore the volume from a snapshot");
 
     /// <summary>Grants an epoch, durably, or refuses it.</summary>
@@ -178,7 +178,7 @@ internal sealed partial class SegmentLedger
 
             Persist(_file with { Quarantine = why ?? "" });
             _context.Metrics.Quarantined(why is not null);
-            _context.Logger.Quarantined(_context.Group, why ?? "this copy takes part again: without it there is no write quorum");
+            _context.Logger.Quarantined(_context.Group, why ?? "this copy leaves quarantine: without it there is no write quorum");
             if (why is not null)
             {
                 _writers.ForEach(w => w.Fail(new SegmentNotReadyException(NotReadyReason.Joining, why)));

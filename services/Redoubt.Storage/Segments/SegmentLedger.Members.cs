@@ -107,7 +107,7 @@ internal sealed partial class SegmentLedger
             // Writers hear addresses only when they greet, and would go on calling a member where it was before it moved.
             if (_configuration.Members.Except(mine.Members).Any(m => m.Address != Membership.AddressOf(_context.Options.Segments[(int)m.Copy])))
             {
-                _writers.FindAll(_greeted.Contains).ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has heard where a member has moved")));
+                _writers.FindAll(_greeted.Contains).ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has learned a member's new address")));
             }
         }
     }

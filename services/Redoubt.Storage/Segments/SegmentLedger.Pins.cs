@@ -243,7 +243,7 @@ internal sealed partial class SegmentLedger
             // Who asks counts this copy in a read quorum, which one that may have lost what it acknowledged is not part of.
             if (lsn > _core.Chain.Scl && !CountsLocked)
             {
-                throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{_context.Name} may lack log up to {new Lsn(lsn)} that it once had");
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"{_context.Name} may lack WAL up to {new Lsn(lsn)} that it once had");
             }
 
             return lsn >= _core.Chain.Scl ? _core.Chain.Scl

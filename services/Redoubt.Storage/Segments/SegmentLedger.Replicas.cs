@@ -107,7 +107,7 @@ internal sealed partial class SegmentLedger
         {
             limit = _core.ApplyLimit;
             return after >= _core.Chain.Base ? limit <= after ? [] : RunsAfter(after, limit, bytes)
-                : throw new HorizonException($"{_context.Name} keeps the log from {new Lsn(_core.Chain.Base)} on, a replica asks for {new Lsn(after)}");
+                : throw new HorizonException($"{_context.Name} keeps WAL from {new Lsn(_core.Chain.Base)} on, a replica asks for {new Lsn(after)}");
         }
     }
 }

@@ -486,8 +486,8 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             (_, { } repair, _) => (SegmentStates.Repairing, repair),
             (_, _, false) => (SegmentStates.Repairing, JoiningMessage),
             _ when _core.LacksLog => (SegmentStates.Repairing, LackingMessage),
-            _ when !_heardOfOthers => (SegmentStates.Behind, "just started: has not heard how far the others are"),
-            _ when IsBehindForLong() => (SegmentStates.Behind, $"complete to {new Lsn(chain.Scl)}, the group's log reaches {new Lsn(Math.Max(_core.GroupVdl, chain.DurableEnd))}"),
+            _ when !_heardOfOthers => (SegmentStates.Behind, "just started: its peers' positions are not known yet"),
+            _ when IsBehindForLong() => (SegmentStates.Behind, $"complete to {new Lsn(chain.Scl)}, the group's WAL reaches {new Lsn(Math.Max(_core.GroupVdl, chain.DurableEnd))}"),
             _ => (SegmentStates.Complete, ""),
         };
         return state;

@@ -64,7 +64,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         catch (Exception e) when (e is RpcException || (e is SocketException && Directory.EnumerateFiles(_folder).Any(f => f != SourceFile)))
         {
             string why = e is RpcException rpc ? rpc.Reason() : e.Message;
-            ledger.Repairing = $"rebuilding from {source.Name} is interrupted and goes on soon: {why}";
+            ledger.Repairing = $"rebuilding from {source.Name} is interrupted and resumes soon: {why}";
             throw new RpcException(new Status(StatusCode.Unavailable, why, e));
         }
         catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException or SocketException)
@@ -72,7 +72,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             // Also of a disk that is full: files that the source has merged away since would keep it so.
             StoreFolders.Remove(_folder);
             _shortage = e is IOException { HResult: NoSpace } or RocksDbException { IsNoSpace: true } ? new Shortage(ledger.Applied, free) : null;
-            string failure = $"rebuilding from {source.Name} failed and begins anew: {e.Message}";
+            string failure = $"rebuilding from {source.Name} failed and starts over: {e.Message}";
             ledger.Repairing = failure;
             throw new StoreCorruptException(failure);
         }
@@ -103,7 +103,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         while ((chunk = StoreStream.Receive(channel, StoreChunk.Parser)).File is not null)
         {
             cancellation.ThrowIfCancellationRequested();
-            var data = chunk.Length <= buffer.Length ? buffer.AsSpan(0, (int)chunk.Length) : throw new IOException($"a chunk of {chunk.Length} bytes is not legal");
+            var data = chunk.Length <= buffer.Length ? buffer.AsSpan(0, (int)chunk.Length) : throw new IOException($"a chunk of {chunk.Length} bytes is not valid");
             channel.ReceiveExactly(data);
             if (ledger.Applied == 0)
             {

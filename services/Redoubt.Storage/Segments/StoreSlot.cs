@@ -108,7 +108,7 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
                 // One database at a time has the folder.
                 if (!closing.Wait(ClosePatience))
                 {
-                    throw new SegmentNotReadyException(NotReadyReason.NotApplied, "the page store is opened again when its last reader has gone");
+                    throw new SegmentNotReadyException(NotReadyReason.NotApplied, "the page store is reopened when its last reader has finished");
                 }
 
                 _closing = null;

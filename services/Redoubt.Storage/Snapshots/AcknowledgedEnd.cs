@@ -59,7 +59,7 @@ internal sealed class AcknowledgedEnd(string volume, VolumeShape shape, IReadOnl
         {
             if (chunk.Epoch != epoch)
             {
-                throw new SegmentUnavailableException(peer.Name, $"it obeys epoch {chunk.Epoch} now");
+                throw new SegmentUnavailableException(peer.Name, $"it is at epoch {chunk.Epoch} now");
             }
 
             foreach (var position in LogPosition.Read(chunk.Frame.Span))

@@ -35,7 +35,7 @@ internal static class PinMessages
     {
         var (located, vote) = ledger.Voting(() => ledger.Locate(request.Epoch, request.Lsn));
         ulong end = located
-            ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(request.Lsn)} is not kept any more");
+            ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the WAL at {new Lsn(request.Lsn)} is not kept any more");
         return new LocateLsnReply
         {
             GroupEnd = end,

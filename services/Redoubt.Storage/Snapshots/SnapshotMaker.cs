@@ -43,7 +43,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     {
         if (!NamePattern().IsMatch(name))
         {
-            throw new SnapshotException(Refusal.Malformed, $"'{name}' is no name for a snapshot; use small letters, digits and '-', at most 63");
+            throw new SnapshotException(Refusal.Malformed, $"'{name}' is not a valid snapshot name; use lower-case letters, digits and '-', at most 63");
         }
 
         var begun = time.GetTimestamp();
@@ -53,7 +53,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             : await PinsOfNowAsync(begun, pin, cancellation).ConfigureAwait(false);
         if (time.GetElapsedTime(begun) > Deadline)
         {
-            throw new SnapshotException(Refusal.Unknown, $"the snapshot was not made within {Deadline.TotalSeconds:0} s; try again");
+            throw new SnapshotException(Refusal.Unknown, $"the snapshot was not taken within {Deadline.TotalSeconds:0} s; try again");
         }
 
         int taken = 0;
@@ -63,7 +63,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             await DeleteIdsAsync([pin], cancellation).ConfigureAwait(false);
             throw taken > 0
                 ? new SnapshotException(Refusal.Taken, $"there is a snapshot '{name}' already; choose another name, or delete that one")
-                : new SnapshotException(Refusal.Unknown, $"too few copies took the snapshot ({held.Problem}); see that {shape.WriteQuorum} of {shape.Copies} are complete, and try again");
+                : new SnapshotException(Refusal.Unknown, $"too few copies took the snapshot ({held.Problem}); check that {shape.WriteQuorum} of {shape.Copies} are complete, and try again");
         }
 
         var made = ToSnapshot(pins[0], held.Fewest);
@@ -147,7 +147,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             {
                 if (at < SegmentCore.FirstRecordLsn)
                 {
-                    throw new SnapshotException(Refusal.Unknown, "the volume is empty yet: there is nothing to make a snapshot of");
+                    throw new SnapshotException(Refusal.Unknown, "the volume is still empty: there is nothing to take a snapshot of");
                 }
 
                 if (await LocateAsync(look.Epoch, at, pin, cancellation).ConfigureAwait(false) is { } pins)
@@ -159,8 +159,8 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             if (waited > Deadline)
             {
                 throw new SnapshotException(Refusal.Unknown, look.IsQuorum
-                    ? $"where the log is at {new Lsn(at)} is known to too few copies; try again"
-                    : $"too few copies count ({look.Problem ?? answers.Problem}); see that a write quorum is complete, and try again");
+                    ? $"too few copies have the WAL at {new Lsn(at)}; try again"
+                    : $"too few copies count in quorums ({look.Problem ?? answers.Problem}); check that a write quorum is complete, and try again");
             }
 
             await Pause.ForAsync(LookAgain, time, cancellation).ConfigureAwait(false);

@@ -32,7 +32,7 @@ public static partial class RedoBench
             await using (primary.ConfigureAwait(false))
             await using (standby.ConfigureAwait(false))
             {
-                progress?.Invoke("making a log");
+                progress?.Invoke("generating WAL");
                 await primary.InitDbAsync(checksums: false, cancel).ConfigureAwait(false);
                 standby.CopyDataFrom(primary.DataFolder);
                 var start = File.ReadAllBytes(Path.Combine(primary.DataFolder, "global", "pg_control"));
@@ -43,7 +43,7 @@ public static partial class RedoBench
                 var end = VerifyRedo.ReadControl(primary);
                 var log = new BenchLog(version, start, primary.DataFolder, end.Lsn);
 
-                progress?.Invoke($"reading {log.Bytes >> 20:N0} MiB of log");
+                progress?.Invoke($"reading {log.Bytes >> 20:N0} MiB of WAL");
                 var result = new RedoBenchResult { Bytes = log.Bytes };
                 log.MeasureRead(result);
                 progress?.Invoke("splitting it");

@@ -25,7 +25,7 @@ internal static class UserWorkload
             var script = new PsqlScript(Path.GetFullPath(file)) { WorkingFolder = WorkingFolder(file), Environment = RegressEnvironment(server, file, build) };
             if (await RunFileAsync(server, script, cancel).ConfigureAwait(false) is not { } ended)
             {
-                progress($"{name}: ended, for no session did anything for a minute");
+                progress($"{name}: stopped, because all sessions were idle for a minute");
             }
             else if (ended.Status == ConnectionLost)
             {

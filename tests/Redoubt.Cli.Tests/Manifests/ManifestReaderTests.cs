@@ -30,7 +30,7 @@ public sealed class ManifestReaderTests : IDisposable
         Assert.Equal((17, 6, "orders"), (standard.Spec.Postgres.Version, standard.Spec.Storage.Copies, standard.Spec.Database.Owner));
         Assert.Equal("200", ParameterText.Of(standard.Spec.Postgres).Good["max_connections"]);
         Assert.Equal(
-            "Not applied, because only Kubernetes can: "
+            "Not applied, because only Kubernetes supports them: "
             + "spec.compute.resources, spec.storage.size, spec.storage.resources, spec.deletionPolicy.",
             KubernetesOnly.In(standard));
         Assert.EndsWith(
@@ -42,15 +42,15 @@ public sealed class ManifestReaderTests : IDisposable
     [InlineData("caSecretName: ca", "spec.objectStore.caSecretName (here: AWS_CA_BUNDLE)")]
     [InlineData("secretName: keys", null)]
     public void What_only_Kubernetes_does_with_an_object_store_is_named(string field, string? named) => Assert.Equal(
-        named is null ? null : $"Not applied, because only Kubernetes can: {named}.",
+        named is null ? null : $"Not applied, because only Kubernetes supports them: {named}.",
         KubernetesOnly.In(Read($"{{objectStore: {{url: 's3://backups/a', region: r, {field}}}}}")));
 
     [Theory]
     [InlineData("{storage: {copies: many}}", 4, "spec.storage.copies must be of type integer, not many")]
     [InlineData("{storage: {copies: \"1\"}}", 4, "remove the quotes")]
-    [InlineData("\n  storage: {copys: 3}", 5, "spec.storage.copys is no field; spec.storage takes copies, ")]
-    [InlineData("\n  Replicas: 2", 5, "spec.Replicas is no field; write replicas")]
-    [InlineData("\n  replicas: 0\nstorage: {copies: 1}", 6, "storage is no field; it belongs under spec")]
+    [InlineData("\n  storage: {copys: 3}", 5, "spec.storage.copys is not a known field; spec.storage takes copies, ")]
+    [InlineData("\n  Replicas: 2", 5, "spec.Replicas is not a known field; write replicas")]
+    [InlineData("\n  replicas: 0\nstorage: {copies: 1}", 6, "storage is not a known field; it belongs under spec")]
     [InlineData("\n  storage:\n    copies: 4", 6, "spec.storage.copies must be 6")]
     [InlineData("{replicas: 16}", 4, "a number from 0 to 15")]
     [InlineData("{replicas: 99999999999}", 4, "write a number from")]

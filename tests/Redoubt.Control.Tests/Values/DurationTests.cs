@@ -21,14 +21,14 @@ public sealed class DurationTests
     [InlineData("35", "has no unit")]
     [InlineData("1 month", "has no fixed length")]
     [InlineData("1y", "has no fixed length")]
-    [InlineData("1M", "is no duration")]
-    [InlineData("-1d", "is no duration")]
-    [InlineData("1h30", "is no duration")]
-    [InlineData("12:30", "is no duration")]
-    [InlineData("35dd", "is no duration")]
-    [InlineData("999999999999999w", "is no duration")]
-    [InlineData("P", "is no duration")]
-    [InlineData("", "is no duration")]
+    [InlineData("1M", "is not a duration")]
+    [InlineData("-1d", "is not a duration")]
+    [InlineData("1h30", "is not a duration")]
+    [InlineData("12:30", "is not a duration")]
+    [InlineData("35dd", "is not a duration")]
+    [InlineData("999999999999999w", "is not a duration")]
+    [InlineData("P", "is not a duration")]
+    [InlineData("", "is not a duration")]
     public void What_is_in_doubt_is_refused(string text, string says) =>
         Assert.Contains(says, Assert.Throws<FormatException>(() => Duration.Parse(text)).Message, StringComparison.Ordinal);
 

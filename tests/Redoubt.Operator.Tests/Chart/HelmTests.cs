@@ -82,7 +82,7 @@ public sealed class HelmTests
             await HelmAsync("rollback", "redoubt", "3", "--namespace", Namespace);
             await HelmAsync("upgrade", "redoubt", Repository.PathOf("charts", "redoubt"), "--namespace", Namespace, "--reuse-values", "--set", "force=true");
             await HelmAsync("uninstall", "redoubt", "--namespace", Namespace);
-            Assert.Contains("goes on without an operator", said, StringComparison.Ordinal);
+            Assert.Contains("keeps running without an operator", said, StringComparison.Ordinal);
             harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());
             Assert.Null(harness.Cluster());
             await stop.CancelAsync();

@@ -8,7 +8,7 @@ namespace Redoubt.Operator.Tests.Plans;
 public sealed class SnapshotPhaseTests
 {
     [Theory]
-    [InlineData("ready", true, "Ready", "keeps")]
+    [InlineData("ready", true, "Ready", "holds this snapshot")]
     [InlineData("ready", false, "Gone", "is gone")]
     [InlineData("delete-3-volumes", true, "Waiting", "is being deleted with its volumes")]
     [InlineData("delete-3-retain", true, "Waiting", "retained volumes")]

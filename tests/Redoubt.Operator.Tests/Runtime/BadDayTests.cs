@@ -73,7 +73,7 @@ public sealed class BadDayTests
         await harness.ReadyAsync();
         harness.StartOperator(OperatorHarness.Options with { Namespace = "team", WatchNamespace = "default" });
         await harness.UntilAsync(() => harness.Events("TwoOperators").Count > 0, () => "it is told");
-        Assert.Contains("redoubt-system/redoubt-operator looks after the cluster", harness.Events("TwoOperators").Single().Text("message"), StringComparison.Ordinal);
+        Assert.Contains("redoubt-system/redoubt-operator manages it", harness.Events("TwoOperators").Single().Text("message"), StringComparison.Ordinal);
         harness.Node.Kill("demo-compute-1", 1);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "the first goes on");
         await harness.ReadyAsync();

@@ -198,7 +198,7 @@ public sealed class DesiredStateTests
         await harness.UntilAsync(
             () => harness.Cluster()?.Status is { Phase: "Degraded: image", Primary: "demo-compute-3" } && OperatorHarness.Is(harness.Cluster(), ConditionTypes.Ready),
             () => $"PostgreSQL goes on: {harness.Cluster()?.Status?.Phase} {harness.Cluster()?.Status?.Primary}");
-        Assert.Contains("goes on with redoubt-compute:1-pg17", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
+        Assert.Contains("keeps running on redoubt-compute:1-pg17", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
         harness.Apply("{storage: {copies: 1}, images: {compute: 'redoubt-compute:2'}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.ComputeImage == "redoubt-compute:2", () => "another image is tried");
         await harness.ReadyAsync();
@@ -232,7 +232,7 @@ public sealed class DesiredStateTests
         harness.Registry.Update(BuiltInTypes.StorageClasses, "", "standard", storageClass, "", new WriteOptions("somebody"));
         harness.Apply("{storage: {copies: 1, size: 2Gi}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Degraded: size", () => $"the size shows: {harness.Cluster()?.Status?.Phase}");
-        Assert.Contains("write 1Gi into spec.storage.size", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
+        Assert.Contains("set spec.storage.size to 1Gi", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
         harness.Apply("{storage: {copies: 1, size: 1Gi}}");
         await harness.ReadyAsync();
         Assert.Contains("cannot shrink", Assert.Throws<ApiException>(() => harness.Apply("{storage: {copies: 1, size: 512Mi}}")).Message, StringComparison.Ordinal);

@@ -145,7 +145,7 @@ public sealed class ExtrasTests
         harness.StartOperator();
         harness.Apply("{storage: {copies: 3}}");
         await WhileTimePassesAsync(() => harness.Cluster()?.Status?.Phase == "Degraded: slow copy");
-        Assert.StartsWith("demo-storage-1 takes 200 ms to make log durable, and the others 2: ", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
+        Assert.StartsWith("demo-storage-1 takes 200 ms to make WAL durable, and the others 2: ", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
         harness.Node.AckMs.Clear();
         await WhileTimePassesAsync(() => harness.Cluster()?.Status?.Phase == "Ready");
 

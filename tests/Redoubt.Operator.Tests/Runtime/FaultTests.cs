@@ -95,7 +95,7 @@ public sealed class FaultTests
         var before = harness.Registry.Create(type, "default", theirs, new WriteOptions("somebody"));
         harness.Apply("{storage: {copies: 1}}");
         await harness.UntilAsync(
-            () => harness.Cluster()?.Status?.Conditions?.Any(c => c is { Type: "Degraded", Status: "True", Reason: "NameTaken" } && c.Message.Contains($"{theirs.Name()} exists and was not made for this cluster", StringComparison.Ordinal)) == true,
+            () => harness.Cluster()?.Status?.Conditions?.Any(c => c is { Type: "Degraded", Status: "True", Reason: "NameTaken" } && c.Message.Contains($"{theirs.Name()} exists and does not belong to this cluster", StringComparison.Ordinal)) == true,
             () => "it is told");
         await harness.UntilAsync(
             () => harness.Registry.List(BuiltInTypes.Events, "default").Any(e => e.Text("reason") == "NameTaken" && e.Text("type") == "Warning" && e.Text("message")!.Contains("choose another name", StringComparison.Ordinal)),

@@ -35,7 +35,7 @@ public sealed class KubectlTests
             () => harness.Registry.List(BuiltInTypes.Events, "default").Any(e => e.ToJsonString().Contains("StorageHealed", StringComparison.Ordinal)), () => "the last event");
 
         var story = await kubectl.RunAsync("describe", "dbc", "demo");
-        foreach (var word in (string[])["ComputeStarted", "ComputeEnded", "NotReady", "StorageDegraded", "StorageHealed", "ended by signal 9 (exit status 137)", "Accepts", "Volume Id"])
+        foreach (var word in (string[])["ComputeStarted", "ComputeEnded", "NotReady", "StorageDegraded", "StorageHealed", "killed by signal 9 (exit status 137)", "Accepts", "Volume Id"])
         {
             Assert.Contains(word, story, StringComparison.OrdinalIgnoreCase);
         }

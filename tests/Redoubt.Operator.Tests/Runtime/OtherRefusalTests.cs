@@ -151,15 +151,15 @@ public sealed class OtherRefusalTests
     }
 
     [Theory]
-    [InlineData("scheduling: {nodeSelector: {disk: nvme-typo}}", "no node has the labels of spec.scheduling.nodeSelector")]
-    [InlineData("scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: In, values: [ssd]}]}]}}}", "spec.scheduling.nodeAffinity demands")]
+    [InlineData("scheduling: {nodeSelector: {disk: nvme-typo}}", "no node matches spec.scheduling.nodeSelector")]
+    [InlineData("scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: In, values: [ssd]}]}]}}}", "no node matches spec.scheduling.nodeAffinity")]
     [InlineData("scheduling: {priorityClassName: typo}", "no PriorityClass with name typo was found")]
-    [InlineData("compute: {resources: {requests: {cpu: 1000}}}", "no node has 1k of cpu to give")]
-    [InlineData("compute: {resources: {limits: {memory: 512}}}", "write at least 128Mi")]
-    [InlineData("compute: {resources: {limits: {cpu: 1m}}}", "write at least 20m")]
-    [InlineData("compute: {cacheSize: 1Mi}", "write at least 256Mi")]
-    [InlineData("storage: {copies: 3, resources: {limits: {memory: 1}}}", "write at least 64Mi")]
-    [InlineData("storage: {copies: 3, resources: {requests: {memory: 10Ti}}}", "no node has 10Ti of memory to give")]
+    [InlineData("compute: {resources: {requests: {cpu: 1000}}}", "no node has 1k of allocatable cpu")]
+    [InlineData("compute: {resources: {limits: {memory: 512}}}", "set at least 128Mi")]
+    [InlineData("compute: {resources: {limits: {cpu: 1m}}}", "set at least 20m")]
+    [InlineData("compute: {cacheSize: 1Mi}", "set at least 256Mi")]
+    [InlineData("storage: {copies: 3, resources: {limits: {memory: 1}}}", "set at least 64Mi")]
+    [InlineData("storage: {copies: 3, resources: {requests: {memory: 10Ti}}}", "no node has 10Ti of allocatable memory")]
     [InlineData("storage: {copies: 3, antiAffinity: Required}", "3 copies cannot be on 2 nodes")]
     public async Task Nothing_that_is_mistyped_about_where_pods_run_takes_a_living_database_down(string change, string words)
     {

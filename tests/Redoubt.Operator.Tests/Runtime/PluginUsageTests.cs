@@ -26,7 +26,7 @@ public sealed class PluginUsageTests
     [InlineData("promote demo --as other", 2, "There is no option --as for promote")]
     [InlineData("promote demo --force=false", 2, "--force takes no value")]
     [InlineData("status -n", 2, "-n")]
-    [InlineData("status a b c", 2, "Too many words")]
+    [InlineData("status a b c", 2, "Too many arguments")]
     [InlineData("status --timeout 0", 2, "more than zero")]
     [InlineData("status --timeout soon", 2, "--timeout: ")]
     [InlineData("snapshot demo a\",\"namespace\":\"other", 2, "is not a valid name")]

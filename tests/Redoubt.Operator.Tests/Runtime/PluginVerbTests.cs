@@ -66,7 +66,7 @@ public sealed class PluginVerbTests
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         string volume = harness.Cluster()!.Status!.VolumeId!;
-        Assert.EndsWith("good is kept at 0/2000000\n", await plugin.RunAsync(0, "snapshot", "demo", "good"));
+        Assert.EndsWith("good is ready at 0/2000000\n", await plugin.RunAsync(0, "snapshot", "demo", "good"));
         Assert.Contains("There is no DatabaseSnapshot bad", await plugin.ErrorAsync(1, "restore", "--snapshot", "bad"));
         Assert.Contains("has no archive", await plugin.ErrorAsync(1, "restore", "--to-time", "10 minutes ago"));
 
@@ -82,7 +82,7 @@ public sealed class PluginVerbTests
 
         string said = await plugin.RunAsync(0, "restore", "demo", "--snapshot", "good");
         Assert.StartsWith("Restoring demo in place to snapshot good", said);
-        Assert.Contains("The way back: kubectl redoubt restore demo --snapshot demo-until-", said);
+        Assert.Contains("To undo: kubectl redoubt restore demo --snapshot demo-until-", said);
         Assert.Equal(2, harness.Cluster()!.Status!.StorageGeneration);
         Assert.Null(harness.Cluster()!.Status!.CopyId);
         await stop.CancelAsync();

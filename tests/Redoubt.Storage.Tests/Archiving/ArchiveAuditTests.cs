@@ -11,7 +11,7 @@ public sealed class ArchiveAuditTests
     [Theory]
     [InlineData("", 1000, 4000, null)]
     [InlineData("log 1 1500", 2000, 4000, null)]
-    [InlineData("log 1 3000", 1000, 3000, "lacks the log of group 1")]
+    [InlineData("log 1 3000", 1000, 3000, "lacks the WAL of group 1")]
     [InlineData("pages 0 1000,pages 1 2000", 3000, 4000, null)]
     [InlineData("pages 1 2000", 1000, 4000, null)]
     [InlineData("pages 1 3000", 1000, 4000, "1 object(s) of group 1")]

@@ -24,7 +24,7 @@ internal static class BulkLoadBench
                 point = await new RestorePlanner(archive).EndAsync(cancellation);
             }
 
-            options.Say("making a cluster of the archive as it was then");
+            options.Say("restoring a cluster from the archive as it was then");
             var clock = Stopwatch.StartNew();
             await using var restored = await BenchCluster.RestoreAsync(options, url, cancellation, point);
             await BenchSql.ExecuteAsync(restored.ConnectionString, "SELECT * FROM load LIMIT 1", cancellation);

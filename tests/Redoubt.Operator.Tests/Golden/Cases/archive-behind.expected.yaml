@@ -17,10 +17,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ArchiveBehind: The archive in s3://backups/demo does not get on (s3://backups/demo: 503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+  - 'Warning ArchiveBehind: WAL archiving to s3://backups/demo is stalled (s3://backups/demo: 503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
 status:
   phase: 'Degraded: archive'
-  message: 'The archive in s3://backups/demo does not get on (s3://backups/demo: 503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+  message: 'WAL archiving to s3://backups/demo is stalled (s3://backups/demo: 503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -48,19 +48,19 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive in s3://backups/demo does not get on (s3://backups/demo: 503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+      message: 'WAL archiving to s3://backups/demo is stalled (s3://backups/demo: 503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
       observedGeneration: 1
       reason: ArchiveBehind
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive in s3://backups/demo does not get on (s3://backups/demo: 503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+      message: 'WAL archiving to s3://backups/demo is stalled (s3://backups/demo: 503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
       observedGeneration: 1
       reason: ArchiveBehind
       status: "False"

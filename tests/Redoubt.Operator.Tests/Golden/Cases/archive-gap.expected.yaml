@@ -17,10 +17,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ArchiveNotRestorable: The archive in s3://backups/demo cannot be relied on: the archive lacks the log of group 0 from 0/1800000 to 0/1900000'
+  - 'Warning ArchiveNotRestorable: The archive in s3://backups/demo is not fully restorable: the archive lacks the WAL of group 0 from 0/1800000 to 0/1900000'
 status:
-  phase: 'Degraded: see describe'
-  message: 'The archive in s3://backups/demo cannot be relied on: the archive lacks the log of group 0 from 0/1800000 to 0/1900000'
+  phase: 'Degraded: archive'
+  message: 'The archive in s3://backups/demo is not fully restorable: the archive lacks the WAL of group 0 from 0/1800000 to 0/1900000'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -48,19 +48,19 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive in s3://backups/demo cannot be relied on: the archive lacks the log of group 0 from 0/1800000 to 0/1900000'
+      message: 'The archive in s3://backups/demo is not fully restorable: the archive lacks the WAL of group 0 from 0/1800000 to 0/1900000'
       observedGeneration: 1
       reason: ArchiveNotRestorable
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive in s3://backups/demo cannot be relied on: the archive lacks the log of group 0 from 0/1800000 to 0/1900000'
+      message: 'The archive in s3://backups/demo is not fully restorable: the archive lacks the WAL of group 0 from 0/1800000 to 0/1900000'
       observedGeneration: 1
       reason: ArchiveNotRestorable
       status: "False"

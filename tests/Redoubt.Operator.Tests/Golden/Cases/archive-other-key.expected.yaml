@@ -17,10 +17,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ArchiveMismatch: Nothing is archived to s3://backups/demo: the archive does not open (volume is encrypted with another key)'
+  - 'Warning ArchiveMismatch: Nothing is archived to s3://backups/demo: the archive cannot be opened (volume is encrypted with another key)'
 status:
-  phase: 'Degraded: see describe'
-  message: 'Nothing is archived to s3://backups/demo: the archive does not open (volume is encrypted with another key)'
+  phase: 'Degraded: archive'
+  message: 'Nothing is archived to s3://backups/demo: the archive cannot be opened (volume is encrypted with another key)'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -48,19 +48,19 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Nothing is archived to s3://backups/demo: the archive does not open (volume is encrypted with another key)'
+      message: 'Nothing is archived to s3://backups/demo: the archive cannot be opened (volume is encrypted with another key)'
       observedGeneration: 1
       reason: ArchiveMismatch
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Nothing is archived to s3://backups/demo: the archive does not open (volume is encrypted with another key)'
+      message: 'Nothing is archived to s3://backups/demo: the archive cannot be opened (volume is encrypted with another key)'
       observedGeneration: 1
       reason: ArchiveMismatch
       status: "False"

@@ -20,21 +20,21 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ComputeFails: PostgreSQL ends soon after each start: the compute pod ended with exit status 1; the next start comes after a pause: see kubectl logs demo-compute-4'
+  - 'Warning ComputeFails: PostgreSQL exits soon after each start: the compute pod exited with status 1; backing off before the next start: see kubectl logs demo-compute-4'
 checkAgainAfterMs: 3000
 status:
   phase: 'Unavailable: PostgreSQL'
-  message: 'PostgreSQL ends soon after each start: the compute pod ended with exit status 1; the next start comes after a pause: see kubectl logs demo-compute-4'
+  message: 'PostgreSQL exits soon after each start: the compute pod exited with status 1; backing off before the next start: see kubectl logs demo-compute-4'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL ends soon after each start: the compute pod ended with exit status 1; the next start comes after a pause: see kubectl logs demo-compute-4'
+      message: 'PostgreSQL exits soon after each start: the compute pod exited with status 1; backing off before the next start: see kubectl logs demo-compute-4'
       observedGeneration: 1
       reason: ComputeFails
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -52,13 +52,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL ends soon after each start: the compute pod ended with exit status 1; the next start comes after a pause: see kubectl logs demo-compute-4'
+      message: 'PostgreSQL exits soon after each start: the compute pod exited with status 1; backing off before the next start: see kubectl logs demo-compute-4'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL ends soon after each start: the compute pod ended with exit status 1; the next start comes after a pause: see kubectl logs demo-compute-4'
+      message: 'PostgreSQL exits soon after each start: the compute pod exited with status 1; backing off before the next start: see kubectl logs demo-compute-4'
       observedGeneration: 1
       reason: ComputeFails
       status: "True"

@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod demo-compute-2: the compute pod ended with exit status 1; it said: postgres ended with status 1: FATAL:  could not create shared memory segment'
+  - 'create Pod demo-compute-2: the compute pod exited with status 1; termination message: postgres exited with status 1: FATAL:  could not create shared memory segment'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -33,7 +33,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown

@@ -4,4 +4,4 @@ cluster:
   spec: {storage: {copies: 6}}
   status: {observedGeneration: 1, epoch: 1, vdl: 0/1F00000, primary: demo-compute-1, computeGeneration: 1, computeImage: "redoubt-compute:1-pg17", volumeId: 11111111-2222-3333-4444-555555555555}
 storage: [{index: 0, to: 5, state: complete}]
-compute: [{pod: failed, exitCode: 1, endMessage: "og line that is cut\"}\n{\"Timestamp\":\"x\",\"LogLevel\":\"Error\",\"Category\":\"Redoubt.Compute\",\"Message\":\"postgres ended with status 1: FATAL:  could not create shared memory segment\"}\n{\"LogLevel\":\"Error\",\"Category\":\"PostgreSQL\",\"Message\":\"division by zero\"}\n{\"LogLevel\":\"Information\",\"Message\":\"Stopped\"}"}]
+compute: [{pod: failed, exitCode: 1, endMessage: "og line that is cut\"}\n{\"Timestamp\":\"x\",\"LogLevel\":\"Error\",\"Category\":\"Redoubt.Compute\",\"Message\":\"postgres exited with status 1: FATAL:  could not create shared memory segment\"}\n{\"LogLevel\":\"Error\",\"Category\":\"PostgreSQL\",\"Message\":\"division by zero\"}\n{\"LogLevel\":\"Information\",\"Message\":\"Stopped\"}"}]

@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-compute-1: it has ended and a newer one is there'
+  - 'delete Pod demo-compute-1: it has terminated and a newer one exists'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -51,7 +51,7 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"

@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod demo-compute-2: the compute pod was ended by signal 9 (exit status 137)'
+  - 'create Pod demo-compute-2: the compute pod was killed by signal 9 (exit status 137)'
 objects:
   - apiVersion: v1
     automountServiceAccountToken: false
@@ -831,7 +831,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown

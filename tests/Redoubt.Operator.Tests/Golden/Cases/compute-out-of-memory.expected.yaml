@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod demo-compute-2: the compute pod was killed for its memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections'
+  - 'create Pod demo-compute-2: the compute pod ran out of memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -33,7 +33,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown

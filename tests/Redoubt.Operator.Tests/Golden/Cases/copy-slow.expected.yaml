@@ -20,10 +20,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning CopySlow: demo-storage-5 takes 200 ms to make log durable, and the others 3: commits do not wait for it as long as those are there. See what its disk or node is busy with; kubectl delete pvc demo-storage-5 --wait=false gives it another volume'
+  - 'Warning CopySlow: demo-storage-5 takes 200 ms to make WAL durable, and the others 3: commits do not wait for it while those are available. Check the load on its disk and node; kubectl delete pvc demo-storage-5 --wait=false gives it another volume'
 status:
   phase: 'Degraded: slow copy'
-  message: 'demo-storage-5 takes 200 ms to make log durable, and the others 3: commits do not wait for it as long as those are there. See what its disk or node is busy with; kubectl delete pvc demo-storage-5 --wait=false gives it another volume'
+  message: 'demo-storage-5 takes 200 ms to make WAL durable, and the others 3: commits do not wait for it while those are available. Check the load on its disk and node; kubectl delete pvc demo-storage-5 --wait=false gives it another volume'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -51,13 +51,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'demo-storage-5 takes 200 ms to make log durable, and the others 3: commits do not wait for it as long as those are there. See what its disk or node is busy with; kubectl delete pvc demo-storage-5 --wait=false gives it another volume'
+      message: 'demo-storage-5 takes 200 ms to make WAL durable, and the others 3: commits do not wait for it while those are available. Check the load on its disk and node; kubectl delete pvc demo-storage-5 --wait=false gives it another volume'
       observedGeneration: 1
       reason: CopySlow
       status: "True"

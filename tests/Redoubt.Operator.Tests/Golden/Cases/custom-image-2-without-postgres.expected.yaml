@@ -1,5 +1,5 @@
 steps:
-  - "create Pod demo-compute-3: the compute pod ended with exit status 4; it said: spec.postgres.image: this image has no glibc; write one that is built on Debian, Ubuntu or Red Hat's, not on Alpine"
+  - "create Pod demo-compute-3: the compute pod exited with status 4; termination message: spec.postgres.image: this image has no glibc; write one that is built on Debian, Ubuntu or Red Hat's, not on Alpine"
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -16,7 +16,7 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ImagePullFailed: The compute image postgres:17-alpine could not be had or used, so PostgreSQL goes on with postgres:17: write an image that the nodes can pull and that has PostgreSQL 17, or the old one, into spec.postgres.image'
+  - 'Warning ImagePullFailed: The compute image postgres:17-alpine could not be pulled or started, so PostgreSQL keeps running on postgres:17: set spec.postgres.image to the old image, or to one that the nodes can pull and that has PostgreSQL 17'
 status:
   phase: Recovering
   message: Starting PostgreSQL in demo-compute-3
@@ -29,7 +29,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 2
       reason: NotJudged
       status: Unknown
@@ -53,7 +53,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The compute image postgres:17-alpine could not be had or used, so PostgreSQL goes on with postgres:17: write an image that the nodes can pull and that has PostgreSQL 17, or the old one, into spec.postgres.image'
+      message: 'The compute image postgres:17-alpine could not be pulled or started, so PostgreSQL keeps running on postgres:17: set spec.postgres.image to the old image, or to one that the nodes can pull and that has PostgreSQL 17'
       observedGeneration: 2
       reason: ImagePullFailed
       status: "True"

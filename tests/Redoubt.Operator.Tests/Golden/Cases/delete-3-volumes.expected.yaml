@@ -14,13 +14,13 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"

@@ -5,17 +5,17 @@ steps:
 events: []
 status:
   phase: Recovering
-  message: 'Replacing the compute pod: neither storage nor the operator hears it'
+  message: 'Replacing the compute pod: storage and the operator cannot reach it'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: neither storage nor the operator hears it'
+      message: 'Replacing the compute pod: storage and the operator cannot reach it'
       observedGeneration: 1
       reason: Recovering
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -33,7 +33,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: neither storage nor the operator hears it; The replica demo-compute-2 becomes the primary'
+      message: 'Replacing the compute pod: storage and the operator cannot reach it; The replica demo-compute-2 becomes the primary'
       observedGeneration: 1
       reason: Reconciling
       status: "True"

@@ -1,22 +1,22 @@
 steps:
-  - 'delete Pod demo-compute-1: neither storage nor the operator hears it'
+  - 'delete Pod demo-compute-1: storage and the operator cannot reach it'
   - 'create Pod demo-compute-3 away from w1: it replaces demo-compute-1'
   - lead writers to demo-compute-3
   - 'mark Pod demo-compute-2 with redoubt.dev/fresh=no, redoubt.dev/config-hash=b5e148f5950347d2: it does not answer'
 events: []
 status:
   phase: Recovering
-  message: 'Replacing the compute pod: neither storage nor the operator hears it'
+  message: 'Replacing the compute pod: storage and the operator cannot reach it'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: neither storage nor the operator hears it'
+      message: 'Replacing the compute pod: storage and the operator cannot reach it'
       observedGeneration: 1
       reason: Recovering
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -34,7 +34,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: neither storage nor the operator hears it; Starting PostgreSQL in demo-compute-3'
+      message: 'Replacing the compute pod: storage and the operator cannot reach it; Starting PostgreSQL in demo-compute-3'
       observedGeneration: 1
       reason: Reconciling
       status: "True"

@@ -19,7 +19,7 @@ events: []
 checkAgainAfterMs: 500
 status:
   phase: Following
-  message: Follows s3://backups/old, and is read-only until it is promoted
+  message: Standby cluster of s3://backups/old; read-only until it is promoted
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -29,7 +29,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -47,7 +47,7 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Waiting for the log up to 0/3000000 before the cluster is promoted; 0/2000000 is here. spec.promote: Now does without'
+      message: 'Waiting for WAL up to 0/3000000 before the cluster is promoted; current LSN: 0/2000000. spec.promote: Now skips the wait'
       observedGeneration: 1
       reason: Reconciling
       status: "True"

@@ -16,10 +16,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning FollowSuperseded: The archive that is followed has ended: old was restored in place. Make the cluster anew to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
+  - 'Warning FollowSuperseded: The source archive has ended: old was restored in place. Recreate the standby cluster to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
 status:
   phase: 'Degraded: archive'
-  message: 'The archive that is followed has ended: old was restored in place. Make the cluster anew to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
+  message: 'The source archive has ended: old was restored in place. Recreate the standby cluster to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -29,7 +29,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -47,13 +47,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive that is followed has ended: old was restored in place. Make the cluster anew to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
+      message: 'The source archive has ended: old was restored in place. Recreate the standby cluster to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
       observedGeneration: 1
       reason: FollowSuperseded
       status: "True"

@@ -16,11 +16,11 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Normal Promoted: The cluster follows s3://backups/old no more and becomes one of its own, with all up to 0/2000000'
+  - 'Normal Promoted: The standby cluster stops following s3://backups/old and is promoted, with WAL up to 0/2000000'
 checkAgainAfterMs: 50
 status:
   phase: Following
-  message: Follows s3://backups/old, and is read-only until it is promoted
+  message: Standby cluster of s3://backups/old; read-only until it is promoted
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -48,7 +48,7 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"

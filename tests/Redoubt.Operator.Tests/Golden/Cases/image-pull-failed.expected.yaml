@@ -20,10 +20,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ImagePullFailed: Pod demo-storage-0 cannot get its image redoubt:wrong: redoubt:wrong: not found'
+  - 'Warning ImagePullFailed: Pod demo-storage-0 cannot pull its image redoubt:wrong: redoubt:wrong: not found'
 status:
   phase: 'Degraded: image'
-  message: 'Pod demo-storage-0 cannot get its image redoubt:wrong: redoubt:wrong: not found'
+  message: 'Pod demo-storage-0 cannot pull its image redoubt:wrong: redoubt:wrong: not found'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -57,7 +57,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Pod demo-storage-0 cannot get its image redoubt:wrong: redoubt:wrong: not found'
+      message: 'Pod demo-storage-0 cannot pull its image redoubt:wrong: redoubt:wrong: not found'
       observedGeneration: 1
       reason: ImagePullFailed
       status: "True"

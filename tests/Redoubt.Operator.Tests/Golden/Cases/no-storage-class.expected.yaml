@@ -17,20 +17,20 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning StorageClassMissing: StorageClass fast does not exist, so 3 of 3 volumes wait: make it, or make the cluster with one of standard'
+  - 'Warning StorageClassMissing: StorageClass fast does not exist, so 3 of 3 volumes wait: create it, or create the cluster with one of standard'
 status:
   phase: 'Waiting: storage class'
-  message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: make it, or make the cluster with one of standard'
+  message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: create it, or create the cluster with one of standard'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: make it, or make the cluster with one of standard'
+      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: create it, or create the cluster with one of standard'
       observedGeneration: 1
       reason: StorageClassMissing
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -48,13 +48,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: make it, or make the cluster with one of standard'
+      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: create it, or create the cluster with one of standard'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: make it, or make the cluster with one of standard; Pod demo-storage-0 finds no node: pod has unbound immediate PersistentVolumeClaims; Pod demo-storage-1 finds no node: pod has unbound immediate PersistentVolumeClaims; Pod demo-storage-2 finds no node: pod has unbound immediate PersistentVolumeClaims'
+      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: create it, or create the cluster with one of standard; Pod demo-storage-0 cannot be scheduled: pod has unbound immediate PersistentVolumeClaims; Pod demo-storage-1 cannot be scheduled: pod has unbound immediate PersistentVolumeClaims; Pod demo-storage-2 cannot be scheduled: pod has unbound immediate PersistentVolumeClaims'
       observedGeneration: 1
       reason: StorageClassMissing
       status: "True"

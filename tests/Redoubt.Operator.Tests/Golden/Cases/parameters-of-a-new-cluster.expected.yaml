@@ -15,20 +15,20 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ParametersInvalid: PostgreSQL does not take shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". What was in force stays so: put spec.postgres.parameters right'
+  - 'Warning ParametersInvalid: PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
 status:
   phase: 'Waiting: parameters'
-  message: 'PostgreSQL does not take shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". What was in force stays so: put spec.postgres.parameters right'
+  message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL does not take shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". What was in force stays so: put spec.postgres.parameters right'
+      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: ParametersInvalid
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL does not take shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". What was in force stays so: put spec.postgres.parameters right'
+      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: Rejected
       status: "False"
@@ -46,13 +46,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL does not take shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". What was in force stays so: put spec.postgres.parameters right'
+      message: 'PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: failed: see kubectl logs demo-compute-1; PostgreSQL does not take shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". What was in force stays so: put spec.postgres.parameters right'
+      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: failed: see kubectl logs demo-compute-1; PostgreSQL rejects shared_buffers = x: invalid value for parameter "shared_buffers": "64TB". The previous settings stay in effect: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: ParametersInvalid
       status: "True"

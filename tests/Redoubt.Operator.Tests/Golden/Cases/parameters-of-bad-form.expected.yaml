@@ -20,10 +20,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ParametersInvalid: PostgreSQL does not take FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. What was in force stays so: put spec.postgres.parameters right'
+  - 'Warning ParametersInvalid: PostgreSQL rejects FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. The previous settings stay in effect: fix spec.postgres.parameters'
 status:
   phase: 'Degraded: parameters'
-  message: 'PostgreSQL does not take FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. What was in force stays so: put spec.postgres.parameters right'
+  message: 'PostgreSQL rejects FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. The previous settings stay in effect: fix spec.postgres.parameters'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL does not take FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. What was in force stays so: put spec.postgres.parameters right'
+      message: 'PostgreSQL rejects FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. The previous settings stay in effect: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: Rejected
       status: "False"
@@ -51,13 +51,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL does not take FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. What was in force stays so: put spec.postgres.parameters right'
+      message: 'PostgreSQL rejects FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. The previous settings stay in effect: fix spec.postgres.parameters'
       observedGeneration: 1
       reason: ParametersInvalid
       status: "True"

@@ -20,7 +20,7 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ParameterWarning: PostgreSQL takes all parameters. Warning: archive_timeout = 60: it has no effect on the WAL archive'
+  - 'Warning ParameterWarning: PostgreSQL accepts all parameters. Warning: archive_timeout = 60: it has no effect on the WAL archive'
 status:
   phase: Ready
   message: Ready
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'PostgreSQL takes all parameters. Warning: archive_timeout = 60: it has no effect on the WAL archive'
+      message: 'PostgreSQL accepts all parameters. Warning: archive_timeout = 60: it has no effect on the WAL archive'
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -51,7 +51,7 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"

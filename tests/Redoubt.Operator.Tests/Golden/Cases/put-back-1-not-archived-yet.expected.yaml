@@ -15,11 +15,11 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: The cluster is not put back yet, and goes on: its archive does not reach 2026-01-02T03:03:05Z'
+  - 'Warning RestoreFailed: The in-place restore is waiting, and the cluster keeps running: its archive does not reach 2026-01-02T03:03:05Z'
 checkAgainAfterMs: 1000
 status:
   phase: 'Degraded: restore'
-  message: 'The cluster is not put back yet, and goes on: its archive does not reach 2026-01-02T03:03:05Z; The archive in s3://backups/demo does not get on (503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+  message: 'The in-place restore is waiting, and the cluster keeps running: its archive does not reach 2026-01-02T03:03:05Z; WAL archiving to s3://backups/demo is stalled (503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -29,7 +29,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -47,19 +47,19 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The cluster is not put back yet, and goes on: its archive does not reach 2026-01-02T03:03:05Z; The archive in s3://backups/demo does not get on (503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+      message: 'The in-place restore is waiting, and the cluster keeps running: its archive does not reach 2026-01-02T03:03:05Z; WAL archiving to s3://backups/demo is stalled (503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive in s3://backups/demo does not get on (503 Slow Down). Commits go on, and storage keeps their log until it does: put the store or spec.objectStore right'
+      message: 'WAL archiving to s3://backups/demo is stalled (503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
       observedGeneration: 1
       reason: ArchiveBehind
       status: "False"

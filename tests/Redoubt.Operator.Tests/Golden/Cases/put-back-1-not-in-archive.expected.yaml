@@ -15,11 +15,11 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: The moment is not found yet: the archive begins at 0/1000000; 0/1 is not in it. It is tried again all the time; put the store or spec.restoreTo right'
+  - 'Warning RestoreFailed: The recovery target has not been found yet: the archive begins at 0/1000000; 0/1 is not in it. The operator keeps retrying; fix the object store or spec.restoreTo'
 checkAgainAfterMs: 6000
 status:
   phase: 'Degraded: restore'
-  message: 'The moment is not found yet: the archive begins at 0/1000000; 0/1 is not in it. It is tried again all the time; put the store or spec.restoreTo right'
+  message: 'The recovery target has not been found yet: the archive begins at 0/1000000; 0/1 is not in it. The operator keeps retrying; fix the object store or spec.restoreTo'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -29,7 +29,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -47,19 +47,19 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Looking for the moment in the archive
+      message: Looking for the recovery target in the archive
       observedGeneration: 1
       reason: Reconciling
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The moment is not found yet: the archive begins at 0/1000000; 0/1 is not in it. It is tried again all the time; put the store or spec.restoreTo right'
+      message: 'The recovery target has not been found yet: the archive begins at 0/1000000; 0/1 is not in it. The operator keeps retrying; fix the object store or spec.restoreTo'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The archive begins
+      message: WAL archiving is starting
       observedGeneration: 1
       reason: Beginning
       status: "False"

@@ -15,10 +15,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: The cluster is not put back yet, and goes on: then its pages were in 3 protection groups, and the archive has them so: write 3 into spec.storage.groups'
+  - 'Warning RestoreFailed: The in-place restore is waiting, and the cluster keeps running: at the recovery target it had 3 protection groups: set spec.storage.groups to 3'
 status:
   phase: 'Degraded: restore'
-  message: 'The cluster is not put back yet, and goes on: then its pages were in 3 protection groups, and the archive has them so: write 3 into spec.storage.groups'
+  message: 'The in-place restore is waiting, and the cluster keeps running: at the recovery target it had 3 protection groups: set spec.storage.groups to 3'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -28,7 +28,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -46,19 +46,19 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Looking for the moment in the archive
+      message: Looking for the recovery target in the archive
       observedGeneration: 1
       reason: Reconciling
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The cluster is not put back yet, and goes on: then its pages were in 3 protection groups, and the archive has them so: write 3 into spec.storage.groups'
+      message: 'The in-place restore is waiting, and the cluster keeps running: at the recovery target it had 3 protection groups: set spec.storage.groups to 3'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"
       type: Degraded
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The archive begins
+      message: WAL archiving is starting
       observedGeneration: 1
       reason: Beginning
       status: "False"

@@ -16,26 +16,26 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - "Warning LimitRange: Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); write a limit of at least the request into spec.compute.resources and spec.storage.resources"
+  - "Warning LimitRange: Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
 status:
   phase: 'Waiting: limits'
-  message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); write a limit of at least the request into spec.compute.resources and spec.storage.resources"
+  message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); write a limit of at least the request into spec.compute.resources and spec.storage.resources"
+      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
       observedGeneration: 1
       reason: LimitRange
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -47,13 +47,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); write a limit of at least the request into spec.compute.resources and spec.storage.resources"
+      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); write a limit of at least the request into spec.compute.resources and spec.storage.resources"
+      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
       observedGeneration: 1
       reason: LimitRange
       status: "True"

@@ -16,26 +16,26 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning QuotaExceeded: pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources'
+  - 'Warning QuotaExceeded: pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources'
 status:
   phase: 'Waiting: quota'
-  message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources'
+  message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources'
+      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources'
       observedGeneration: 1
       reason: QuotaExceeded
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -47,13 +47,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources'
+      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or write requests and limits that fit it into spec.compute.resources and spec.storage.resources'
+      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources'
       observedGeneration: 1
       reason: QuotaExceeded
       status: "True"

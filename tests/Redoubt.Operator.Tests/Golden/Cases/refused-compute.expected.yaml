@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod demo-compute-2: the compute pod ended with exit status 1'
+  - 'create Pod demo-compute-2: the compute pod exited with status 1'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -21,20 +21,20 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning PodSecurity: pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: let the namespace take pods of the restricted level'
+  - 'Warning PodSecurity: pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: allow pods of the restricted Pod Security level in the namespace'
 status:
   phase: 'Unavailable: pod security'
-  message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: let the namespace take pods of the restricted level'
+  message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: allow pods of the restricted Pod Security level in the namespace'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: let the namespace take pods of the restricted level'
+      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: allow pods of the restricted Pod Security level in the namespace'
       observedGeneration: 1
       reason: PodSecurity
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -52,13 +52,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: let the namespace take pods of the restricted level'
+      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: allow pods of the restricted Pod Security level in the namespace'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: let the namespace take pods of the restricted level'
+      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: allow pods of the restricted Pod Security level in the namespace'
       observedGeneration: 1
       reason: PodSecurity
       status: "True"

@@ -1,6 +1,6 @@
 steps:
-  - 'delete PersistentVolumeClaim demo-storage-2: the disk of demo-storage-2 gives back other bytes than were written'
-  - 'delete Pod demo-storage-2: the volume of demo-storage-2 is going; the copy is rebuilt on a new one'
+  - 'delete PersistentVolumeClaim demo-storage-2: the disk of demo-storage-2 repeatedly returns corrupt data'
+  - 'delete Pod demo-storage-2: the volume of demo-storage-2 is being deleted; the copy is rebuilt on a new one'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"

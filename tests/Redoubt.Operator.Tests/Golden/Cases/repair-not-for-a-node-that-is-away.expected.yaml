@@ -17,10 +17,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - "Warning Unschedulable: Pod demo-storage-2 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector."
+  - "Warning Unschedulable: Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector."
 status:
   phase: 'Degraded: scheduling'
-  message: "Pod demo-storage-2 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector."
+  message: "Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector."
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -54,7 +54,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod demo-storage-2 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector."
+      message: "Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector."
       observedGeneration: 1
       reason: Unschedulable
       status: "True"

@@ -1,6 +1,6 @@
 steps:
   - lead writers to demo-compute-1
-  - 'delete Pod demo-compute-2: the spec asks for another pod, or for parameters that need a restart'
+  - 'delete Pod demo-compute-2: the pod spec has changed, or parameters need a restart'
 events:
   - "Warning WebhookRefused: pods \"demo-compute-2\" is forbidden: ValidatingAdmissionPolicy 'team' with binding 'team' denied request: no label team"
 status:
@@ -15,7 +15,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"

@@ -21,17 +21,17 @@ upkeep:
 events: []
 status:
   phase: Recovering
-  message: 'Replacing the compute pod: max_connections take effect only with a new start'
+  message: 'Replacing the compute pod: a restart is required to change max_connections'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: max_connections take effect only with a new start'
+      message: 'Replacing the compute pod: a restart is required to change max_connections'
       observedGeneration: 1
       reason: Recovering
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -49,13 +49,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: max_connections take effect only with a new start; The replica demo-compute-3 becomes the primary'
+      message: 'Replacing the compute pod: a restart is required to change max_connections; The replica demo-compute-3 becomes the primary'
       observedGeneration: 1
       reason: Reconciling
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: max_connections take effect only with a new start'
+      message: 'Replacing the compute pod: a restart is required to change max_connections'
       observedGeneration: 1
       reason: NotReady
       status: "True"

@@ -1,5 +1,5 @@
 steps:
-  - 'mark Pod demo-compute-3 with redoubt.dev/role=compute, redoubt.dev/fresh=, redoubt.dev/turn=4, redoubt.dev/silences=0, redoubt.dev/promoted-at=2026-01-02T03:04:05Z: it becomes the primary: the compute pod was ended by signal 9 (exit status 137)'
+  - 'mark Pod demo-compute-3 with redoubt.dev/role=compute, redoubt.dev/fresh=, redoubt.dev/turn=4, redoubt.dev/silences=0, redoubt.dev/promoted-at=2026-01-02T03:04:05Z: it becomes the primary: the compute pod was killed by signal 9 (exit status 137)'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -31,7 +31,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"

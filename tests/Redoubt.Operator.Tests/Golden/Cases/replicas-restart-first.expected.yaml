@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-compute-2: the spec asks for another pod, or for parameters that need a restart'
+  - 'delete Pod demo-compute-2: the pod spec has changed, or parameters need a restart'
   - 'create Pod demo-compute-4: the spec asks for 2 replicas'
 upkeep:
   - ServiceAccount demo
@@ -32,7 +32,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"

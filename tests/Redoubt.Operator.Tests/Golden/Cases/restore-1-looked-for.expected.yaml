@@ -1,5 +1,5 @@
 steps:
-  - 'create Pod demo-restore: the moment to restore is looked for'
+  - 'create Pod demo-restore: it searches for the recovery target'
 objects:
   - apiVersion: v1
     automountServiceAccountToken: false
@@ -479,23 +479,23 @@ objects:
 events: []
 status:
   phase: Creating (0 of 1)
-  message: Looking for the moment in the archive
+  message: Looking for the recovery target in the archive
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Looking for the moment in the archive
+      message: Looking for the recovery target in the archive
       observedGeneration: 1
       reason: Creating
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -507,7 +507,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Looking for the moment in the archive
+      message: Looking for the recovery target in the archive
       observedGeneration: 1
       reason: Reconciling
       status: "True"

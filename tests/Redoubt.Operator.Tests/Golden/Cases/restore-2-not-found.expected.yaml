@@ -14,27 +14,27 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: The moment is not found yet: s3://backups/old/: Access denied. It is tried again all the time; put the store or spec.bootstrap.restore right'
+  - 'Warning RestoreFailed: The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
 checkAgainAfterMs: 6000
 status:
   phase: 'Waiting: restore'
-  message: 'The moment is not found yet: s3://backups/old/: Access denied. It is tried again all the time; put the store or spec.bootstrap.restore right'
+  message: 'The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The moment is not found yet: s3://backups/old/: Access denied. It is tried again all the time; put the store or spec.bootstrap.restore right'
+      message: 'The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
       observedGeneration: 1
       reason: RestoreFailed
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -46,13 +46,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The moment is not found yet: s3://backups/old/: Access denied. It is tried again all the time; put the store or spec.bootstrap.restore right'
+      message: 'The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The moment is not found yet: s3://backups/old/: Access denied. It is tried again all the time; put the store or spec.bootstrap.restore right'
+      message: 'The recovery target has not been found yet: s3://backups/old/: Access denied. The operator keeps retrying; fix the object store or spec.bootstrap.restore'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"

@@ -14,26 +14,26 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreDiffers: The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+  - 'Warning RestoreDiffers: The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
 status:
   phase: 'Waiting: restore'
-  message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+  message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: RestoreDiffers
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -45,13 +45,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The archive is of PostgreSQL 18 in 1 group: delete this cluster, and make it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
       observedGeneration: 1
       reason: RestoreDiffers
       status: "True"

@@ -14,27 +14,27 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Normal Restoring: The cluster begins with 0/2000000 of volume 99999999-2222-3333-4444-555555555555, as of 2026-01-01T11:59:58+00:00'
+  - 'Normal Restoring: The cluster is being restored to 0/2000000 of volume 99999999-2222-3333-4444-555555555555, as of 2026-01-01T11:59:58+00:00'
 checkAgainAfterMs: 50
 status:
   phase: Creating (0 of 1)
-  message: Looking for the moment in the archive
+  message: Looking for the recovery target in the archive
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Looking for the moment in the archive
+      message: Looking for the recovery target in the archive
       observedGeneration: 1
       reason: Creating
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -46,7 +46,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Looking for the moment in the archive
+      message: Looking for the recovery target in the archive
       observedGeneration: 1
       reason: Reconciling
       status: "True"

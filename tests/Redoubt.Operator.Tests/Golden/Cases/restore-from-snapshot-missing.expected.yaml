@@ -14,26 +14,26 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: There is no DatabaseSnapshot before in this namespace: make it, or write another name into spec.bootstrap.snapshot'
+  - 'Warning RestoreFailed: There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
 status:
   phase: 'Waiting: restore'
-  message: 'There is no DatabaseSnapshot before in this namespace: make it, or write another name into spec.bootstrap.snapshot'
+  message: 'There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'There is no DatabaseSnapshot before in this namespace: make it, or write another name into spec.bootstrap.snapshot'
+      message: 'There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
       observedGeneration: 1
       reason: RestoreFailed
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -45,13 +45,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'There is no DatabaseSnapshot before in this namespace: make it, or write another name into spec.bootstrap.snapshot'
+      message: 'There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'There is no DatabaseSnapshot before in this namespace: make it, or write another name into spec.bootstrap.snapshot'
+      message: 'There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"

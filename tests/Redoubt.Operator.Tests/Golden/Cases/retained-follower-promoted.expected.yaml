@@ -17,23 +17,23 @@ events: []
 checkAgainAfterMs: 50
 status:
   phase: Creating (0 of 1)
-  message: Creating storage (0 of 1 pods ready)
+  message: Creating storage (0 of 1 pod ready)
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Creating storage (0 of 1 pods ready)
+      message: Creating storage (0 of 1 pod ready)
       observedGeneration: 1
       reason: Creating
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -45,7 +45,7 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: Creating storage (0 of 1 pods ready)
+      message: Creating storage (0 of 1 pod ready)
       observedGeneration: 1
       reason: Reconciling
       status: "True"

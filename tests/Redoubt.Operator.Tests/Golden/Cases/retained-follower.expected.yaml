@@ -14,26 +14,26 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning RestoreFailed: The volumes of an earlier demo are there, and do not tell whether it was promoted. Write spec.promote: Now to go on with what they hold, as a cluster of its own; or delete them to follow anew: kubectl delete pvc -l redoubt.dev/cluster=demo'
+  - 'Warning RestoreFailed: The volumes of an earlier demo exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: kubectl delete pvc -l redoubt.dev/cluster=demo'
 status:
   phase: 'Waiting: restore'
-  message: 'The volumes of an earlier demo are there, and do not tell whether it was promoted. Write spec.promote: Now to go on with what they hold, as a cluster of its own; or delete them to follow anew: kubectl delete pvc -l redoubt.dev/cluster=demo'
+  message: 'The volumes of an earlier demo exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: kubectl delete pvc -l redoubt.dev/cluster=demo'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The volumes of an earlier demo are there, and do not tell whether it was promoted. Write spec.promote: Now to go on with what they hold, as a cluster of its own; or delete them to follow anew: kubectl delete pvc -l redoubt.dev/cluster=demo'
+      message: 'The volumes of an earlier demo exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: kubectl delete pvc -l redoubt.dev/cluster=demo'
       observedGeneration: 1
       reason: RestoreFailed
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
       type: ParametersValid
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: group 0 has 0 of the 1 segments that a commit needs
+      message: group 0 has 0 of the 1 segment that a commit needs
       observedGeneration: 1
       reason: QuorumMissing
       status: "False"
@@ -45,13 +45,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The volumes of an earlier demo are there, and do not tell whether it was promoted. Write spec.promote: Now to go on with what they hold, as a cluster of its own; or delete them to follow anew: kubectl delete pvc -l redoubt.dev/cluster=demo'
+      message: 'The volumes of an earlier demo exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: kubectl delete pvc -l redoubt.dev/cluster=demo'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The volumes of an earlier demo are there, and do not tell whether it was promoted. Write spec.promote: Now to go on with what they hold, as a cluster of its own; or delete them to follow anew: kubectl delete pvc -l redoubt.dev/cluster=demo'
+      message: 'The volumes of an earlier demo exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: kubectl delete pvc -l redoubt.dev/cluster=demo'
       observedGeneration: 1
       reason: RestoreFailed
       status: "True"

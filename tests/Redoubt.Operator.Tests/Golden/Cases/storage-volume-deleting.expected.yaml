@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-storage-5: the volume of demo-storage-5 is going; the copy is rebuilt on a new one'
+  - 'delete Pod demo-storage-5: the volume of demo-storage-5 is being deleted; the copy is rebuilt on a new one'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -32,7 +32,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"

@@ -15,20 +15,20 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning AllVolumesLost: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore'
+  - 'Warning AllVolumesLost: The volumes of all copies are gone, and no empty ones are created in their place; restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore'
 status:
-  phase: 'Unavailable: see describe'
-  message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+  phase: 'Unavailable: volumes lost'
+  message: The volumes of all copies are gone, and no empty ones are created in their place; restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+      message: The volumes of all copies are gone, and no empty ones are created in their place; restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore
       observedGeneration: 1
       reason: AllVolumesLost
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -46,13 +46,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+      message: The volumes of all copies are gone, and no empty ones are created in their place; restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The volumes of all copies are gone, and no empty ones are made in their place; put the claims back, or restore a new cluster from the archive with spec.bootstrap.restore
+      message: The volumes of all copies are gone, and no empty ones are created in their place; restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore
       observedGeneration: 1
       reason: AllVolumesLost
       status: "True"

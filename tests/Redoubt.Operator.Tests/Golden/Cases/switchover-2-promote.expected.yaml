@@ -5,17 +5,17 @@ steps:
 events: []
 status:
   phase: Recovering
-  message: 'Replacing the compute pod: demo-compute-2 shall be the primary'
+  message: 'Replacing the compute pod: a switchover to demo-compute-2 was requested'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: demo-compute-2 shall be the primary'
+      message: 'Replacing the compute pod: a switchover to demo-compute-2 was requested'
       observedGeneration: 1
       reason: Recovering
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -33,13 +33,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: demo-compute-2 shall be the primary; The replica demo-compute-2 becomes the primary'
+      message: 'Replacing the compute pod: a switchover to demo-compute-2 was requested; The replica demo-compute-2 becomes the primary'
       observedGeneration: 1
       reason: Reconciling
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: demo-compute-2 shall be the primary'
+      message: 'Replacing the compute pod: a switchover to demo-compute-2 was requested'
       observedGeneration: 1
       reason: NotReady
       status: "True"

@@ -17,20 +17,20 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - "Warning Unschedulable: Pod demo-storage-1 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): create the class anew with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
+  - "Warning Unschedulable: Pod demo-storage-1 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
 status:
   phase: 'Waiting: scheduling'
-  message: "Pod demo-storage-1 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): create the class anew with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
+  message: "Pod demo-storage-1 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod demo-storage-1 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): create the class anew with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
+      message: "Pod demo-storage-1 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
       observedGeneration: 1
       reason: Unschedulable
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -48,13 +48,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod demo-storage-1 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): create the class anew with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
+      message: "Pod demo-storage-1 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: "Pod demo-storage-1 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): create the class anew with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1; Pod demo-storage-2 finds no node: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (c): create the class anew with WaitForFirstConsumer, then kubectl delete pvc demo-storage-2"
+      message: "Pod demo-storage-1 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1; Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (c): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-2"
       observedGeneration: 1
       reason: Unschedulable
       status: "True"

@@ -18,7 +18,7 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning Unschedulable: Pod demo-storage-2 finds no node: 0/3 nodes are available: 1 Insufficient memory'
+  - 'Warning Unschedulable: Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 Insufficient memory'
 status:
   phase: Starting
   message: Creating storage (2 of 3 pods ready)
@@ -31,7 +31,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -55,7 +55,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Pod demo-storage-2 finds no node: 0/3 nodes are available: 1 Insufficient memory'
+      message: 'Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 Insufficient memory'
       observedGeneration: 1
       reason: Unschedulable
       status: "True"

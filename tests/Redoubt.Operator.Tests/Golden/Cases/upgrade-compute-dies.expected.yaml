@@ -1,6 +1,6 @@
 steps:
-  - 'delete Pod demo-storage-3: demo-storage-3 is replaced by what the spec asks for; all others are complete'
-  - 'create Pod demo-compute-2: the compute pod was ended by signal 9 (exit status 137)'
+  - 'delete Pod demo-storage-3: demo-storage-3 is replaced to match the spec; all others are complete'
+  - 'create Pod demo-compute-2: the compute pod was killed by signal 9 (exit status 137)'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -34,7 +34,7 @@ status:
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown

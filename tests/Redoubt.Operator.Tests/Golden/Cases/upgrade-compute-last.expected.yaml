@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-compute-1: the spec asks for another pod (image, resources or placement)'
+  - 'delete Pod demo-compute-1: the pod spec has changed (image, resources or placement)'
   - 'create Pod demo-compute-2: it replaces demo-compute-1'
 upkeep:
   - ServiceAccount demo
@@ -24,17 +24,17 @@ upkeep:
 events: []
 status:
   phase: Recovering
-  message: 'Replacing the compute pod: the spec asks for another pod (image, resources or placement)'
+  message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: the spec asks for another pod (image, resources or placement)'
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
       observedGeneration: 1
       reason: Recovering
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -52,13 +52,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: the spec asks for another pod (image, resources or placement); Starting PostgreSQL in demo-compute-2'
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement); Starting PostgreSQL in demo-compute-2'
       observedGeneration: 1
       reason: Reconciling
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Replacing the compute pod: the spec asks for another pod (image, resources or placement)'
+      message: 'Replacing the compute pod: the pod spec has changed (image, resources or placement)'
       observedGeneration: 1
       reason: NotReady
       status: "True"

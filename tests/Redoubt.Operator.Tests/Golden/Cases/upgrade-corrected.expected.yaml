@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-storage-0: demo-storage-0 does not serve and is replaced by what the spec asks for'
+  - 'delete Pod demo-storage-0: demo-storage-0 does not serve and is replaced to match the spec'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -21,10 +21,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning ImagePullFailed: Pod demo-storage-0 cannot get its image redoubt:wrong: no such image'
+  - 'Warning ImagePullFailed: Pod demo-storage-0 cannot pull its image redoubt:wrong: no such image'
 status:
   phase: 'Degraded: image'
-  message: 'Pod demo-storage-0 cannot get its image redoubt:wrong: no such image'
+  message: 'Pod demo-storage-0 cannot pull its image redoubt:wrong: no such image'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -34,7 +34,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -58,7 +58,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Pod demo-storage-0 cannot get its image redoubt:wrong: no such image'
+      message: 'Pod demo-storage-0 cannot pull its image redoubt:wrong: no such image'
       observedGeneration: 1
       reason: ImagePullFailed
       status: "True"

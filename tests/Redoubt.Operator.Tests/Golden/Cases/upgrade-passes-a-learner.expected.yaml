@@ -1,5 +1,5 @@
 steps:
-  - 'delete Pod demo-storage-1: demo-storage-1 is replaced by what the spec asks for; all others are complete'
+  - 'delete Pod demo-storage-1: demo-storage-1 is replaced to match the spec; all others are complete'
 upkeep:
   - ServiceAccount demo
   - Secret demo-ca
@@ -33,7 +33,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"

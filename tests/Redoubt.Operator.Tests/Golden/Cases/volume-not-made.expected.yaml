@@ -17,20 +17,20 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning VolumeNotMade: The volume of demo-storage-0 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-0'
+  - 'Warning VolumeNotMade: The volume of demo-storage-0 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-0'
 status:
   phase: 'Waiting: volume'
-  message: 'The volume of demo-storage-0 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-0'
+  message: 'The volume of demo-storage-0 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-0'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The volume of demo-storage-0 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-0'
+      message: 'The volume of demo-storage-0 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-0'
       observedGeneration: 1
       reason: VolumeNotMade
       status: "False"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL has not judged the parameters yet
+      message: PostgreSQL has not validated the parameters yet
       observedGeneration: 1
       reason: NotJudged
       status: Unknown
@@ -48,13 +48,13 @@ status:
       status: "False"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The volume of demo-storage-0 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-0'
+      message: 'The volume of demo-storage-0 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-0'
       observedGeneration: 1
       reason: Hindered
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'The volume of demo-storage-0 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-0; The volume of demo-storage-1 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-1; The volume of demo-storage-2 has not been made for minutes: see whether the provisioner of its StorageClass runs (test), and kubectl describe pvc demo-storage-2'
+      message: 'The volume of demo-storage-0 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-0; The volume of demo-storage-1 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-1; The volume of demo-storage-2 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-2'
       observedGeneration: 1
       reason: VolumeNotMade
       status: "True"

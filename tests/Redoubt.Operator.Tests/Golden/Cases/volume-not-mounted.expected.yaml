@@ -17,10 +17,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning PodNotStarted: Pod demo-storage-0 has not started for minutes, though it could: see kubectl describe pod demo-storage-0'
+  - 'Warning PodNotStarted: Pod demo-storage-0 has not started for minutes, though it has no reported error: see kubectl describe pod demo-storage-0'
 status:
   phase: 'Degraded: container'
-  message: 'Pod demo-storage-0 has not started for minutes, though it could: see kubectl describe pod demo-storage-0'
+  message: 'Pod demo-storage-0 has not started for minutes, though it has no reported error: see kubectl describe pod demo-storage-0'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -30,7 +30,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -54,7 +54,7 @@ status:
       status: "True"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Pod demo-storage-0 has not started for minutes, though it could: see kubectl describe pod demo-storage-0'
+      message: 'Pod demo-storage-0 has not started for minutes, though it has no reported error: see kubectl describe pod demo-storage-0'
       observedGeneration: 1
       reason: PodNotStarted
       status: "True"

@@ -15,10 +15,10 @@ upkeep:
   - Service demo-ro
   - Service demo-r
 events:
-  - 'Warning VolumeCannotGrow: Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or write 10Gi into spec.storage.size'
+  - 'Warning VolumeCannotGrow: Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or set spec.storage.size to 10Gi'
 status:
   phase: 'Degraded: size'
-  message: 'Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or write 10Gi into spec.storage.size'
+  message: 'Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or set spec.storage.size to 10Gi'
   observedGeneration: 1
   conditions:
     - lastTransitionTime: 2026-01-02T03:04:05Z
@@ -28,7 +28,7 @@ status:
       status: "True"
       type: Ready
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: PostgreSQL takes all parameters
+      message: PostgreSQL accepts all parameters
       observedGeneration: 1
       reason: Accepted
       status: "True"
@@ -46,13 +46,13 @@ status:
       status: "True"
       type: StorageHealthy
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: The cluster is what its spec asks for
+      message: The cluster matches its spec
       observedGeneration: 1
       reason: UpToDate
       status: "False"
       type: Progressing
     - lastTransitionTime: 2026-01-02T03:04:05Z
-      message: 'Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or write 10Gi into spec.storage.size'
+      message: 'Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or set spec.storage.size to 10Gi'
       observedGeneration: 1
       reason: VolumeCannotGrow
       status: "True"
