@@ -11,12 +11,13 @@ PATH=$PATH:${HOME:-}/.dotnet
 command -v dotnet >/dev/null || fail "The .NET SDK 10 is not installed; install it: https://dot.net/download"
 mkdir -p "$1"
 archive=$1/kubectl-redoubt.tar.gz work=$(mktemp -d)
+build=${WORK:-$work/build} # a folder that stays makes the next build short
 trap 'rm -rf "$work"' EXIT
 
 for platform in "${platforms[@]}"; do
   [[ $platform =~ ^(linux|darwin)-(amd64|arm64)$ ]] || fail "PLATFORMS has '$platform'; write for example linux-amd64 darwin-arm64" 2
   rid=${platform/darwin/osx} rid=${rid/amd64/x64}
-  if ! dotnet publish "$here/../services/Redoubt.Kubectl" -o "$work/$platform" --artifacts-path "$work/build" --disable-build-servers \
+  if ! dotnet publish "$here/../services/Redoubt.Kubectl" -o "$work/$platform" --artifacts-path "$build" --disable-build-servers \
     -r "$rid" --self-contained -p:PublishSingleFile=true -p:RunAnalyzers=false -p:NuGetAudit=false >"$work/log" 2>&1; then
     grep error "$work/log" | sort -u | head -n 5 >&2 || true
     fail "The build for $platform failed; it needs NuGet's runtime and host packs for $rid. Leave that platform out."

@@ -78,7 +78,7 @@ pack_tarball
 echo "packing the chart" >&2
 archive "redoubt-$version.tgz" -C "$root/charts" redoubt
 echo "building the kubectl plugin for ${*:-$platform}" >&2
-PLATFORMS=${*:-$platform} "$root/kubectl/pack.sh" "$files" "${url}kubectl-redoubt.tar.gz"
+WORK=${programs%/*}/build/plugin PLATFORMS=${*:-$platform} "$root/kubectl/pack.sh" "$files" "${url}kubectl-redoubt.tar.gz"
 
 (cd "$files" && sha256sum -- * >"$work/SHA256SUMS")
 mv -f "$files"/* "$work/SHA256SUMS" "$out/"
