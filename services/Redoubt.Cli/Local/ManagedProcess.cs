@@ -190,6 +190,11 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
     private async Task LaunchAsync()
     {
+        if (Is.Role != ProcessRoles.Storage)
+        {
+            Packaging.UserFolders.Create(Is.DataDir);
+        }
+
         Directory.CreateDirectory(Is.DataDir);
         CleanUp();
         _process = await spawner.StartAsync(Is.Program, Is.Arguments, "/", Is.Environment, ownSession: Is.Role != ProcessRoles.Storage);

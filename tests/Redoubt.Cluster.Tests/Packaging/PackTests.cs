@@ -72,7 +72,7 @@ public sealed class PackTests(PackedRelease release) : IClassFixture<PackedRelea
         await user.With("PATH", $"{user.Variables["PATH"]}:{RepositoryLayout.DotnetRoot}")
             .With("DOTNET_CLI_TELEMETRY_OPTOUT", "1").With("DOTNET_GENERATE_ASPNET_CERTIFICATE", "false")
             .RunAsync(ReadmeLines.Install);
-        await user.RunAsync($"redoubt up --copies 1 --port {Commands.FreePort()} --detach", Commit);
+        await user.RunAsync("umask 077", $"redoubt up --copies 1 --port {Commands.FreePort()} --detach", Commit);
         Assert.True(File.Exists(Path.Combine(user.Variables["HOME"], ".local/share/redoubt/demo/cluster.json")));
         Assert.Equal("42\n", await user.RunAsync(Read));
         await user.RunAsync("redoubt down --destroy");
