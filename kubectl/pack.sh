@@ -11,35 +11,19 @@ PATH=$PATH:${HOME:-}/.dotnet
 command -v dotnet >/dev/null || fail "The .NET SDK 10 is not installed; install it: https://dot.net/download"
 mkdir -p "$1"
 archive=$1/kubectl-redoubt.tar.gz work=$(mktemp -d)
+build=${WORK:-$work/build} # a folder that stays makes the next build short
 trap 'rm -rf "$work"' EXIT
 
 for platform in "${platforms[@]}"; do
   [[ $platform =~ ^(linux|darwin)-(amd64|arm64)$ ]] || fail "PLATFORMS has '$platform'; write for example linux-amd64 darwin-arm64" 2
   rid=${platform/darwin/osx} rid=${rid/amd64/x64}
-  if ! dotnet publish "$here/../services/Redoubt.Kubectl" -o "$work/$platform" --artifacts-path "$work/build" --disable-build-servers \
+  if ! dotnet publish "$here/../services/Redoubt.Kubectl" -o "$work/$platform" --artifacts-path "$build" --disable-build-servers \
     -r "$rid" --self-contained -p:PublishSingleFile=true -p:RunAnalyzers=false -p:NuGetAudit=false >"$work/log" 2>&1; then
     grep error "$work/log" | sort -u | head -n 5 >&2 || true
-    fail "The build for $platform failed; it needs NuGet's runtime and host packs for $rid. PLATFORMS can leave it out."
+    fail "The build for $platform failed; it needs NuGet's runtime and host packs for $rid. Leave that platform out."
   fi
 done
 
 tar -czf "$archive" --owner=0 --group=0 -C "$work" "${platforms[@]/%//kubectl-redoubt}" \
-  -C "$here" kubectl_complete-redoubt -C "$here/.." LICENSE
-version=$(sed -n 's/^appVersion: *//p' "$here/../charts/redoubt/Chart.yaml")
-checksum=$(sha256sum <"$archive" | cut -d' ' -f1) quote="'"
-{
-  sed -e '/^#/d' -e "s|vVERSION|v$version|" "$here/redoubt.yaml"
-  for platform in "${platforms[@]}"; do
-    cat <<YAML
-    - selector:
-        matchLabels: {os: ${platform%-*}, arch: ${platform#*-}}
-      uri: '${2//$quote/$quote$quote}'
-      sha256: '$checksum'
-      bin: kubectl-redoubt
-      files:
-        - {from: $platform/kubectl-redoubt, to: .}
-        - {from: kubectl_complete-redoubt, to: .}
-        - {from: LICENSE, to: .}
-YAML
-  done
-} >"$1/redoubt.yaml"
+  -C "$here" kubectl_complete-redoubt -C "$here/.." LICENSE -C "$here/../packaging" THIRD-PARTY-NOTICES.txt
+"$here/manifest.sh" "$archive" "$2" "${platforms[@]}" >"$1/redoubt.yaml"

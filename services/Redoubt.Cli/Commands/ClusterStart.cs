@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Packaging;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
@@ -34,13 +35,13 @@ internal static class ClusterStart
         _ = Tool.Require("setpriv", "apt-get install util-linux");
         try
         {
-            Directory.CreateDirectory(paths.Folder);
+            UserFolders.Create(paths.Folder);
             Directory.CreateDirectory(paths.Logs);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                $"The folder {paths.Folder} cannot be made ({e.Message.TrimEnd('.')}); choose another one with --dir.");
+                $"The folder {paths.Folder} cannot be created ({e.Message.TrimEnd('.')}); choose another one with --dir.");
         }
 
         string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
@@ -70,10 +71,8 @@ internal static class ClusterStart
             "/bin/sh",
             [
                 "-c", "log=$1; shift; setsid \"$@\" </dev/null >>\"$log\" 2>&1 &", "sh", log, RepositoryLayout.DotnetHost,
-                Path.Combine(AppContext.BaseDirectory, "Redoubt.Cli.dll"), "supervise", "--dir", paths.Folder,
+                RepositoryLayout.CommandLine, "supervise", "--dir", paths.Folder,
             ]);
-        start.Environment["REDOUBT_ROOT"] = RepositoryLayout.Root;
-        start.Environment["REDOUBT_HOME"] = RepositoryLayout.Home;
         long before = File.Exists(log) ? new FileInfo(log).Length : 0;
         using (var shell = Process.Start(start)!)
         {
@@ -224,7 +223,7 @@ internal static class ClusterStart
         PrintWarnings(status, Console.Error);
         foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []).Distinct())
         {
-            Console.Error.WriteLine($"Not in force: {parameter}");
+            Console.Error.WriteLine($"Not applied: {parameter}");
         }
 
         if (Refused(status) == 0)
@@ -233,7 +232,7 @@ internal static class ClusterStart
         }
 
         Console.Error.WriteLine(
-            "PostgreSQL goes on with the parameters it had; put the manifest right and run ./redoubt up -f again.");
+            "PostgreSQL keeps its previous parameters; fix the manifest and run ./redoubt up -f again.");
         return CliException.Failed;
     }
 }

@@ -190,6 +190,11 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
     private async Task LaunchAsync()
     {
+        if (Is.Role != ProcessRoles.Storage)
+        {
+            Packaging.UserFolders.Create(Is.DataDir);
+        }
+
         Directory.CreateDirectory(Is.DataDir);
         CleanUp();
         _process = await spawner.StartAsync(Is.Program, Is.Arguments, "/", Is.Environment, ownSession: Is.Role != ProcessRoles.Storage);
@@ -216,7 +221,7 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
 
             // A child that it has left may hold the pipe open. A process that was killed has no more to say, and is restarted at once.
             await Task.WhenAny(_errors, Task.Delay(status == ExitKilled ? TimeSpan.Zero : TimeSpan.FromSeconds(1), CancellationToken.None));
-            log.Note($"ended with status {status}");
+            log.Note($"exited with status {status}");
             if (wanted.IsCancellationRequested)
             {
                 return;
