@@ -13,5 +13,5 @@ public static class Collections
 
     /// <summary>Defines <see cref="Alone"/> for xUnit.</summary>
     [CollectionDefinition(Alone, DisableParallelization = true)]
-    public sealed class AloneDefinition;
+    public sealed class AloneDefinition : ICollectionFixture<SerialPhase>;
 }

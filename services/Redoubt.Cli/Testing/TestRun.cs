@@ -22,15 +22,31 @@ internal sealed class TestRun(TestTier tier, string? filter, AllowedSkips? allow
 
     private TimeSpan SuiteTimeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromMinutes(40);
 
+    /// <summary>The end-to-end suite creates it when only its serial tests, which mostly wait, are left.</summary>
+    private string SerialPhaseFile => Path.Combine(logs, "EndToEnd.serial");
+
     /// <summary>Runs the suites and prints a line as each ends.</summary>
     public async Task<IReadOnlyList<TestCaseResult>> RunAsync(IReadOnlyList<TestSuite> suites, CancellationToken cancellation)
     {
         var shared = new IReadOnlyList<TestCaseResult>[suites.Count];
+        bool endToEndRuns = suites.Any(suite => suite.IsEndToEnd);
         await Parallel.ForAsync(
             0,
             suites.Count,
             new ParallelOptions { MaxDegreeOfParallelism = SuitesAtOnce, CancellationToken = cancellation },
-            async (i, token) => shared[i] = await RunAsync(suites[i], exclusive: false, token));
+            async (i, token) =>
+            {
+                while (!suites[i].IsUntimed && Volatile.Read(ref endToEndRuns) && !File.Exists(SerialPhaseFile))
+                {
+                    await Task.Delay(TimeSpan.FromMilliseconds(250), token);
+                }
+
+                shared[i] = await RunAsync(suites[i], exclusive: false, token);
+                if (suites[i].IsEndToEnd)
+                {
+                    Volatile.Write(ref endToEndRuns, false);
+                }
+            });
         var results = shared.SelectMany(r => r).ToList();
         foreach (var suite in suites)
         {
@@ -100,6 +116,7 @@ internal sealed class TestRun(TestTier tier, string? filter, AllowedSkips? allow
         start.Environment["REDOUBT_HOME"] = RepositoryLayout.Home;
         start.Environment["REDOUBT_QUICK"] = tier == TestTier.Quick ? "1" : "";
         start.Environment["REDOUBT_SOAK"] = tier == TestTier.Soak ? "1" : "";
+        start.Environment["REDOUBT_E2E_SERIAL_FILE"] = SerialPhaseFile;
         start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";
 
         // The launcher's delay suits short commands. A suite meets new methods all the time, and would never get optimized code.

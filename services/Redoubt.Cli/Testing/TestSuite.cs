@@ -8,8 +8,15 @@ internal sealed record TestSuite(string Name, string Folder)
     private const string Cluster = "Redoubt.Cluster.Tests";
     private const string EndToEnd = "Redoubt.EndToEnd";
 
-    private static readonly string[] Longest =
-        [Cluster, EndToEnd, "Redoubt.Operator.Tests", "Redoubt.Compute.Tests", "Redoubt.Storage.Tests", "Redoubt.Verify.Tests"];
+    /// <summary>Suites whose tests assert no time and have no short timeout, so that they pass on a machine without spare CPU.</summary>
+    private static readonly string[] Untimed =
+    [
+        EndToEnd, "Redoubt.Verify.Tests", "Redoubt.Simulation.Tests", "Redoubt.Wal.Tests", "Redoubt.Protocol.Tests",
+        "Redoubt.Control.Tests", "Redoubt.Docs.Tests",
+    ];
+
+    private static readonly string[] Order =
+        [.. Untimed, Cluster, "Redoubt.Operator.Tests", "Redoubt.Storage.Tests", "Redoubt.Compute.Tests"];
 
     /// <summary>The executable.</summary>
     public string Assembly => Path.Combine(Folder, "bin", "Release", "net10.0", Name + ".dll");
@@ -19,7 +26,13 @@ internal sealed record TestSuite(string Name, string Folder)
     /// </summary>
     public bool StartsClusters => Name is Cluster or EndToEnd;
 
-    /// <summary>The suites of a checkout, the long ones first, so that the short ones fill the end of a run.</summary>
+    /// <summary>Whether it is the end-to-end suite, whose parallel tests leave no CPU time to others.</summary>
+    public bool IsEndToEnd => Name is EndToEnd;
+
+    /// <summary>Whether it may run beside the parallel tests of the end-to-end suite.</summary>
+    public bool IsUntimed => Untimed.Contains(Name);
+
+    /// <summary>The suites of a checkout: the untimed ones, and then the others, the longest first.</summary>
     public static IReadOnlyList<TestSuite> In(string root)
     {
         string tests = Path.Combine(root, "tests");
@@ -29,7 +42,7 @@ internal sealed record TestSuite(string Name, string Folder)
                 .Where(folder => Directory.EnumerateFiles(folder, "*.csproj").Any())
                 .Select(folder => new TestSuite(Path.GetFileName(folder), folder))
                 .Append(new TestSuite(EndToEnd, Path.Combine(tests, "EndToEnd")))
-                .OrderBy(suite => (uint)Array.IndexOf(Longest, suite.Name))
+                .OrderBy(suite => (uint)Array.IndexOf(Order, suite.Name))
                 .ThenBy(suite => suite.Name, StringComparer.Ordinal),
         ];
     }
