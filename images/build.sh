@@ -25,7 +25,7 @@ build() { # build DOCKERFILE OPTIONS
   if [ -n "${PLATFORMS:-}" ]; then
     # Only buildx knows a builder's platform.
     "$docker" buildx build --platform "$PLATFORMS" --sbom=true --provenance=true --push -f - "$@" . \
-      < <(sed -E 's/^FROM (.+ AS (sdk|build|postgres))$/FROM --platform=$BUILDPLATFORM \1/' "$file")
+      < <(sed -E 's/^FROM (.+ AS (sdk|build))$/FROM --platform=$BUILDPLATFORM \1/' "$file")
   else
     "$docker" build -f "$file" "$@" .
   fi

@@ -2,7 +2,7 @@
 # rootfs.sh OUT [MAJOR...]: lays out the images as folders without a container engine: OUT/redoubt and OUT/redoubt-compute-pgMAJOR, each with
 # rootfs/ and config.json (Entrypoint, Env, User); and OUT/postgres-MAJOR, a PostgreSQL with nothing of ours, as users bring it (spec.postgres.image). The same steps as the Dockerfiles, but for the base: instead of Debian's packages, the
 # shared libraries that the binaries need and a shell are taken from this machine. Does nothing while OUT is newer than all sources.
-# The release build of services/build.sh and the PostgreSQL that ./redoubt has downloaded (the same package) are taken from REDOUBT_HOME
+# PostgreSQL is the one that ./redoubt runs, in place of the official image's. The release build of services/build.sh is taken from REDOUBT_HOME
 # (default .redoubt). REDOUBT_IMAGE_BUILD=development: the development build instead, which is quick to make and brings .NET into every image.
 # REDOUBT_PG_BIN_17, _18: bin folder of another PostgreSQL.
 set -euo pipefail
@@ -71,13 +71,13 @@ libraries() { # libraries ROOT: what its binaries are linked with and does not h
     done
 }
 
-config() { # config FOLDER ENTRYPOINT, words as in JSON
-  printf '{"Entrypoint":[%s],"Env":["PATH=/usr/bin:/bin","DOTNET_TieredPGO=0","DOTNET_EnableDiagnostics=0","DOTNET_TC_CallCountingDelayMs=7D0","DOTNET_GCgen0MaxBudget=1000000","MALLOC_ARENA_MAX=2","LANG=C.UTF-8"],"User":"10001"}\n' "$2" >"$1/config.json"
+config() { # config FOLDER ENTRYPOINT START_OF_PATH, words as in JSON
+  printf '{"Entrypoint":[%s],"Env":["PATH=%s/usr/bin:/bin","DOTNET_TieredPGO=0","DOTNET_EnableDiagnostics=0","DOTNET_TC_CallCountingDelayMs=7D0","DOTNET_GCgen0MaxBudget=1000000","MALLOC_ARENA_MAX=2","LANG=C.UTF-8"],"User":"10001"}\n' "$2" "$3" >"$1/config.json"
 }
 
-image() { # image NAME ENTRYPOINT: swaps the finished folder in
+image() { # image NAME ENTRYPOINT [START_OF_PATH]: swaps the finished folder in
   libraries "$work/$1/rootfs"
-  config "$work/$1" "$2"
+  config "$work/$1" "$2" "${3:-}"
   chmod -R a+rX "$work/$1"
   echo "$kind" >"$work/$1/stamp"
   touch -r "$work/stamp" "$work/$1/stamp"
@@ -103,15 +103,10 @@ for major in "${majors[@]}"; do
   base "$root"
   [ "$kind" = release ] || runtime "$root"
   cp -a "$work/redoubt-agent" "$root/redoubt"
-  given=REDOUBT_PG_BIN_$major
-  postgres=${!given:-$home/postgres-$major/bin}/..
-  if [ -e "$postgres/share/postgresql/postgres.bki" ] || [ -e "$postgres/share/postgres.bki" ]; then
-    mkdir -p "$root/usr/lib/postgresql/$major"
-    cp -a "$postgres/." "$root/usr/lib/postgresql/$major/"
-  else
-    "$here/postgres.sh" "$major" "$root/usr/lib/postgresql/$major"
-  fi
-  image "redoubt-compute-pg$major" '"/redoubt/Redoubt.Compute"'
+  bin=$(REDOUBT_ROOT=$top REDOUBT_HOME=$home dotnet "$programs/Redoubt.Cli/Redoubt.Cli.dll" bindir --postgres "$major")
+  "$here/postgres.sh" "$bin" "$root"
+  [ ! -d /usr/lib/locale/C.utf8 ] || cp -a --parents /usr/lib/locale/C.utf8 "$root"
+  image "redoubt-compute-pg$major" '"/redoubt/Redoubt.Compute"' "/usr/lib/postgresql/$major/bin:"
 
   # The same files, by hard links.
   rm -rf "${out:?}/postgres-$major" "$work/postgres"

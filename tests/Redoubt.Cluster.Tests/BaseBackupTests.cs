@@ -27,26 +27,18 @@ public sealed class BaseBackupTests
         WHERE a.amname = 'btree' AND c.relpersistence = 'p' AND i.indisready AND i.indisvalid
         """;
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_stock_server_starts_on_a_backup_taken_while_people_write_and_has_the_same_rows(bool byPrograms)
+    [Fact]
+    public async Task A_stock_server_starts_on_a_backup_taken_while_people_write_and_has_the_same_rows()
     {
-        if (byPrograms && BaseBackup.Programs is null)
-        {
-            Assert.Skip("PostgreSQL 17's pg_basebackup and pg_verifybackup are not on this machine; name their folder in REDOUBT_PG_CLIENT_BIN");
-        }
-
+        var backup = await BaseBackup.RequireAsync();
         await using var cluster = await TestCluster.StartAsync(copies: 3);
         foreach (string statement in Setup)
         {
             await cluster.ExecuteAsync(statement);
         }
 
-        if (byPrograms)
+        await using (var connection = await cluster.ConnectAsync())
         {
-            // A tablespace comes as an archive of its own, which our client does not take.
-            await using var connection = await cluster.ConnectAsync();
             foreach (string statement in (string[])["SET allow_in_place_tablespaces = on", "CREATE TABLESPACE place LOCATION ''", "ALTER TABLE frozen SET TABLESPACE place"])
             {
                 await using var command = new NpgsqlCommand(statement, connection);
@@ -62,7 +54,7 @@ public sealed class BaseBackupTests
         await using var stock = await StockServer.MakeAsync();
         using var stop = new CancellationTokenSource();
         var writing = WriteAsync(cluster, stop.Token);
-        await (byPrograms ? BaseBackup.TakeWithProgramsAsync(port, stock.Postgres.DataFolder) : BaseBackup.TakeAsync(port, stock.Postgres.DataFolder));
+        await backup.TakeAsync(port, stock.Postgres.DataFolder);
         await stop.CancelAsync();
         long written = await writing;
 

@@ -205,7 +205,7 @@ public sealed class QuorumFlushTests
                 return Task.Run(() => new NpgsqlCommand(sql, s).ExecuteNonQueryAsync());
             }
 
-            var psql = Process.Start("psql", ["-X", "-q", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", $"{s.Port}", "-U", "postgres", "-c", sql, "postgres"]);
+            var psql = Process.Start(PostgresBinaries.RequireClient("psql"), ["-X", "-q", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", $"{s.Port}", "-U", "postgres", "-c", sql, "postgres"]);
             clients.Add(psql);
             return Task.Run(async () =>
             {

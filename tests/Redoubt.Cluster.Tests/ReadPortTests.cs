@@ -150,7 +150,7 @@ public sealed class ReadPortTests
     private static async Task<string> PsqlAsync(string reads, string writes, string wanted)
     {
         string hosts = $"postgresql://postgres@127.0.0.1:{PortOf(reads)},127.0.0.1:{PortOf(writes)}/postgres?target_session_attrs={wanted}";
-        var run = await Tool.RunAsync("psql", ["-XAtc", "SELECT pg_is_in_recovery()", hosts]);
+        var run = await Tool.RunAsync(PostgresBinaries.RequireClient("psql"), ["-XAtc", "SELECT pg_is_in_recovery()", hosts]);
         return run.ExitCode == 0 ? run.Output.Trim() : run.Error;
     }
 

@@ -54,21 +54,5 @@ internal sealed class ReplicationSocket : IDisposable
         return head[0] == 'E' ? throw new NpgsqlException(Encoding.UTF8.GetString(body).Replace('\0', ' ')) : ((char)head[0], body);
     }
 
-    /// <summary>The columns of a 'D' message.</summary>
-    public static string[] Columns(byte[] row)
-    {
-        var columns = new string[BinaryPrimitives.ReadInt16BigEndian(row)];
-        int at = 2;
-        for (int i = 0; i < columns.Length; i++)
-        {
-            int length = BinaryPrimitives.ReadInt32BigEndian(row.AsSpan(at));
-            at += 4;
-            columns[i] = length < 0 ? "" : Encoding.UTF8.GetString(row, at, length);
-            at += Math.Max(length, 0);
-        }
-
-        return columns;
-    }
-
     public void Dispose() => _client.Dispose();
 }

@@ -75,7 +75,7 @@ public sealed partial class SlotTests
     [Fact, Soak]
     public async Task Through_thirty_kills_consumers_see_what_was_committed_and_nothing_else()
     {
-        string? program = Tool.Find("pg_recvlogical");
+        string? program = PostgresBinaries.FindClient("pg_recvlogical");
         Assert.SkipWhen(program is null, "pg_recvlogical is not installed");
         await using var cluster = await TestCluster.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         await using var subscriber = await StockServer.StartAsync();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Npgsql;
 using Redoubt.Cli.Bench;
+using Redoubt.Cli.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests;
@@ -21,7 +22,7 @@ public sealed class SmallCacheTests
     public async Task A_replica_reads_a_database_of_twice_its_disk_and_goes_on_as_the_primary()
     {
         SmallDisks.RequireMounts();
-        Assert.SkipWhen(PgBench.FindProgram() is null, "pgbench is not installed");
+        Assert.SkipWhen(PostgresBinaries.FindClient("pgbench") is null, "pgbench is not installed");
         using var disk = new SmallDisks(128, "replica-0");
         await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1, prepare: disk.Mount);
         const int scale = 2, rows = scale * 100_000;
@@ -164,7 +165,7 @@ public sealed class SmallCacheTests
     private static async Task HoldAsync(int mib, int scale, int fillFactor)
     {
         SmallDisks.RequireMounts();
-        Assert.SkipWhen(PgBench.FindProgram() is null, "pgbench is not installed");
+        Assert.SkipWhen(PostgresBinaries.FindClient("pgbench") is null, "pgbench is not installed");
         using var disk = new SmallDisks(mib, "compute");
         await using var cluster = await TestCluster.StartAsync(copies: 1, prepare: disk.Mount);
         await new PgBench(cluster.ConnectionString()).InitializeAsync(scale, TestContext.Current.CancellationToken, fillFactor);

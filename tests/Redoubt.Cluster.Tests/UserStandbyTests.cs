@@ -14,7 +14,7 @@ public sealed class UserStandbyTests
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         int port = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
         await using var standby = await StockServer.MakeAsync();
-        await BaseBackup.TakeAsync(port, standby.Postgres.DataFolder);
+        await (await BaseBackup.RequireAsync()).TakeAsync(port, standby.Postgres.DataFolder);
         await File.WriteAllTextAsync(Path.Combine(standby.Postgres.DataFolder, "standby.signal"), "");
         standby.Postgres.OwnData();
         var settings = new Dictionary<string, string>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ZstdSharp;
 
 namespace Redoubt.Shared;
 
@@ -24,13 +25,21 @@ internal sealed class ReleaseFixture : IDisposable
         var fixture = new ReleaseFixture();
         string[] arguments =
         [
-            "--extract", "--zstd", "--no-same-owner", "--file", Path.Combine(Releases, $"{release}.tar.zst"), "--directory", fixture.Folder,
+            "--extract", "--no-same-owner", "--file=-", "--directory", fixture.Folder,
             $"--strip-components={path.Split('/').Length + 1}", $"./{path}",
         ];
-        using var tar = Process.Start(new ProcessStartInfo("tar", arguments) { RedirectStandardError = true })!;
-        string errors = await tar.StandardError.ReadToEndAsync();
+        var start = new ProcessStartInfo("tar", arguments) { RedirectStandardInput = true, RedirectStandardError = true };
+        using var tar = Process.Start(start)!;
+        var errors = tar.StandardError.ReadToEndAsync();
+        await using (var packed = File.OpenRead(Path.Combine(Releases, $"{release}.tar.zst")))
+        await using (var input = tar.StandardInput.BaseStream)
+        {
+            await using var unpacked = new DecompressionStream(packed);
+            await unpacked.CopyToAsync(input);
+        }
+
         await tar.WaitForExitAsync();
-        Assert.True(tar.ExitCode == 0, errors);
+        Assert.True(tar.ExitCode == 0, await errors);
         return fixture;
     }
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # buildah.sh OUT: builds the Dockerfiles through images/build.sh with buildah, and writes the images to OUT as archives. As root.
-# No image is pulled. Stand-ins for the base images are made from Debian's packages, conda-forge's Node.js and this machine's .NET.
+# No image is pulled. Stand-ins for the base images are made from Debian's packages and this machine's PostgreSQL and .NET.
 set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 [ $# = 1 ] || { echo "Usage: buildah.sh OUT" >&2; exit 2; }
 out=$(realpath "$1")
-for program in buildah debootstrap micromamba; do
+for program in buildah debootstrap; do
   command -v "$program" >/dev/null || { echo "$program is not installed; install it." >&2; exit 1; }
 done
 dotnet_root=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
@@ -39,11 +39,13 @@ mkdir -p "$work/debian/usr/local/share"
 debian=docker.io/library/debian:bookworm-slim path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 stand_in "$debian" scratch "$work/debian" / --env "PATH=$path"
 
-# A conda environment works only at the path where it was made.
-micromamba create -y -q -p "$work/node" -c conda-forge nodejs=22 >/dev/null
-cp -L /etc/ssl/certs/ca-certificates.crt "$work/node/"
-stand_in docker.io/library/node:22-bookworm-slim "$debian" "$work/node" "$work/node" \
-  --env "PATH=$path:$work/node/bin" --env "NODE_EXTRA_CA_CERTS=$work/node/ca-certificates.crt"
+# With the settings of the official image, which the compute image must not inherit.
+for major in 17 18; do
+  bin=$("$top/redoubt" bindir --postgres "$major")
+  "$top/images/postgres.sh" "$bin" "$work/postgres-$major"
+  stand_in "docker.io/library/postgres:$major-bookworm" "$debian" "$work/postgres-$major" / \
+    --env "PGDATA=/var/lib/postgresql/data" --env LANG=en_US.utf8 --volume /var/lib/postgresql/data --stop-signal SIGINT --cmd postgres
+done
 
 stand_in mcr.microsoft.com/dotnet/sdk:10.0 scratch "$dotnet_root" /usr/share/dotnet
 mkdir "$work/runtime"
@@ -55,5 +57,7 @@ DOCKER=$work/bin/buildah "$top/images/build.sh"
 # By the names that the chart asks for.
 tag=$(awk '$1 == "appVersion:" { gsub(/"/, ""); print $2 }' "$top/charts/redoubt/Chart.yaml")
 for image in "redoubt:$tag" "redoubt-compute:$tag"-pg{17,18}; do
+  inherited=$(buildah inspect --type image --format '{{with .OCIv1.Config}}{{len .Volumes}}{{len .Cmd}}{{.StopSignal}}{{end}}' "$image")
+  [ "$inherited" = 00 ] || { echo "$image has a volume, a command or a stop signal of its base image." >&2; exit 1; }
   buildah push --quiet "docker.io/library/$image" "docker-archive:$out/${image/:/-}.tar:docker.io/library/$image"
 done

@@ -15,18 +15,13 @@ internal sealed partial class PgBench
     /// <exception cref="CliException">pgbench is not installed.</exception>
     public PgBench(string connectionString)
     {
-        _program = FindProgram() ?? throw new CliException("pgbench is not installed; install it: apt-get install postgresql-contrib (or postgresql-15 and later, which bring it along)");
+        _program = PostgresBinaries.RequireClient("pgbench");
         var parts = new NpgsqlConnectionStringBuilder(connectionString);
         _environment = new Dictionary<string, string>
         {
             ["PGHOST"] = parts.Host!, ["PGPORT"] = $"{parts.Port}", ["PGUSER"] = parts.Username!, ["PGDATABASE"] = parts.Database!, ["PGSSLMODE"] = "disable",
         };
     }
-
-    /// <summary>pgbench on PATH, or the newest that Debian keeps beside it; null when there is none.</summary>
-    public static string? FindProgram() => Tool.Find("pgbench") ?? (Directory.Exists("/usr/lib/postgresql")
-        ? Directory.GetFiles("/usr/lib/postgresql", "pgbench", SearchOption.AllDirectories).Order(StringComparer.Ordinal).LastOrDefault()
-        : null);
 
     /// <summary>Makes and fills its tables: 100,000 accounts a scale. The rows come by COPY, which logs a page at a time; made by the server each would be a record.</summary>
     /// <param name="scale">How many times those.</param>

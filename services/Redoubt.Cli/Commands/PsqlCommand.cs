@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 
 namespace Redoubt.Cli.Commands;
@@ -16,10 +17,12 @@ internal static class PsqlCommand
         var command = new Command("psql", "Connect to a cluster with psql.\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, arguments };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var uri = new Uri(await UriCommand.FindAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), cancellation));
+            var paths = ClusterOptions.Paths(parsed, name, dir);
+            var uri = new Uri(await UriCommand.FindAsync(paths, parsed.GetValue(replica), cancellation));
+            string psql = PostgresBinaries.RequireClient("psql", ClusterSpec.Load(paths.Spec)?.Postgres ?? 17);
 
             // As defaults, not as an argument: beside -d, psql would take a URI for a user's name and connect elsewhere.
-            var start = new ProcessStartInfo(Tool.Require("psql", "apt-get install postgresql-client"), parsed.GetValue(arguments) ?? []);
+            var start = new ProcessStartInfo(psql, parsed.GetValue(arguments) ?? []);
             start.Environment["PGHOST"] = uri.Host;
             start.Environment["PGPORT"] = $"{uri.Port}";
             start.Environment["PGUSER"] = uri.UserInfo;

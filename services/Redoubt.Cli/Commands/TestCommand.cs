@@ -39,6 +39,7 @@ internal static class TestCommand
             await PostgresBinaries.EnsureAsync(major, Console.WriteLine, cancellation);
         }
 
+        using var clients = new ClientLinks();
         await PgShim.EnsureAsync(cancellation);
         await BuildAsync(cancellation);
         string logs = Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, "test-logs")).FullName;

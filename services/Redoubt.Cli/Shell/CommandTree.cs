@@ -39,6 +39,7 @@ internal static class CommandTree
             LogsCommand.Create(),
             UriCommand.Create(),
             PsqlCommand.Create(),
+            BinDirCommand.Create(),
             DrillCommand.Create(),
             ReplicaCommand.Create(),
             FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),

@@ -1,0 +1,23 @@
+using System.CommandLine;
+using Redoubt.Cli.Toolchain;
+
+namespace Redoubt.Cli.Inspect;
+
+/// <summary><c>./redoubt bindir</c>.</summary>
+internal static class BinDirCommand
+{
+    public static Command Create()
+    {
+        var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version: 17 or 18.", DefaultValueFactory = _ => 17 };
+        var command = new Command(
+            "bindir",
+            "Print the directory of PostgreSQL's programs, such as pg_dump. Downloads PostgreSQL if it is not installed.\n\n"
+            + "Example: ./redoubt bindir --postgres 18")
+        {
+            postgres,
+        };
+        command.SetAction(async (parsed, cancellation) =>
+            Console.WriteLine(await PostgresBinaries.EnsureAsync(parsed.GetValue(postgres), Console.Error.WriteLine, cancellation)));
+        return command;
+    }
+}
