@@ -38,11 +38,14 @@ ldd "${programs[@]/#"$out"/$prefix}" "${loadable[@]}" | sed -n 's/^[^/]*=> \(\/.
   case $library in "$prefix"/*) [ -e "$out/lib/${library##*/}" ] || cp -L "$library" "$out/lib/" ;; esac
 done
 
-if [ -d "$prefix/share/zoneinfo" ]; then
-  # conda compiles in the absolute path of the time zones, padded with zeros. In a pod a volume may be mounted over that path.
+# conda-forge's has 20 MB of debugging information.
+[ ! -e "$out/lib/libstdc++.so.6" ] || ! command -v strip >/dev/null || strip --strip-debug "$out/lib/libstdc++.so.6"
+
+if [ -d "$prefix/conda-meta" ]; then
+  # conda writes the environment's path into the programs, into strings that are padded with zeros. This moves it as conda would.
   cp -RL "$prefix/share/zoneinfo" "$out/share/"
-  FROM=$prefix/share/zoneinfo TO=$place/share/zoneinfo perl -0777 -pi -e '
-    s/(\Q$ENV{FROM}\E\0{40})/pack("a" . length($1), $ENV{TO})/ge or die "$ARGV does not name $ENV{FROM}\n"' "$out"/bin/{postgres,initdb}
+  FROM=$(dirname "$("$bin/pg_config" --bindir)") TO=$place perl -0777 -pi -e '
+    s{(\Q$ENV{FROM}\E[^\0]*\0+)}{my $old = $1; pack("Z" . length($old), $old =~ s/\Q$ENV{FROM}\E/$ENV{TO}/gr)}ge' "$out"/bin/*
 elif [ ! -d "$out/$share/timezone" ]; then
   mkdir -p "$root/usr/share"
   cp -a /usr/share/zoneinfo "$root/usr/share/"

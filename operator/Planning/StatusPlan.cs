@@ -68,6 +68,7 @@ internal static class StatusPlan
         }
 
         conditions.SetHeld(report?.HeldSubscriptions);
+        conditions.SetCollations(report?.CollationMismatches);
 
         // A compute that starts knows no epoch yet; what was last seen stays.
         var epoch = Math.Max(draft.OldStatus.Epoch ?? 0, report?.Epoch ?? 0);
@@ -341,6 +342,25 @@ internal static class StatusPlan
             else if (old is not null)
             {
                 Events.Add(new PlannedEvent(false, "SubscriptionsReleased", "No subscription is held back any more"));
+            }
+        }
+
+        /// <summary>A primary that has not checked yet leaves the condition as it was.</summary>
+        public void SetCollations(IReadOnlyList<CollationMismatch>? mismatches)
+        {
+            var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.CollationMismatch);
+            if ((mismatches is null ? old?.Message : mismatches.Count > 0 ? CollationMismatch.Summarize(mismatches) : null) is { } message)
+            {
+                Set(ConditionTypes.CollationMismatch, true, "ReindexRequired", message);
+                if (old is null)
+                {
+                    Events.Add(new PlannedEvent(
+                        true, ConditionTypes.CollationMismatch, $"{CollationMismatch.Warning}; the condition CollationMismatch names them"));
+                }
+            }
+            else if (old is not null)
+            {
+                Events.Add(new PlannedEvent(false, "CollationsRefreshed", "All collation versions match their libraries"));
             }
         }
 

@@ -35,4 +35,23 @@ public sealed class UserWorkloadTests(ITestOutputHelper output)
         Assert.Contains(result.Counts.Kinds(), kind => kind is { Rmgr: RmgrId.Database, Info: 0x20, Seen: > 0 });
         Assert.True(result.Counts.PagesCompared > 10_000, $"only {result.Counts.PagesCompared} pages compared");
     }
+
+    [Fact]
+    public async Task Page_images_that_PostgreSQL_compressed_with_lz4_and_zstd_are_restored()
+    {
+        var steps = new List<string>();
+        var result = await VerifyRedo.RunAsync(
+            new VerifyRedoOptions
+            {
+                Version = PgVersion.Pg17,
+                BinFolder = await PostgresBinaries.EnsureAsync(17, cancellation: TestContext.Current.CancellationToken),
+                Workloads = [Path.Combine(AppContext.BaseDirectory, "Workloads", "sql", "compressed.sql")],
+                Passes = VerifyPasses.Images,
+                Progress = steps.Add,
+            },
+            TestContext.Current.CancellationToken);
+        Assert.SkipWhen(steps.Exists(step => step.Contains("wal_compression", StringComparison.Ordinal)), "this PostgreSQL lacks lz4 or zstd");
+        Assert.True(result.Passed, string.Join('\n', result.Messages));
+        Assert.True(result.Counts.PagesCompared > 6_000, $"only {result.Counts.PagesCompared} pages compared");
+    }
 }

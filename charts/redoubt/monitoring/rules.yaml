@@ -76,6 +76,13 @@ groups:
         annotations:
           summary: "Database {{ $labels.datname }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} has a transaction ID age of {{ $value | humanize }} and risks wraparound"
           runbook_url: RUNBOOKS/RedoubtTransactionIdsRunOut.md
+      - alert: RedoubtCollationMismatch
+        expr: redoubt_collation_mismatch_databases > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A collation's version has changed in {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }}, and indexes need a rebuild"
+          runbook_url: RUNBOOKS/RedoubtCollationMismatch.md
       - alert: RedoubtLongTransaction
         expr: max by (namespace, cluster, redoubt_cluster, datname) (pg_stat_activity_max_tx_duration) > 3600
         for: 5m

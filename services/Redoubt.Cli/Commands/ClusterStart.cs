@@ -190,6 +190,15 @@ internal static class ClusterStart
         {
             Console.WriteLine($"{HeldSubscription.Describe(held)}.");
         }
+
+        if (status.Processes.Select(p => p.CollationMismatches).FirstOrDefault(m => m is not null) is { } mismatches)
+        {
+            to.WriteLine($"Warning: {CollationMismatch.Warning}.");
+            foreach (var mismatch in mismatches)
+            {
+                to.WriteLine(string.Join("\n  ", [mismatch.Heading(), .. mismatch.Commands]));
+            }
+        }
     }
 
     /// <summary>Says how it is, and what of the manifest is not in force: then the exit status is 1.</summary>

@@ -137,6 +137,9 @@ public sealed record ClusterStatus
         /// <summary>The subscriptions that the primary of a copy holds back.</summary>
         public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
 
+        /// <summary>The databases in which the primary has found a collation whose version has changed.</summary>
+        public IReadOnlyList<CollationMismatch>? CollationMismatches { get; init; }
+
         /// <summary>SHA-256 of the parameters file that compute has judged, in hexadecimal digits.</summary>
         public string? ParametersHash { get; init; }
 

@@ -204,6 +204,7 @@ internal sealed class StatusReader : IDisposable
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
             HeldSubscriptions = compute?.HeldSubscriptions is { Count: > 0 } held ? held : null,
+            CollationMismatches = compute?.CollationMismatches is { Count: > 0 } mismatches ? mismatches : null,
             ParametersHash = Text(compute?.ParametersHash),
             StartedMs = compute?.StartedMs?.ToDictionary(stage => stage.Key, stage => (double)stage.Value),
         };

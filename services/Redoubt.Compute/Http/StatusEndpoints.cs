@@ -65,6 +65,7 @@ public static class StatusEndpoints
             ParametersRejected = parameters.Rejected,
             ParameterWarnings = status.ParameterWarnings,
             HeldSubscriptions = status.HeldSubscriptions,
+            CollationMismatches = status.CollationMismatches,
             ParametersHash = parameters.Hash,
             AdministrationProblem = status.AdministrationProblem,
             DeclarationProblem = status.DeclarationProblem,

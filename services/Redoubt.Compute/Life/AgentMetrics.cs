@@ -34,6 +34,7 @@ public sealed class AgentMetrics
     private readonly Gauge _cacheUsed;
     private readonly Gauge _spilled;
     private readonly Gauge _cacheLimit;
+    private readonly Gauge _collationMismatches;
 
     /// <param name="status">What the agent is doing.</param>
     /// <param name="dataDir">Where the cache of relation files is.</param>
@@ -67,6 +68,8 @@ public sealed class AgentMetrics
         _lag = factory.CreateGauge("redoubt_segment_lag_bytes", "WAL between the segment complete LSN and the volume durable LSN.", "segment", "group");
         _diskSize = factory.CreateGauge("redoubt_cache_disk_bytes", "Size of the file system that holds the disk cache.");
         _diskFree = factory.CreateGauge("redoubt_cache_disk_free_bytes", "Free space on the file system that holds the disk cache.");
+        _collationMismatches = factory.CreateGauge(
+            "redoubt_collation_mismatch_databases", "Databases in which a collation's version has changed, so that indexes need a rebuild. 0 on a replica.");
         Registry.AddBeforeCollectCallback(() => Collect(status));
         Registry.AddBeforeCollectCallback(cancel => postgres.CollectAsync(status.Login, cancel));
     }
@@ -99,6 +102,7 @@ public sealed class AgentMetrics
         }
 
         _epoch.Set(status.Epoch);
+        _collationMismatches.Set(status.CollationMismatches?.Count ?? 0);
         _replicaLag.Set((status.Replica?.LagMs ?? 0) / 1000);
         _followLag.Set((status.Follow?.LagMs ?? 0) / 1000.0);
         _replicaLagBytes.Set(status.Replica?.LagBytes ?? 0);

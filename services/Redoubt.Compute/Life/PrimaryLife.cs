@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Compute.Cache;
+using Redoubt.Compute.Collations;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Pages;
@@ -430,7 +431,8 @@ internal sealed class PrimaryLife(
             status.StartedMs = new Dictionary<string, long>(clock.Stages) { ["total"] = clock.TotalMs };
             status.Login = new AgentLogin(_files, options.Port, _names!);
             _background = Task.WhenAll(
-                new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token), _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token));
+                new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token), _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token),
+                new CollationWatch(status.Login, status, logger).RunAsync(_serving.Token));
             status.Set(ProcessStates.Ready);
             logger.Ready(_server.Pid, options.Port, volume.Epoch, clock.TotalMs, clock.ToString());
         }

@@ -22,6 +22,9 @@ public class ServerStatus
     /// <summary>The subscriptions that a copy holds back; null until a primary has looked.</summary>
     public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; set; }
 
+    /// <summary>The databases in which a collation's version has changed; null until a primary has checked.</summary>
+    public IReadOnlyList<CollationMismatch>? CollationMismatches { get; set; }
+
     /// <summary>What became of the parameters file that was read last.</summary>
     public ParametersJudgement Parameters
     {

@@ -27,6 +27,9 @@ public static class ConditionTypes
     /// <summary>The cluster is a copy and holds back subscriptions. It is there only while it does.</summary>
     public const string SubscriptionsHeld = "SubscriptionsHeld";
 
+    /// <summary>A collation's version has changed, and indexes need a rebuild. It is there only while they do.</summary>
+    public const string CollationMismatch = "CollationMismatch";
+
     /// <summary>Those that every cluster has.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, StorageHealthy, WriteQuorum, ParametersValid, Progressing, Degraded];
 }

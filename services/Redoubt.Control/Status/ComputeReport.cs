@@ -59,6 +59,9 @@ public sealed record ComputeReport
     /// <summary>Primary only: the subscriptions that a copy holds back; null until it has looked.</summary>
     public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
 
+    /// <summary>Primary only: the databases in which a collation's version has changed; null until it has checked.</summary>
+    public IReadOnlyList<CollationMismatch>? CollationMismatches { get; init; }
+
     /// <summary>SHA-256 of the parameters file that was checked last, in hexadecimal digits.</summary>
     public string? ParametersHash { get; init; }
 

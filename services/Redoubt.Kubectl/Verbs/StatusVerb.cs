@@ -38,6 +38,11 @@ internal sealed class StatusVerb : Verb
         var status = cluster.Status ?? new DatabaseClusterStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? cluster.Progress()}");
         cluster.PrintHeld();
+        if (cluster.Condition(ConditionTypes.CollationMismatch) is { } mismatch)
+        {
+            Console.WriteLine(mismatch.Message);
+        }
+
         Section(Copies(status));
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         if (status.Archive?.Time is { } archived)

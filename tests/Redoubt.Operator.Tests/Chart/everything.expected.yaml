@@ -680,6 +680,15 @@ spec:
       for: 10m
       labels:
         severity: warning
+    - alert: RedoubtCollationMismatch
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtCollationMismatch.md
+        summary: A collation's version has changed in {{ $labels.namespace }}/{{ or
+          $labels.redoubt_cluster $labels.cluster }}, and indexes need a rebuild
+      expr: redoubt_collation_mismatch_databases > 0
+      for: 10m
+      labels:
+        severity: warning
     - alert: RedoubtLongTransaction
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtLongTransaction.md

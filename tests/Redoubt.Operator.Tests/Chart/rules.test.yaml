@@ -25,6 +25,8 @@ tests:
       - {series: 'pg_stat_activity_count{namespace="n", cluster="good", pod="q", state="active"}', values: '90x210'}
       - {series: 'pg_database_xid_age{namespace="n", cluster="bad", datname="d"}', values: '1x9 1100000000x200'}
       - {series: 'pg_database_xid_age{namespace="n", cluster="good", datname="d"}', values: '200000000x210'}
+      - {series: 'redoubt_collation_mismatch_databases{namespace="n", cluster="bad"}', values: '0x9 1x200'}
+      - {series: 'redoubt_collation_mismatch_databases{namespace="n", cluster="good"}', values: '0x9 1x5 0x200'}
       - {series: 'pg_stat_activity_max_tx_duration{namespace="n", cluster="bad", datname="d", state="idle in transaction"}', values: '0x9 3601+60x200'}
       - {series: 'pg_stat_activity_max_tx_duration{namespace="n", cluster="good", datname="d", state="active"}', values: '0x210'}
       - {series: 'redoubt_cluster_verify_failed{namespace="n", name="bad"}', values: '0x9 1x200'}
@@ -68,6 +70,7 @@ tests:
           - {labels: '{alertname="RedoubtReplicaLags"}', value: 1}
           - {labels: '{alertname="RedoubtConnectionsRunOut"}', value: 1}
           - {labels: '{alertname="RedoubtTransactionIdsRunOut"}', value: 1}
+          - {labels: '{alertname="RedoubtCollationMismatch"}', value: 1}
           - {labels: '{alertname="RedoubtLongTransaction"}', value: 1}
           - {labels: '{alertname="RedoubtArchiveVerifyFailed"}', value: 2}
           - {labels: '{alertname="RedoubtCertificateExpires"}', value: 1}

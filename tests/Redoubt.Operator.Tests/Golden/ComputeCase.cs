@@ -40,6 +40,9 @@ internal sealed class ComputeCase : PodCase
 
     /// <summary>Subscriptions of the database app that it holds back.</summary>
     [JsonPropertyName("held")] public List<string>? Held { get; init; }
+
+    /// <summary>Indexes whose collation has changed; null: the primary has not checked.</summary>
+    [JsonPropertyName("reindex")] public List<string>? Reindex { get; init; }
     [JsonPropertyName("lastWords")] public string? LastWords { get; init; }
     [JsonPropertyName("silences")] public int Silences { get; init; }
     [JsonPropertyName("pendingRestart")] public List<string>? PendingRestart { get; init; }

@@ -185,6 +185,9 @@ internal sealed class GoldenCase
                         Message = description.Message,
                         PendingRestart = description.PendingRestart,
                         HeldSubscriptions = description.Held?.Select(name => new HeldSubscription("app", name)).ToList(),
+                        CollationMismatches = description.Reindex?.ConvertAll(index => new CollationMismatch(
+                            "app", [new("default", "153.14", "153.120")], 1, [index],
+                            [$"REINDEX INDEX {index};", "ALTER DATABASE app REFRESH COLLATION VERSION;"])),
                         ParameterWarnings = description.Warnings,
                         ParametersRejected = description.Rejected?.Select(r => new RejectedParameter { Name = r.Key, Value = "x", Reason = r.Value }).ToList(),
                         LastWords = description.LastWords,

@@ -108,9 +108,11 @@ public sealed class PluginVerbTests
         await harness.UntilAsync(() => harness.Cluster("new") is not null || run.IsCompleted, () => "it is created");
         const string Held = "{type: SubscriptionsHeld, status: 'True', reason: ClusterIsCopy, message: orders is held back, "
             + "lastTransitionTime: '2020-03-01T13:00:00Z'}";
-        SetStatus(harness, "new", $"{{conditions: [{Ready}, {Held}]}}");
+        const string Mismatch = "{type: CollationMismatch, status: 'True', reason: ReindexRequired, message: REINDEX INDEX names, "
+            + "lastTransitionTime: '2020-03-01T13:00:00Z'}";
+        SetStatus(harness, "new", $"{{conditions: [{Ready}, {Held}, {Mismatch}]}}");
         Assert.Contains("orders is held back", await run);
-        Assert.Contains("orders is held back", await plugin.RunAsync(0, "status", "new"));
+        Assert.Contains("orders is held back\nREINDEX INDEX names", await plugin.RunAsync(0, "status", "new"));
         Assert.StartsWith("Restoring demo to 2020-03-01 12:03:00.25+00 as the new cluster new", await run);
         var spec = harness.Cluster("new")!.Spec;
         var from = spec.Bootstrap.Restore!;
