@@ -87,8 +87,10 @@ public sealed class PluginUsageTests
         Assert.StartsWith("--force has no effect on status", await plugin.ErrorAsync(0, "status", "demo", "--force"));
     }
 
+    /// <summary>Completion gives up silently after ten seconds.</summary>
     [Theory]
     [Full]
+    [Exclusive]
     [InlineData("", Verbs)]
     [InlineData("psql |", "demo")]
     [InlineData("psql -n default |", "demo")]

@@ -100,7 +100,7 @@ public sealed class PluginVerbTests
             """.ReplaceLineEndings(" "));
         SetStatus(harness, "demo", $"{{volumeId: {Volume}, archive: {{lsn: 0/5, time: '2020-03-01T13:00:00Z', lagSeconds: 600}}}}");
 
-        string early = await plugin.ErrorAsync(1, "restore", "--to-time", "2020-03-01 14:03:00+01", "--as", "new", "--timeout", "6s");
+        string early = await plugin.ErrorAsync(1, "restore", "--to-time", "2020-03-01 14:03:00+01", "--as", "new", "--timeout", "20s");
         Assert.Contains("waiting for the archive of demo to reach that time", early);
         Assert.Null(harness.Cluster("new"));
 
@@ -140,8 +140,8 @@ public sealed class PluginVerbTests
         harness.Apply("{bootstrap: {restore: {objectStore: {url: 's3://backups/demo', region: here}, follow: true}}}", "standby");
         SetStatus(harness, "standby", $"{{message: Behind, restore: {{volumeId: {Volume}, lsn: 0/1, follows: true}}}}");
 
-        string error = await plugin.ErrorAsync(1, [.. typed.Split(' '), "--timeout=6s"]);
-        Assert.StartsWith($"Timed out after 6s (--timeout) waiting for {awaited}", error);
+        string error = await plugin.ErrorAsync(1, [.. typed.Split(' '), "--timeout=20s"]);
+        Assert.StartsWith($"Timed out after 20s (--timeout) waiting for {awaited}", error);
         Assert.Null(harness.Cluster()!.Spec.RestoreTo);
         Assert.Null(harness.Cluster()!.GetAnnotation(Names.PrimaryAnnotation));
     }
