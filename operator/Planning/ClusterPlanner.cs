@@ -21,9 +21,11 @@ public static class ClusterPlanner
         }
 
         var me = snapshot.Options.Name;
-        if (snapshot.Cluster.Metadata.Finalizers?.Contains(Names.Finalizer) != true || OperatorClaim.IsDue(snapshot.Cluster, me, snapshot.Now))
+        var hasFinalizer = snapshot.Cluster.Metadata.Finalizers?.Contains(Names.Finalizer) == true;
+        if (!hasFinalizer || OperatorClaim.IsDue(snapshot.Cluster, me, snapshot.Now))
         {
-            draft.Steps.Add(new PlanStep.SetFinalizer(true, new OperatorClaim(me, snapshot.Now).ToString()));
+            var isRenewal = hasFinalizer && OperatorClaim.On(snapshot.Cluster)?.Operator == me;
+            draft.Steps.Add(new PlanStep.SetFinalizer(true, new OperatorClaim(me, snapshot.Now).ToString()) { IsRenewal = isRenewal });
         }
 
         if (draft.Spec.Paused)

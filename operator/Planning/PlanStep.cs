@@ -61,5 +61,9 @@ public abstract record PlanStep(string Why)
     /// <summary>Put the operator's finalizer and its name on the cluster, or take them off.</summary>
     /// <param name="Present">Whether they shall be there.</param>
     /// <param name="Claim">Value of the annotation that names the operator; null when it is taken off.</param>
-    public sealed record SetFinalizer(bool Present, string? Claim = null) : PlanStep(Present ? "" : "everything of the cluster is gone");
+    public sealed record SetFinalizer(bool Present, string? Claim = null) : PlanStep(Present ? "" : "everything of the cluster is gone")
+    {
+        /// <summary>Only the claim's time changes, so the other steps do not depend on it.</summary>
+        public bool IsRenewal { get; init; }
+    }
 }

@@ -116,7 +116,7 @@ internal static class ReplicaPlan
 
     /// <summary>Kubernetes has given up its node, and it never ran there or has fallen silent while storage answers.</summary>
     private static bool IsLost(PlanDraft draft, V1Pod pod) =>
-        draft.NodeTrouble(pod) is not null && (pod.Status?.Phase != "Running" || (draft.IsSilent(pod) && draft.StorageAnswers()));
+        draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsSilent(pod) && draft.StorageAnswers());
 
     /// <summary>Whether it has been silent for so long that readers should not wait for its kubelet, which may be lost with it.</summary>
     private static bool IsAway(PlanDraft draft, V1Pod pod)
@@ -177,6 +177,9 @@ internal static class ReplicaPlan
     /// <summary>Whether there is a primary: until then all there is to do is to have one.</summary>
     private static bool Serves(PlanDraft draft) => !draft.IsPromoting && draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.Serves(p) && !HandoverPlan.IsPending(draft, p));
 
+    /// <summary>A failover may be near, and needs the replicas.</summary>
+    private static bool IsPrimarySilent(PlanDraft draft) => draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.IsSilent(p) && !draft.Serves(p));
+
     private static void PlanBudget(PlanDraft draft)
     {
         if (draft.Spec.Replicas > 0 || draft.OldStatus.Replicas > 0)
@@ -202,7 +205,7 @@ internal static class ReplicaPlan
     {
         var outdated = living.Where(p => IsOutdated(draft, p)).ToList();
         var next = outdated.Where(draft.IsDown).ToList();
-        if (next.Count == 0 && outdated.Count > 0 && living.Count == draft.Spec.Replicas && living.All(p => p.IsReady()))
+        if (next.Count == 0 && outdated.Count > 0 && living.Count == draft.Spec.Replicas && living.All(p => p.IsReady()) && !IsPrimarySilent(draft))
         {
             next.Add(outdated[0]);
         }

@@ -80,6 +80,8 @@ public sealed class ClusterReconciler(
             LostPasswords = caches.LostPasswords(key),
         };
         var plan = ClusterPlanner.Plan(snapshot);
+        var busy = plan.Status?.Conditions?.Any(c => (c.Type == ConditionTypes.Progressing && c.Status == "True") || (c.Type == ConditionTypes.Degraded && c.Status == "True")) == true;
+        monitor.Track(key, pods, busy);
         var done = await executor.DoAsync(cluster, plan.Steps, cancel);
         var refused = refusals.Of(key);
         if (!SameFacts(refused, snapshot.Refusals))
@@ -120,8 +122,6 @@ public sealed class ClusterReconciler(
             await events.RecordAsync(cluster, planned, cancel);
         }
 
-        var busy = plan.Status?.Conditions?.Any(c => (c.Type == ConditionTypes.Progressing && c.Status == "True") || (c.Type == ConditionTypes.Degraded && c.Status == "True")) == true;
-        monitor.Track(key, pods, busy);
         if (plan.Steps.OfType<PlanStep.CheckPod>().Any() && !refused.Any(r => r.Subject.StartsWith("changed Pod ", StringComparison.Ordinal)))
         {
             return TimeSpan.FromMilliseconds(50); // it would be taken: go on

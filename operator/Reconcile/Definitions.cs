@@ -16,6 +16,8 @@ public static class Definitions
     /// <summary>On a definition: a number that grows with each release that changes it.</summary>
     public const string RevisionAnnotation = "redoubt.dev/revision";
 
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1), LongestRetry = TimeSpan.FromMinutes(5);
+
     /// <summary>What is told on a cluster whose status the server does not take because its definition is too old.</summary>
     public static PlannedEvent Old { get; } = new(
         true, "DefinitionOld",
@@ -26,25 +28,50 @@ public static class Definitions
     public static bool AreOldBy(KubeApiException refusal) =>
         refusal.Message.Contains("field not declared in schema", StringComparison.Ordinal) || refusal.Message.Contains("unknown field \"status.", StringComparison.Ordinal);
 
-    /// <summary>Applies each definition that the server lacks, or has in an older form. Nothing that is wrong with that keeps the operator from its work.</summary>
+    /// <summary>Applies each definition that the server lacks, or has in an older form, and retries after transient errors. Nothing that is wrong with that keeps the operator from its work.</summary>
     public static async Task RenewAsync(KubeApi api, ILogger log, CancellationToken cancel)
     {
         var assembly = typeof(Definitions).Assembly;
-        foreach (var resource in assembly.GetManifestResourceNames().Where(n => n.EndsWith(".redoubt.dev.yaml", StringComparison.Ordinal)))
+        var open = assembly.GetManifestResourceNames().Where(n => n.EndsWith(".redoubt.dev.yaml", StringComparison.Ordinal)).ToList();
+        try
+        {
+            for (var pause = FirstRetry; ; pause = Durations.Min(pause * 2, LongestRetry))
+            {
+                foreach (var resource in open.ToList())
+                {
+                    if (await IsSettledAsync(resource))
+                    {
+                        open.Remove(resource);
+                    }
+                }
+
+                if (open.Count == 0)
+                {
+                    return;
+                }
+
+                await Task.Delay(pause, cancel);
+            }
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            // Ordered.
+        }
+
+        async Task<bool> IsSettledAsync(string resource)
         {
             var name = resource[..^".yaml".Length];
             try
             {
                 using var reader = new StreamReader(assembly.GetManifestResourceStream(resource)!);
                 await RenewAsync(api, new ObjectKey("", name), await reader.ReadToEndAsync(cancel), log, cancel);
+                return true;
             }
-            catch (OperationCanceledException) when (cancel.IsCancellationRequested)
-            {
-                return; // Ordered.
-            }
-            catch (Exception e) when (e is KubeApiException or HttpRequestException or IOException or JsonException)
+            catch (Exception e) when (e is KubeApiException or HttpRequestException or IOException or JsonException
+                || (e is OperationCanceledException && !cancel.IsCancellationRequested))
             {
                 Log.DefinitionNotRenewed(log, name, e.Message);
+                return e is KubeApiException { IsPermanent: true };
             }
         }
     }

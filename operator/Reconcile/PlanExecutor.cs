@@ -67,7 +67,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 refusals.Remove(key, subject);
                 isPreviousDone |= step.IfPreviousDone is null;
             }
-            catch (KubeApiException e) when (!e.IsConflict && step is not PlanStep.SetFinalizer { Present: true })
+            catch (KubeApiException e) when (!e.IsConflict && step is not PlanStep.SetFinalizer { Present: true, IsRenewal: false })
             {
                 refusals.Add(key, subject, wish, e);
                 if (repeats.IsWorthSaying($"{key}/{subject}", e.Message, out var times))

@@ -15,6 +15,9 @@ internal static class HandoverPlan
 {
     private static readonly TimeSpan OrderAgain = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A kubelet has passed a changed label on to its pod after so long.</summary>
+    private static readonly TimeSpan LabelDelay = TimeSpan.FromMinutes(2);
+
     /// <summary>Whether the API server refused the label of a promotion when it was last asked.</summary>
     public static Refusal? Refused(PlanDraft draft) => draft.Snapshot.Refusals.FirstOrDefault(r => r.Subject == Refusal.Promotion);
 
@@ -88,7 +91,7 @@ internal static class HandoverPlan
     public static bool IsPending(PlanDraft draft, V1Pod pod) => !draft.IsFollowing && draft.ReportOf(pod)?.Compute switch
     {
         _ when pod.Role() == Names.Replica => true,
-        null => PromotedAt(pod) is not null && !draft.WasServing(pod),
+        null => PromotedAt(pod) is { } promoted && !draft.WasServing(pod) && !HasBegunUnseen(draft, pod, promoted),
         var report => report is { Role: ProcessRoles.Replica, Promotion: not PromotionStates.Promoting },
     };
 
@@ -110,6 +113,27 @@ internal static class HandoverPlan
         pod.Metadata.Annotation(Names.PromotedAnnotation), CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time)
         ? time
         : null;
+
+    /// <summary>
+    /// For a pod that has never answered this operator. Storage knows whether it has begun. Without storage's word, it has seen its label
+    /// after some minutes; the old primary, if there still is one, is not deleted on that guess.
+    /// </summary>
+    private static bool HasBegunUnseen(PlanDraft draft, V1Pod pod, DateTime promoted)
+    {
+        var witness = Witness.Of(draft, pod);
+        if (witness.IsWriter || witness.Silence is not null || draft.ComputePods.Any(p => p != pod && p.IsLiving()))
+        {
+            return witness.IsWriter;
+        }
+
+        var left = promoted + LabelDelay - draft.Snapshot.Now;
+        if (left > TimeSpan.Zero)
+        {
+            draft.CheckAgain(left);
+        }
+
+        return left <= TimeSpan.Zero;
+    }
 
     private static V1Pod? Primary(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
 }

@@ -12,6 +12,8 @@ internal static class PodHealth
     /// <summary>A kubelet has probed a container that has run for so long, and reported the result.</summary>
     private static readonly TimeSpan Probed = TimeSpan.FromSeconds(20);
 
+    private static readonly TimeSpan LostNodeWait = TimeSpan.FromMinutes(1);
+
     public static PodReport? ReportOf(this PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
 
     /// <summary>It is ready, by its kubelet's word or its own.</summary>
@@ -28,6 +30,24 @@ internal static class PodHealth
     /// <summary>It does not answer the operator, and it is not merely starting.</summary>
     public static bool IsSilent(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) is { IsReachable: false } report
         && (report.Compute is not null || report.Storage is not null || pod.IsReady() || draft.NodeTrouble(pod) is not null);
+
+    /// <summary>It is bound to a node that Kubernetes has given up, and has not started there for a minute.</summary>
+    public static bool WaitsForLostNode(this PlanDraft draft, V1Pod pod)
+    {
+        if (draft.NodeTrouble(pod) is null || pod.Status?.Phase == "Running")
+        {
+            return false;
+        }
+
+        // With a toleration for every taint, its replacement may be bound to the same node.
+        if (pod.Metadata.CreationTimestamp + LostNodeWait - draft.Snapshot.Now is { Ticks: > 0 } left)
+        {
+            draft.CheckAgain(left);
+            return false;
+        }
+
+        return true;
+    }
 
     /// <summary>A write quorum of copies answers, so it is not the operator that is cut off.</summary>
     public static bool StorageAnswers(this PlanDraft draft) => draft.Copies.Count(c => c.Answers) >= draft.Shape.WriteQuorum;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Failover;
 
@@ -36,7 +37,7 @@ internal static class SilencePlan
         string? trouble = draft.NodeTrouble(pod);
         if (draft.ReportOf(pod) is not { } report)
         {
-            return trouble is not null && pod.Status?.Phase != "Running" && !witness.HoldsLease ? (NodeLost, trouble) : null;
+            return draft.WaitsForLostNode(pod) && !witness.HoldsLease ? (NodeLost, trouble!) : null;
         }
 
         if (report.UnreachableSince is not { } since)
@@ -93,11 +94,18 @@ internal static class SilencePlan
         return silent - began < memory && int.TryParse(count, CultureInfo.InvariantCulture, out int n) ? n : 0;
     }
 
-    /// <summary>It answers the operator and cannot reach storage. Only a replica on another node is likely to do better.</summary>
-    private static bool IsIsolated(PlanDraft draft, V1Pod pod, PodReport report, Witness witness) =>
-        report.Compute is { Role: ProcessRoles.Primary, State: ProcessStates.Isolated or ProcessStates.Recovering }
-        && witness.HasLostLease && HasSuccessorElsewhere(draft, pod) && HasSettled(draft)
-        && IsOver(draft, pod, witness.Silence!.Value, witness.Lease * LeasesWhenIsolated);
+    /// <summary>
+    /// It answers the operator and cannot reach storage, whether or not it has opened the volume before. Only a replica on another node is
+    /// likely to do better.
+    /// </summary>
+    private static bool IsIsolated(PlanDraft draft, V1Pod pod, PodReport report, Witness witness)
+    {
+        var began = HandoverPlan.PromotedAt(pod) ?? pod.RunsSince() ?? DateTime.MinValue;
+        return report.Compute is { State: ProcessStates.Isolated or ProcessStates.Recovering }
+                and ({ Role: ProcessRoles.Primary } or { Promotion: PromotionStates.Promoting })
+            && witness.Silence >= witness.Lease && HasSuccessorElsewhere(draft, pod) && HasSettled(draft)
+            && IsOver(draft, pod, Durations.Min(witness.Silence.Value, draft.Snapshot.Now - began), witness.Lease * LeasesWhenIsolated);
+    }
 
     private static bool IsOver(PlanDraft draft, V1Pod pod, TimeSpan silence, TimeSpan limit)
     {

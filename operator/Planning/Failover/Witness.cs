@@ -10,8 +10,8 @@ namespace Redoubt.Operator.Planning.Failover;
 /// <param name="IsWriter">The newest epoch is this pod's.</param>
 /// <param name="Silence">How long a write quorum of some group has heard no writer; null when too few copies say.</param>
 /// <param name="Lease">How long the pod answers clients after storage last heard it.</param>
-/// <param name="HoldsLease">Enough copies of every group have heard the pod within <paramref name="Lease"/>.</param>
-/// <param name="IsHeard">A write quorum of every group has heard the pod within <see cref="Suspicion"/>.</param>
+/// <param name="HoldsLease">Enough copies of every group may have heard the pod within <paramref name="Lease"/>.</param>
+/// <param name="IsHeard">A write quorum of every group may have heard the pod within <see cref="Suspicion"/>.</param>
 internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease, bool HoldsLease, bool IsHeard)
 {
     /// <summary>A writer sends at least once a second; one that has missed five does not commit.</summary>
@@ -37,8 +37,12 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
             isWriter,
             silences.Max(group => group.Count >= quorum ? group[quorum - 1] : (TimeSpan?)null),
             lease,
-            isWriter && silences.All(group => group.Count(s => s < lease) > copies - quorum),
-            isWriter && silences.All(group => group.Count(s => s < Suspicion) >= quorum));
+            isWriter && silences.All(group => MayHear(group, lease) > copies - quorum),
+            isWriter && silences.All(group => MayHear(group, Suspicion) >= quorum));
+
+        // While one copy hears the writer, so may those that the operator cannot ask.
+        int MayHear(List<TimeSpan> group, TimeSpan within) =>
+            group.Exists(s => s < within) ? copies - group.Count(s => s >= within) : 0;
     }
 
     /// <summary>The highest turn of this cluster that storage has seen; the API forgets turns when etcd is restored.</summary>

@@ -38,7 +38,7 @@ public sealed class ReplicaAgent(
     /// <summary>One of <see cref="PromotionStates"/>; null while none applies.</summary>
     public string? Promotion => PromotedTo is not null ? PromotionStates.Promoting
         : !_preparing.IsCompleted ? PromotionStates.Preparing
-        : Environment.TickCount64 < Volatile.Read(ref _preparedUntil) ? PromotionStates.Prepared : null;
+        : Environment.TickCount64 < Volatile.Read(ref _preparedUntil) && _life is { HearsWriteQuorum: true } ? PromotionStates.Prepared : null;
 
     /// <summary>Where the primary shall listen that this replica becomes; null: it was not asked to.</summary>
     public int? PromotedTo { get; private set; }
@@ -74,12 +74,12 @@ public sealed class ReplicaAgent(
         _ = _promoted.CancelAsync();
     }
 
-    /// <summary>Writes the dirty pages that a promotion would have to write while clients wait.</summary>
+    /// <summary>Writes the dirty pages that a promotion would have to write while clients wait. Does nothing without a write quorum.</summary>
     public Task PrepareAsync()
     {
         lock (_gate)
         {
-            if (Promotion is null && _life is { } life)
+            if (Promotion is null && _life is { HearsWriteQuorum: true } life)
             {
                 _preparing = Task.Run(async () =>
                 {

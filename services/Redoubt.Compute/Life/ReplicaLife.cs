@@ -209,6 +209,9 @@ internal sealed class ReplicaLife(
         ProcessTree.BeginKillIn(options.PgData);
     }
 
+    /// <inheritdoc cref="VolumeWatch.HearsWriteQuorum"/>
+    public bool HearsWriteQuorum => _volume.HearsWriteQuorum;
+
     /// <summary>New connections get SQLSTATE 57P03 from now on; sessions go on.</summary>
     public void RefuseClients()
     {

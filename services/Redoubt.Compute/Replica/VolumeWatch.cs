@@ -65,6 +65,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>Some copy of every group keeps the log from there on.</summary>
     public ulong LogStart => _copies.Max(g => g.Where(c => c.IsHeard).Select(c => c.State!.LogStart).DefaultIfEmpty().Min());
 
+    /// <summary>Whether enough copies of every group answer for this replica to commit as the primary.</summary>
+    public bool HearsWriteQuorum => _copies.All(g => g.Count(c => c.IsHeard) >= _options.Shape.WriteQuorum);
+
     /// <summary>Completes, with the reason, when storage keeps no versions any more that this replica needs.</summary>
     public Task<string> TooLate => _tooLate.Task;
 

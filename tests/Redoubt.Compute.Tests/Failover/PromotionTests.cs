@@ -64,6 +64,44 @@ public sealed class PromotionTests
     }
 
     [Fact]
+    public async Task A_replica_is_prepared_for_a_switchover_only_while_it_reaches_a_write_quorum()
+    {
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(3));
+        await volume.StartAgentAsync("one", Pod(volume, "one", "compute", "1"));
+        await using Link second = new(volume.Ports[1]), third = new(volume.Ports[2]);
+        int[] ports = [volume.Ports[0], second.Port, third.Port];
+        var settings = Pod(volume, "two", "replica", "");
+        settings["REDOUBT_SEGMENTS"] = string.Join(',', ports.Select((port, i) => $"storage-{i}=https://127.0.0.1:{port}"));
+        var replica = await volume.StartAgentAsync("two", settings);
+        using var authority = volume.Authority();
+        var prepare = new AgentOrder(AgentOrder.Prepare);
+        string signature = Sign(authority, prepare, (await replica.StatusAsync()).GetProperty("orderNonce").GetString()!);
+        await PrepareUntilAsync(PromotionStates.Prepared);
+
+        second.Cut();
+        third.Cut();
+        await PrepareUntilAsync(null);
+
+        second.Mend();
+        await PrepareUntilAsync(PromotionStates.Prepared);
+
+        // The operator repeats its order in the same way.
+        async Task PrepareUntilAsync(string? wanted)
+        {
+            for (var deadline = DateTime.UtcNow.AddSeconds(wanted is null ? 25 : 120); ; await Task.Delay(100, Cancel))
+            {
+                Assert.Equal(HttpStatusCode.OK, await SendAsync(replica, prepare.Path, signature));
+                if (((await replica.StatusAsync()).TryGetProperty("promotion", out var state) ? state.GetString() : null) == wanted)
+                {
+                    return;
+                }
+
+                Assert.True(DateTime.UtcNow < deadline, $"The replica's promotion is not '{wanted}':\n{replica.Log}");
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_primary_that_comes_after_its_successor_yields_and_storage_tells_how_long_it_has_not_heard_the_writer()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));

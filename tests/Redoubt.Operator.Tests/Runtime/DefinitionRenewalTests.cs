@@ -26,12 +26,15 @@ public sealed class DefinitionRenewalTests
             Assert.False(Definitions.IsOutdated(stored!.RootElement, await File.ReadAllTextAsync(file)), file);
         }
 
+        Assert.Contains("\"default\":7", await RenewAsync(other, failures: 4), StringComparison.Ordinal);
+
         string later = other.Replace("revision: \"", "revision: \"99", StringComparison.Ordinal);
         Assert.Contains("\"default\":3", await RenewAsync(later), StringComparison.Ordinal);
 
-        async Task<string> RenewAsync(string before)
+        async Task<string> RenewAsync(string before, int failures = 0)
         {
             await api.ApplyAsync(ResourceType.Definitions, Schedules, before, default);
+            harness.Server.Faults.FailNext(failures);
             await Definitions.RenewAsync(api, NullLogger.Instance, default);
             using var after = await api.GetDocumentAsync(ResourceType.Definitions, Schedules, default);
             return after!.RootElement.GetRawText();

@@ -150,6 +150,22 @@ public sealed class OtherRefusalTests
         await harness.ReadyAsync();
     }
 
+    [Fact]
+    public async Task A_dead_primary_is_replaced_while_the_renewal_of_the_operators_claim_is_refused()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        harness.Apply("{storage: {copies: 1}}");
+        await harness.ReadyAsync();
+        harness.Server.Faults.FailNext(int.MaxValue, 403, (method, path) => method == "PATCH" && path.Split('?')[0].EndsWith("/databaseclusters/demo", StringComparison.Ordinal));
+        var due = OperatorClaim.On(harness.Cluster()!)! with { Said = DateTime.UtcNow - OperatorClaim.Renewal };
+        harness.Registry.Change(harness.ClusterType, "default", "demo", cluster => cluster["metadata"]!["annotations"]![Names.OperatorAnnotation] = due.ToString());
+        await harness.UntilAsync(() => OperatorHarness.Is(harness.Cluster(), ConditionTypes.Degraded), () => "the refusal is reported");
+        harness.Node.Kill("demo-compute-1", 1);
+        await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "a dead compute is replaced all the same");
+        harness.Server.Faults.FailNext(0);
+        await harness.ReadyAsync();
+    }
+
     [Theory]
     [InlineData("scheduling: {nodeSelector: {disk: nvme-typo}}", "no node matches spec.scheduling.nodeSelector")]
     [InlineData("scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: In, values: [ssd]}]}]}}}", "no node matches spec.scheduling.nodeAffinity")]

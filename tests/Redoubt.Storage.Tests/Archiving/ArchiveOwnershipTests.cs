@@ -74,7 +74,8 @@ public sealed class ArchiveOwnershipTests
             Directory.Delete(disk, recursive: true);
             Directory.Move(earlier, disk);
         });
-        await volume.UntilAsync(s => s.Problem?.Contains("which no reachable copy", StringComparison.Ordinal) == true, "the copy to lack log");
+        await volume.UntilAsync(
+            s => s.Problem?.Contains("which no reachable copy", StringComparison.Ordinal) == true, "the copy to lack log");
 
         // Records of the same lengths: only their contents differ.
         await volume.WriteAsync(0, 5, 3);
