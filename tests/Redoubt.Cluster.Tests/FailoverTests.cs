@@ -92,13 +92,20 @@ public sealed class FailoverTests
         Assert.Equal("1", await cluster.QueryAsync<string>(Inserts));
         await cluster.ExecuteAsync("INSERT INTO news VALUES (2)");
 
-        double fetched = (await cluster.MetricsAsync("replica-0"))["redoubt_pages_served_total"];
         int other = await PostgresOfAsync(cluster, "replica-1");
         await cluster.Supervisor.FailoverAsync("replica-0", isPlanned: true);
+
+        // The new primary's collation check reads catalogs that the replica never used. Only the query's pages count.
+        using var http = new HttpClient();
+        var document = new Uri(new Uri((await cluster.StatusAsync()).Processes.Single(p => p.Name == "replica-0").Metrics!), "/status");
+        await TestCluster.UntilAsync(
+            async () => (await http.GetStringAsync(document)).Contains("collationMismatches", StringComparison.Ordinal), "the collation check");
+        var before = await cluster.MetricsAsync("replica-0");
         Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 2)));
         var metrics = await cluster.MetricsAsync("replica-0");
-        double local = 1 - ((metrics["redoubt_pages_served_total"] - fetched) / metrics["redoubt_cache_reads"]);
-        TestContext.Current.SendDiagnosticMessage($"{local:P1} of {metrics["redoubt_cache_reads"]} pages were local");
+        double reads = metrics["redoubt_cache_reads"] - before["redoubt_cache_reads"];
+        double local = 1 - ((metrics["redoubt_pages_served_total"] - before["redoubt_pages_served_total"]) / reads);
+        TestContext.Current.SendDiagnosticMessage($"{local:P1} of {reads} pages were local");
         Assert.InRange(local, 0.8, 1);
         Assert.Equal("2", await cluster.QueryAsync<string>(Inserts)); // what was consumed does not come again after an end in order
 
