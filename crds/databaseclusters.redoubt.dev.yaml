@@ -95,7 +95,7 @@ spec:
                         - rule: self == oldSelf
                           message: spec.postgres.version cannot change; make a new cluster of the other version and move the data with pg_dump
                     image:
-                      description: Image with that PostgreSQL version, such as the official one or your own with more extensions. An init container copies the agent into it from spec.images.compute. The image needs glibc (Debian, Ubuntu or Red Hat, not Alpine). A change replaces the compute pods.
+                      description: Image with that PostgreSQL version, such as the official one or your own with more extensions. An init container copies the agent into it from spec.images.compute. The image needs glibc (Debian, Ubuntu or RHEL 9 or later, not Alpine). A change replaces the compute pods.
                       type: string
                       minLength: 1
                       maxLength: 512

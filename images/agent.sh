@@ -12,8 +12,9 @@ fi
 fail() { echo "spec.postgres.image: $1" >&2; exit 4; }
 
 [ -e /lib64/ld-linux-x86-64.so.2 ] || [ -e /lib/ld-linux-aarch64.so.1 ] ||
-  fail "this image has no glibc; write one that is built on Debian, Ubuntu or Red Hat's, not on Alpine"
+  fail "this image has no glibc; use one that is built on Debian, Ubuntu or RHEL 9 or later, not on Alpine"
 for tool in setsid setpriv; do command -v "$tool" >/dev/null || fail "this image has no $tool; install util-linux in it"; done
+setpriv --pdeathsig KILL /bin/sh -c : 2>/dev/null || fail "this image's setpriv lacks --pdeathsig; use one with util-linux 2.33 or later, such as RHEL 9"
 
 # Debian's folder, Red Hat's, and wherever else the image's own PATH leads.
 version=$REDOUBT_PG_VERSION found=
@@ -22,7 +23,7 @@ for bin in "/usr/lib/postgresql/$version/bin" "/usr/pgsql-$version/bin" $(IFS=:;
   found=$("$bin/postgres" --version 2>&1) || fail "its PostgreSQL does not run: $found"
   case $found in *"(PostgreSQL) $version"[!0-9]*) export REDOUBT_PG_BIN="$bin"; break ;; esac
 done
-[ -n "$REDOUBT_PG_BIN" ] || fail "this image has no PostgreSQL $version${found:+, but $found}; write one that has, or another spec.postgres.version for a new cluster"
+[ -n "$REDOUBT_PG_BIN" ] || fail "this image has no PostgreSQL $version${found:+, but $found}; use another image, or create a cluster with that spec.postgres.version"
 
 # The user that the pod runs as may have no name and no home here.
 export HOME=/tmp DOTNET_GCgen0MaxBudget=1000000 MALLOC_ARENA_MAX=2

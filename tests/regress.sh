@@ -26,7 +26,8 @@ if [ -n "${CACHE:-}" ]; then
 fi
 ./redoubt up --name "$name" --postgres "$major" --port 5470 --copies "${COPIES:-6}" --detach >"$scratch/up"
 redoubt=$(grep -o 'postgresql://[^ /]*' "$scratch/up" | head -1)
-bin=$(psql -XqAt "$redoubt/postgres" -c "SELECT setting FROM pg_config WHERE name = 'BINDIR'")
+bin=$(./redoubt bindir --postgres "$major")
+PATH=$PATH:$bin
 port=$((5471 + RANDOM % 1000)) stock=postgresql://postgres@127.0.0.1:$port
 as=()
 if [ "$(id -u)" = 0 ]; then

@@ -11,7 +11,7 @@ public sealed partial class StockPostgres
     /// <exception cref="StockPostgresException">psql is not installed.</exception>
     public async Task<(int Status, string Errors)> PsqlAsync(string database, PsqlScript script, CancellationToken cancel)
     {
-        string own = Path.Combine(BinFolder, "psql");
+        string own = Path.Combine(Environment.GetEnvironmentVariable("REDOUBT_PG_CLIENT_BIN") is { Length: > 0 } clients ? clients : BinFolder, "psql");
         var start = new ProcessStartInfo(File.Exists(own) ? own : "psql")
         {
             RedirectStandardInput = true,

@@ -32,7 +32,12 @@ internal static class ClusterStart
     public static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
     {
         _ = Tool.Require("setsid", "apt-get install util-linux");
-        _ = Tool.Require("setpriv", "apt-get install util-linux");
+        string setpriv = Tool.Require("setpriv", "apt-get install util-linux");
+        if ((await Tool.RunAsync(setpriv, ["--pdeathsig", "KILL", "/bin/sh", "-c", ":"], cancellation: cancellation)).ExitCode != 0)
+        {
+            throw new CliException($"{setpriv} does not support --pdeathsig; install util-linux 2.33 or later.");
+        }
+
         try
         {
             UserFolders.Create(paths.Folder);
@@ -73,6 +78,9 @@ internal static class ClusterStart
                 "-c", "log=$1; shift; setsid \"$@\" </dev/null >>\"$log\" 2>&1 &", "sh", log, RepositoryLayout.DotnetHost,
                 RepositoryLayout.CommandLine, "supervise", "--dir", paths.Folder,
             ]);
+
+        // The supervisor does not look for PostgreSQL again: offline, that would repeat the failed download.
+        start.Environment[$"REDOUBT_PG_BIN_{spec.Postgres}"] = await PostgresBinaries.EnsureAsync(spec.Postgres, null, cancellation);
         long before = File.Exists(log) ? new FileInfo(log).Length : 0;
         using (var shell = Process.Start(start)!)
         {

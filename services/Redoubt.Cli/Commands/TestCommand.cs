@@ -39,6 +39,11 @@ internal static class TestCommand
             await PostgresBinaries.EnsureAsync(major, Console.WriteLine, cancellation);
         }
 
+        if (filter is null)
+        {
+            _ = PostgresBinaries.RequireClient("psql");
+        }
+
         using var clients = new ClientLinks();
         await PgShim.EnsureAsync(cancellation);
         await BuildAsync(cancellation);

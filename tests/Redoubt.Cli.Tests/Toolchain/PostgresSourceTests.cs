@@ -86,13 +86,26 @@ public sealed class PostgresSourceTests : IDisposable
     public async Task A_failed_conda_install_says_why_and_is_not_taken_for_a_complete_one()
     {
         Script("path/micromamba", $"{Installs}; printf 'error libmamba No space left\\ncritical libmamba Aborting\\n' >&2; exit 1");
-        var error = await Assert.ThrowsAsync<CliException>(EnsureAsync);
-        Assert.Contains("(error libmamba No space left critical libmamba Aborting)", error.Message, StringComparison.Ordinal);
+        string earlier = Server("cache/postgres-17/bin", "17.10");
+        Assert.Equal(earlier, await EnsureAsync());
+        const string Reason = "(error libmamba No space left critical libmamba Aborting)";
+        Assert.Contains(_said, line => line.Contains(Reason, StringComparison.Ordinal));
         Assert.Empty(Directory.GetDirectories(At("cache/tools")));
         Assert.Empty(_registry.Requests);
 
-        Assert.Equal(Server("cache/postgres-17/bin", "17.10"), await EnsureAsync());
-        Assert.Contains(error.Message, _said);
+        Directory.Delete(earlier, recursive: true);
+        Assert.StartsWith(At("cache/tools/postgresql-17.99-npm"), await EnsureAsync(), StringComparison.Ordinal);
+        Assert.Contains("npm build", _said.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_cache_that_is_reached_through_a_link_keeps_its_installation()
+    {
+        Script("path/micromamba", Installs);
+        string bin = await EnsureAsync();
+        Directory.CreateSymbolicLink(At("link"), At("cache"));
+        Assert.Equal(bin, await new PostgresSource(_folders with { Cache = At("link") }, 17, _package, _said.Enqueue).EnsureAsync(default));
+        Assert.Single(File.ReadLines(At("path/micromamba.calls")));
     }
 
     [Fact]

@@ -15,8 +15,8 @@ internal sealed class InstallFolder(string parent, string name)
 
     private string Link => Path.Combine(parent, name);
 
-    /// <summary>The folder of programs; null until an installation is complete, and after its parent was moved or copied.</summary>
-    public string? Bin => new FileInfo(Link).LinkTarget is { } prefix && Path.GetDirectoryName(prefix) == parent
+    /// <summary>The folder of programs; null until an installation is complete, and after its parent was moved.</summary>
+    public string? Bin => new FileInfo(Link).LinkTarget is { } prefix
         && PostgresFolders.HasServer(Path.Combine(prefix, "bin")) ? Path.Combine(prefix, "bin") : null;
 
     /// <summary>Installs unless that is done. Of concurrent callers one installs, and the others wait for it.</summary>
