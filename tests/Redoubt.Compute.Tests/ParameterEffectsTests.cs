@@ -115,16 +115,24 @@ public sealed class ParameterEffectsTests
     public async Task A_reloaded_parameter_that_only_a_start_finds_wrong_gives_way_to_those_of_the_last_start()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
-        var file = volume.WriteFile("parameters", "work_mem = 5MB\n");
-        var settings = new Dictionary<string, string> { ["REDOUBT_PARAMETERS_FILE"] = file };
-        var agent = await volume.StartAgentAsync("compute", settings);
-        volume.WriteFile("parameters", "work_mem = 6MB\nmax_files_per_process = 64\n");
-        await agent.WhenAsync("the reload", s => s.GetProperty("pendingRestart").GetArrayLength() > 0);
-        agent.Kill();
+        var settings = new Dictionary<string, string> { ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "") };
 
-        // PostgreSQL counts inherited descriptors against that limit. With none it starts; with several the agent's trial fails as well.
-        const string InheritOneDescriptor = "for fd in {3..99}; do exec {fd}<&-; done; exec 3</dev/null";
-        agent = await volume.StartAgentAsync("compute", settings, prelude: InheritOneDescriptor);
+        // PostgreSQL counts inherited descriptors against that limit. With too few it starts; with too many the agent's trial fails as
+        // well. How many it opens itself depends on its build.
+        RealAgent? agent = null;
+        for (int inherited = 1; inherited <= 4 && (agent is null || await agent.QueryAsync("SHOW work_mem") == "6MB"); inherited++)
+        {
+            agent?.Kill();
+            volume.WriteFile("parameters", "work_mem = 5MB\n");
+            agent = await volume.StartAgentAsync("compute", settings);
+            volume.WriteFile("parameters", "work_mem = 6MB\nmax_files_per_process = 64\n");
+            await agent.WhenAsync("the reload", s => s.GetProperty("pendingRestart").GetArrayLength() > 0);
+            agent.Kill();
+            string open = string.Join(' ', Enumerable.Range(3, inherited).Select(fd => $"{fd}</dev/null"));
+            agent = await volume.StartAgentAsync("compute", settings, prelude: "for fd in {3..99}; do exec {fd}<&-; done; exec " + open);
+        }
+
+        Assert.NotNull(agent);
         Assert.Equal("5MB", await agent.QueryAsync("SHOW work_mem"));
         Assert.Contains("file descriptors", (await agent.StatusAsync()).GetProperty("message").GetString(), StringComparison.Ordinal);
     }
