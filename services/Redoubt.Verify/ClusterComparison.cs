@@ -258,9 +258,11 @@ public sealed class ClusterComparison
     {
         const int opaqueSize = 16, flagsAt = 12, tuplesDeleted = 4;
         int opaque = BufferMask.Special(theirs, opaqueSize);
-        if (opaque >= 0 && (BufferMask.U16(ours, opaque + flagsAt) & tuplesDeleted) == 0)
+        if (opaque >= 0)
         {
-            BufferMask.PutU16(theirs, opaque + flagsAt, BufferMask.U16(theirs, opaque + flagsAt) & ~tuplesDeleted);
+            // Either side may have it alone: a standby of 17.12 or 18.7 never sets it, and redo does as the earlier primaries did.
+            int flag = BufferMask.U16(ours, opaque + flagsAt) & tuplesDeleted;
+            BufferMask.PutU16(theirs, opaque + flagsAt, (BufferMask.U16(theirs, opaque + flagsAt) & ~tuplesDeleted) | flag);
         }
     }
 
