@@ -3,6 +3,7 @@ using Redoubt.Archive;
 using Redoubt.Cli.Archives;
 using Redoubt.Cli.Bench.Archiving;
 using Redoubt.Control.Status;
+using Redoubt.Processes;
 
 namespace Redoubt.Cli.Bench;
 
@@ -124,12 +125,12 @@ internal static class ArchiveBench
         runs.ForEach(run => lags.AddRange(ArchiveLag.Between([.. pieces.Select(p => (p.Piece, p.Written))], run.From, run.To)));
         long stored = pieces.Where(p => runs.Any(r => p.Written >= r.From - LeadIn && p.Written <= r.To + LeadIn)).Sum(p => p.Length);
         var lag = LatencyFigures.Of(lags);
-        report.Add($"{Clients} clients, with an archive", "tps", with.Average(), without.Average(), "the same without");
-        report.Add("archive is behind, median", "ms", lag.MedianMs);
-        report.Add("archive is behind, 99 %", "ms", lag.P99Ms);
-        report.Add("archive is behind, most", "ms", lag.LongestMs);
-        report.Add("log stored", "MB", stored / 1e6, log / 1e6, "log that PostgreSQL wrote");
-        report.Notes.Add($"Runs in turn: without {without[0]:0}, with {with[0]:0}, with {with[1]:0}, without {without[1]:0} tps. Behind: the age of the newest transaction in the archive, every 50 ms of the runs.");
+        report.Add($"{Clients} clients, with an archive", "tps", with.Average(), without.Average(), "without an archive");
+        report.Add("archive is behind, median", "ms", lag.MedianMs, label: "archive lag, p50");
+        report.Add("archive is behind, 99 %", "ms", lag.P99Ms, label: "archive lag, p99");
+        report.Add("archive is behind, most", "ms", lag.LongestMs, label: "archive lag, maximum");
+        report.Add("log stored", "MB", stored / 1e6, log / 1e6, "WAL written by PostgreSQL", label: "WAL archived");
+        report.Notes.Add($"Runs in order: without {without[0]:0}, with {with[0]:0}, with {with[1]:0}, without {without[1]:0} tps. Archive lag is the age of the newest archived transaction, sampled every 50 ms.");
     }
 
     /// <summary>Loads data until there is as much as was asked for, and waits until all is archived.</summary>
@@ -180,13 +181,14 @@ internal static class ArchiveBench
 
         // What arrived is measured as it stands on the disk: pages are compressed there, and in the store.
         double arrived = (await restored.StatusAsync()).Processes.Where(p => p.Role == ProcessRoles.Storage).Sum(p => RepairBench.PagesIn(p.DataDir)) / 1e6;
-        options.Say($"it answered after {readable:0.0} s and had all pages after {whole:0.0} s");
+        options.Say($"first query after {readable:0.0} s, all pages copied after {whole:0.0} s");
         double copied = await TransferProbe.CopyAsync(folder, (long)(arrived * 1e6), (await restored.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Storage).DataDir, cancellation);
-        report.Add("restore until it answers", "s", readable);
-        report.Add("restore until all pages are there", "s", whole);
-        report.Add("pages restored, all copies together", "MB/s", arrived / whole, copied, "the archive's objects copied to this disk, durably");
+        report.Add("restore until it answers", "s", readable, label: "restore, time to the first query");
+        report.Add("restore until all pages are there", "s", whole, label: "restore, time until all pages are copied");
+        report.Add("pages restored, all copies together", "MB/s", arrived / whole, copied, "the archive's objects copied to this disk, durably",
+            label: "restore throughput, all copies");
         report.Notes.Add(
-            $"The restored cluster has {megabytes:0} MB, {options.Copies} times, which take {arrived:0} MB on the disk; {log / 1e6:0} MB of WAL after the base backup were applied before it answered. MB are 10^6 bytes; the time includes the start of all processes.");
+            $"The restored databases have {megabytes:0} MB and take {arrived:0} MB on disk in {Plural.Of(options.Copies, "copy", "copies")}; {log / 1e6:0} MB of WAL after the base backup were applied before the first query. MB are 10^6 bytes; the time includes the start of all processes.");
     }
 
     private static async Task<IReadOnlyList<(LogObject Piece, DateTimeOffset Written, long Length)>> PiecesAsync(ArchiveLocator archive, CancellationToken cancellation) =>

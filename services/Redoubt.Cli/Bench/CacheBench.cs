@@ -52,19 +52,22 @@ internal static class CacheBench
             var after = await redoubt.MetricsAsync(cancellation);
             double read = after["redoubt_cache_reads"] - before["redoubt_cache_reads"], fetched = after["redoubt_pages_served_total"] - before["redoubt_pages_served_total"];
             string name = string.Create(CultureInfo.InvariantCulture, $"rows of {share:0.#} x the cache");
-            report.Add(name, "tps", tps, their.Tps, $"stock {options.Postgres}, all on its disk");
-            report.AddPart(name, "pages found on the local disk", "%", read > 0 ? 100 * (1 - (fetched / read)) : 100, 100);
+            report.Add(name, "tps", tps, their.Tps, $"stock {options.Postgres}, all data on local disk",
+                label: string.Create(CultureInfo.InvariantCulture, $"data set of {share:0.#} x the cache"));
+            report.AddPart(name, "pages found on the local disk", "%", read > 0 ? 100 * (1 - (fetched / read)) : 100, 100,
+                label: "cache hit ratio");
             report.AddPart(name, "pages from storage", "1/s", fetched / options.Seconds, null);
             most = Math.Max(most, after["redoubt_cache_disk_used_bytes"]);
             evicting = fetched / options.Seconds;
         }
 
-        report.Add("pages from storage while others leave", "1/s", evicting, await FillAsync(redoubt, options, cancellation), "into an empty cache");
+        report.Add("pages from storage while others leave", "1/s", evicting, await FillAsync(redoubt, options, cancellation), "into an empty cache",
+            label: "pages from storage during eviction");
 
         report.Add(
             "pages from storage after a kill in place", "pages", await RestartAsync(redoubt, options, wipe: false, cancellation), await RestartAsync(redoubt, options, wipe: true, cancellation), "after a wipe");
-        report.Add("most of the disk that was taken", "MiB", most / (1 << 20));
-        report.Notes.Add($"{Clients} clients read a row at a time; shared buffers are 32 MB on both sides, the cache is {cache} MiB, log and other files included.");
+        report.Add("most of the disk that was taken", "MiB", most / (1 << 20), label: "peak disk usage");
+        report.Notes.Add($"{Clients} clients read one row per query; shared buffers are 32 MB on both sides, the cache is {cache} MiB, including WAL and other files.");
         return report;
     }
 
@@ -87,7 +90,7 @@ internal static class CacheBench
     {
         await redoubt.RestartComputeAsync(cancellation, wipe: true);
         await BenchSql.UntilDoneAsync(redoubt.ConnectionString, "SELECT 1", TimeSpan.FromMinutes(2), cancellation);
-        options.Say("the same into an empty cache");
+        options.Say("the same reads with an empty cache");
         var reading = new PgBench(redoubt.ConnectionString).ReadRowsAsync(Clients, options.Seconds, Rows(options, Shares[^1]), cancellation);
         await Task.Delay(Settling, cancellation);
         var clock = Stopwatch.StartNew();
@@ -115,7 +118,7 @@ internal static class CacheBench
 
     private static async Task<double> ReadAsync(PgBench bench, BenchOptions options, double share, CancellationToken cancellation)
     {
-        options.Say(string.Create(CultureInfo.InvariantCulture, $"{Clients} clients read rows of {share:0.#} x the cache for {options.Seconds} s"));
+        options.Say(string.Create(CultureInfo.InvariantCulture, $"{Clients} clients read a data set of {share:0.#} x the cache for {options.Seconds} s"));
         return (await bench.ReadRowsAsync(Clients, options.Seconds, Rows(options, share), cancellation)).Tps;
     }
 }

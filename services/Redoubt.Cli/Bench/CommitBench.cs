@@ -16,13 +16,13 @@ internal static class CommitBench
     {
         var report = new BenchReport("commit");
         string? obstacle = await SystemCalls.ObstacleAsync(cancellation);
-        options.Say("timing the disk");
+        options.Say("measuring fdatasync latency");
         var disk = DiskProbe.Measure(options.Copies);
-        options.Say($"starting a stock PostgreSQL {options.Postgres} and filling it, scale {options.Scale}");
+        options.Say($"starting a stock PostgreSQL {options.Postgres} and loading scale {options.Scale}");
         await using var stock = await StockCluster.StartAsync(options, cancellation);
         await new PgBench(stock.ConnectionString).InitializeAsync(options.Scale, cancellation);
         await stock.AddStandbysAsync(options, cancellation);
-        options.Say("starting Redoubt and filling it");
+        options.Say("starting Redoubt and loading the same data");
         await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
         await new PgBench(redoubt.ConnectionString).InitializeAsync(options.Scale, cancellation);
 
@@ -53,10 +53,10 @@ internal static class CommitBench
         report.Add("resident memory of the agent", "MiB", agent);
         report.Add("resident memory of a storage process", "MiB", storage);
         report.Add($"fdatasync of 4 KiB, {options.Copies} at once", "us", disk.TogetherUs);
-        report.Notes.Add("CPU time is from /proc/PID/stat and schedstat, children that ended included; a context switch is the end of a wait or a preemption.");
+        report.Notes.Add("CPU time is from /proc/PID/stat and schedstat, including exited children. Context switches are voluntary and involuntary.");
         if (obstacle is not null)
         {
-            report.Notes.Add($"System calls were not counted: {obstacle}. Context switches stand in for them.");
+            report.Notes.Add($"System calls were not counted: {obstacle}. Compare context switches instead.");
         }
 
         return report;

@@ -8,11 +8,14 @@ internal static class CommitParts
     /// <summary>Adds the parts of one row.</summary>
     public static void Add(BenchReport report, string of, TurnFigures ours, TurnFigures theirs)
     {
-        RoleParts.Add(report, of, "processor", "us/transaction", ours.CpuUs, theirs.CpuUs);
-        report.AddPart(of, "processor: rest of the machine", "us/transaction", ours.OthersCpuSeconds / ours.Transactions * 1e6, theirs.OthersCpuSeconds / theirs.Transactions * 1e6);
-        report.AddPart(of, "processors busy", "%", ours.Machine.BusyShare * 100, theirs.Machine.BusyShare * 100);
-        report.AddPart(of, "rounds to the quorum | flushes of the primary's log", "per transaction", ours.Rounds, theirs.Rounds);
-        report.AddPart(of, "log sent to all copies", "B/transaction", ours.Counters.BytesSent / ours.Transactions, theirs.Counters.BytesSent / theirs.Transactions);
+        RoleParts.Add(report, of, "processor", "us/transaction", ours.CpuUs, theirs.CpuUs, label: "CPU time");
+        report.AddPart(of, "processor: rest of the machine", "us/transaction", ours.OthersCpuSeconds / ours.Transactions * 1e6, theirs.OthersCpuSeconds / theirs.Transactions * 1e6,
+            label: "CPU time: rest of the machine");
+        report.AddPart(of, "processors busy", "%", ours.Machine.BusyShare * 100, theirs.Machine.BusyShare * 100, label: "CPU utilization");
+        report.AddPart(of, "rounds to the quorum | flushes of the primary's log", "per transaction", ours.Rounds, theirs.Rounds,
+            label: "quorum round trips | WAL flushes of the primary");
+        report.AddPart(of, "log sent to all copies", "B/transaction", ours.Counters.BytesSent / ours.Transactions, theirs.Counters.BytesSent / theirs.Transactions,
+            label: "WAL sent to all copies");
         RoleParts.Add(report, of, "context switches", "per transaction", ours.Switches, theirs.Switches);
         if (ours.SystemCalls is null && theirs.SystemCalls is null)
         {

@@ -22,17 +22,17 @@ internal static class CommitVerdict
         string costs = string.Join(", ", figures.Roles.Where(r => r.Value.CpuSeconds > 0).OrderByDescending(r => r.Value.CpuSeconds).Take(4)
             .Select(r => $"{r.Key} {Number(r.Value.CpuSeconds / figures.Transactions * 1e6)}"));
         double seen = figures.Waits.Sum(w => w.Value);
-        string waits = seen == 0 ? "were not seen" : string.Join(", ", figures.Waits.OrderByDescending(w => w.Value).Take(3).Select(w => $"{w.Key} {Percent(w.Value / seen)}"));
-        string others = figures.OthersCpuSeconds / all > Worth ? $" ({Percent(figures.OthersCpuSeconds / all)} by others: the kernel's threads, this program, other programs)" : "";
-        string computes = $"all its processes and pgbench compute {Number(figures.Roles.Sum(r => r.Value.CpuSeconds) / figures.Transactions * 1e6)} us for one ({costs})";
-        string rest = $"{computes}; it takes its client {Number(clients / figures.Tps * 1e6)} us; sessions: {waits}";
+        string waits = seen == 0 ? "not sampled" : string.Join(", ", figures.Waits.OrderByDescending(w => w.Value).Take(3).Select(w => $"{w.Key} {Percent(w.Value / seen)}"));
+        string others = figures.OthersCpuSeconds / all > Worth ? $" ({Percent(figures.OthersCpuSeconds / all)} by kernel threads, the benchmark and other programs)" : "";
+        string computes = $"CPU time per transaction, with pgbench: {Number(figures.Roles.Sum(r => r.Value.CpuSeconds) / figures.Transactions * 1e6)} us ({costs})";
+        string rest = $"{computes}; latency: {Number(clients / figures.Tps * 1e6)} us; wait events: {waits}";
         return busy >= Saturated
-            ? $"{row}: bound by the processors, {Percent(busy)} busy{others}: they have {Number(all / figures.Transactions * 1e6)} us for a transaction; {rest}."
-            : $"{row}: bound by waiting, processors {Percent(busy)} busy{others}; {rest}; one fdatasync takes {Number(disk.AloneUs)} us alone, "
-              + $"{Number(disk.TogetherUs)} beside those of the other copies{Rounds(figures)}.";
+            ? $"{row}: CPU-bound, CPU utilization {Percent(busy)}{others}; CPU capacity per transaction: {Number(all / figures.Transactions * 1e6)} us; {rest}."
+            : $"{row}: latency-bound, CPU utilization {Percent(busy)}{others}; {rest}; fdatasync: {Number(disk.AloneUs)} us alone, "
+              + $"{Number(disk.TogetherUs)} us concurrently with the other copies{Rounds(figures)}.";
     }
 
-    private static string Rounds(TurnFigures figures) => figures.Rounds is { } rounds ? $"; {rounds.ToString("0.##", CultureInfo.InvariantCulture)} rounds a transaction" : "";
+    private static string Rounds(TurnFigures figures) => figures.Rounds is { } rounds ? $"; {rounds.ToString("0.##", CultureInfo.InvariantCulture)} rounds per transaction" : "";
 
     private static string Number(double value) => value.ToString("N0", CultureInfo.InvariantCulture);
 

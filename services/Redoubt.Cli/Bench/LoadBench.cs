@@ -40,19 +40,22 @@ internal static class LoadBench
         {
             report.Add(names[i], "MB/s", Megabytes(mib) / ours[i].Seconds, Megabytes(mib) / theirs[i].Seconds, options.Peer);
             report.AddPart(names[i], "time", "s", ours[i].Seconds, theirs[i].Seconds);
-            report.AddPart(names[i], "log written", "MiB", ours[i].LogMiB, theirs[i].LogMiB);
+            report.AddPart(names[i], "log written", "MiB", ours[i].LogMiB, theirs[i].LogMiB, label: "WAL written");
             Step our = ours[i], their = theirs[i];
-            RoleParts.Add(report, names[i], "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles));
-            report.AddPart(names[i], "reads of another session", "", ours[i].Reads.Count, theirs[i].Reads.Count);
-            report.AddPart(names[i], "a read of another session, median", "ms", ours[i].Reads.MedianMs, theirs[i].Reads.MedianMs);
-            report.AddPart(names[i], "a read of another session, p99", "ms", ours[i].Reads.P99Ms, theirs[i].Reads.P99Ms);
+            RoleParts.Add(report, names[i], "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles), label: "CPU time");
+            report.AddPart(names[i], "reads of another session", "", ours[i].Reads.Count, theirs[i].Reads.Count, label: "concurrent reads");
+            report.AddPart(names[i], "a read of another session, median", "ms", ours[i].Reads.MedianMs, theirs[i].Reads.MedianMs,
+                label: "concurrent read latency, p50");
+            report.AddPart(names[i], "a read of another session, p99", "ms", ours[i].Reads.P99Ms, theirs[i].Reads.P99Ms,
+                label: "concurrent read latency, p99");
         }
 
-        report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), options.Peer);
+        report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), options.Peer,
+            label: "concurrent read latency, maximum");
         var (agent, storage) = await redoubt.MemoryAsync("VmHWM");
-        report.Add("most memory the agent had", "MiB", agent);
-        report.Add("most memory a storage process had", "MiB", storage);
-        report.Notes.Add("MB/s are of the data that COPY got, 10^6 bytes, for CREATE INDEX too; COPY ends with its commit. Memory is resident (VmHWM), since the process started.");
+        report.Add("most memory the agent had", "MiB", agent, label: "peak memory of the agent");
+        report.Add("most memory a storage process had", "MiB", storage, label: "peak memory of a storage process");
+        report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX. COPY includes its commit. Memory is the peak resident size (VmHWM) since the process started.");
         return report;
     }
 
@@ -63,9 +66,9 @@ internal static class LoadBench
         await using var connection = new NpgsqlConnection(side.ConnectionString);
         await connection.OpenAsync(cancellation);
         var copy = await StepAsync(side, prober, () => CopyRows.SendAsync(connection, (long)mib << 20, cancellation), cancellation);
-        say($"COPY {copy.Seconds:0.0} s, {Megabytes(mib) / copy.Seconds:0} MB/s, longest read {copy.Reads.LongestMs:0} ms");
+        say($"COPY {copy.Seconds:0.0} s, {Megabytes(mib) / copy.Seconds:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
         var index = await StepAsync(side, prober, () => IndexAsync(connection, cancellation), cancellation);
-        say($"CREATE INDEX {index.Seconds:0.0} s, longest read {index.Reads.LongestMs:0} ms");
+        say($"CREATE INDEX {index.Seconds:0.0} s, maximum read latency {index.Reads.LongestMs:0} ms");
         return [copy, index];
     }
 

@@ -45,7 +45,7 @@ internal static class PagesBench
         var server = new StorageSide(redoubt, new SegmentId { Volume = redoubt.Volume.ToString(), Group = 0 });
         await redoubt.CompleteAsync(Server, new Lsn((ulong)await BenchSql.LogEndAsync(redoubt.ConnectionString, cancellation)), cancellation);
         var warmUp = await server.MeasureAsync(keys, 4, lasts, cancellation);
-        options.Say($"{blocks} pages; {warmUp.Reads.Count} read to get warm");
+        options.Say($"{blocks} pages; {warmUp.Reads.Count} read for warm-up");
         foreach (int clients in options.Clients)
         {
             var (ours, theirs) = (await server.MeasureAsync(keys, clients, lasts, cancellation), Measure(files, keys, clients, lasts));
@@ -67,8 +67,8 @@ internal static class PagesBench
         await enough.CancelAsync();
         int mibLoaded = await loading;
         Add(report, "4 clients while a COPY runs", loaded, null);
-        report.Notes.Add($"Latencies are a client's, ms, of one page each; pages/s a core are based on the server's CPU time. {mibLoaded} MiB or more were loaded beside the last row.");
-        report.Notes.Add("The peer has no versions, checksums or log behind its pages and speaks no TLS: it is what the sockets and the kernel's page cache cost.");
+        report.Notes.Add($"Latencies are per page, measured at the client; pages per core are based on the server's CPU time. {mibLoaded} MiB or more were loaded during the last row.");
+        report.Notes.Add("The baseline has no page versions, checksums, WAL or TLS: it shows the cost of sockets and the kernel's page cache.");
         return report;
     }
 
@@ -77,9 +77,9 @@ internal static class PagesBench
         report.Add($"{name}, p50", "ms", ours.Reads.MedianMs, theirs?.Reads.MedianMs, Peer);
         string of = $"{name}, p50";
         report.AddPart(of, "p99", "ms", ours.Reads.P99Ms, theirs?.Reads.P99Ms);
-        report.AddPart(of, "longest", "ms", ours.Reads.LongestMs, theirs?.Reads.LongestMs);
+        report.AddPart(of, "longest", "ms", ours.Reads.LongestMs, theirs?.Reads.LongestMs, label: "maximum");
         report.AddPart(of, "pages", "1/s", ours.PerSecond, theirs?.PerSecond);
-        report.AddPart(of, "pages a core", "1/s", ours.PerCore, theirs?.PerCore);
+        report.AddPart(of, "pages a core", "1/s", ours.PerCore, theirs?.PerCore, label: "pages per core");
     }
 
     private static async Task<int> LoadUntilAsync(BenchCluster redoubt, CancellationToken enough)

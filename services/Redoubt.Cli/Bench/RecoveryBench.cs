@@ -58,17 +58,18 @@ internal static class RecoveryBench
         foreach (var ((our, their), mib) in ours.Zip(theirs).Zip(options.MiB))
         {
             string name = $"{mib} MiB of log{under}";
-            report.Add(name, "ms", our.Ms, their.Ms, peer);
+            report.Add(name, "ms", our.Ms, their.Ms, peer, label: $"{mib} MiB of WAL{(options.UnderLoad ? ", under load" : "")}");
             foreach (var (stage, ms) in RecoveryShares.Of(our.Ms, our.CommitMs, our.Stages))
             {
-                report.AddPart(name, stage, "ms", ms, null);
+                report.AddPart(name, stage, "ms", ms, null, label: stage == RecoveryShares.Rest ? "other: kill, agent start, waits" : null);
             }
 
-            report.AddPart(name, "log that was written", "MiB", our.LogMiB, their.LogMiB);
-            report.AddPart(name, "writing it took", "s", our.WriteSeconds, their.WriteSeconds);
+            report.AddPart(name, "log that was written", "MiB", our.LogMiB, their.LogMiB, label: "WAL written");
+            report.AddPart(name, "writing it took", "s", our.WriteSeconds, their.WriteSeconds, label: "time to write the WAL");
         }
 
-        report.Add("slowest over fastest", "x", Flatness(ours.Select(r => r.Ms)), Flatness(theirs.Select(r => r.Ms)), peer);
+        report.Add("slowest over fastest", "x", Flatness(ours.Select(r => r.Ms)), Flatness(theirs.Select(r => r.Ms)), peer,
+            label: "ratio of slowest to fastest");
         return report;
     }
 

@@ -3,6 +3,9 @@ namespace Redoubt.Cli.Bench;
 /// <summary>Where the time from the kill of a compute to the next commit went.</summary>
 internal static class RecoveryShares
 {
+    /// <summary>The name of the share that no stage accounts for.</summary>
+    public const string Rest = "kill, start of the agent, waits between";
+
     private const string Total = "total";
 
     /// <summary>The agent's own stages, the first commit, and the rest: the kill itself, noticing it, and the start of a process.</summary>
@@ -18,6 +21,6 @@ internal static class RecoveryShares
 
         yield return ("first commit", commitMs);
         double known = stages.TryGetValue(Total, out double total) ? total : stages.Sum(s => s.Value);
-        yield return ("kill, start of the agent, waits between", Math.Max(0, ms - commitMs - known));
+        yield return (Rest, Math.Max(0, ms - commitMs - known));
     }
 }

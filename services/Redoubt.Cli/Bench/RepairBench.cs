@@ -27,7 +27,7 @@ internal static class RepairBench
         }
 
         string folder = (await redoubt.StatusAsync()).Processes.First(p => p.Name == victim).DataDir;
-        options.Say($"{mib} MiB are loaded; {victim} has {BytesIn(folder) >> 20} MiB and is wiped");
+        options.Say($"{mib} MiB loaded; wiping {victim}, which has {BytesIn(folder) >> 20} MiB");
 
         // Deleting the old files is the drill's work, not the repair's: it returns as the new process starts.
         await redoubt.WipeAsync(victim);
@@ -41,11 +41,11 @@ internal static class RepairBench
         var (disk, loopback) = await TransferProbe.MeasureAsync(Math.Min((long)mib << 20, 1L << 30), folder, cancellation);
         var report = new BenchReport("repair");
         report.Add("repair", "MB/s", megabytes / seconds, Math.Min(disk, loopback), disk < loopback ? "sequential durable writes to this disk" : "one TCP stream over loopback");
-        report.AddPart("repair", "time until it is whole", "s", seconds, null);
+        report.AddPart("repair", "time until it is whole", "s", seconds, null, label: "rebuild time");
         report.AddPart("repair", "pages copied", "MB", megabytes, null);
         report.AddPart("repair", "disk", "MB/s", null, disk);
         report.AddPart("repair", "loopback", "MB/s", null, loopback);
-        report.Notes.Add("MB are 10^6 bytes of the page store as it stands on the disk (compressed); the time includes the start of the process.");
+        report.Notes.Add("MB are 10^6 bytes of the compressed page store on disk; the time includes the start of the process.");
         return report;
     }
 

@@ -30,7 +30,8 @@ internal static class ReplicaBench
                 long began = Stopwatch.GetTimestamp();
                 string replica = await redoubt.AddReplicaAsync();
                 _ = await BenchSql.QueryAsync<int>(replica, "SELECT abalance FROM pgbench_accounts WHERE aid = 1", cancellation);
-                report.Add($"from the command to the first answer, scale {scale}", "ms", Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+                report.Add($"from the command to the first answer, scale {scale}", "ms", Stopwatch.GetElapsedTime(began).TotalMilliseconds,
+                    label: $"replica add to the first query, scale {scale}");
                 await redoubt.RemoveReplicasAsync();
             }
 
@@ -49,8 +50,8 @@ internal static class ReplicaBench
             our.AddTo(report, their, ours[0], theirs[0]);
         }
 
-        report.Notes.Add("Behind: from the acknowledgement of a write until a query on the replica, polled continuously, finds its WAL replayed. Each write is a transaction.");
-        report.Notes.Add("A machine of their own is an estimate: the replicas' CPU time is credited to the other processes in proportion. The remaining loss is the primary's cost of replication.");
+        report.Notes.Add("Replay lag is the time from the acknowledgement of a write until a query on the replica, polled continuously, finds its WAL replayed. Each write is a transaction.");
+        report.Notes.Add("The figure for separate hardware is an estimate: the replicas' CPU time is credited to the other processes in proportion. The remaining loss is the primary's cost of replication.");
         return report;
     }
 
@@ -134,21 +135,30 @@ internal static class ReplicaBench
             foreach (var (lag, other) in Lags.Zip(peer.Lags))
             {
                 string at = lag.Wanted > 0 ? $"at {lag.Wanted} writes/s" : "at all that can be written";
-                report.Add($"behind {at}, {with}, median", "ms", lag.Replayed.MedianMs, other.Replayed.MedianMs, Peer);
-                report.Add($"behind {at}, {with}, 99 of 100", "ms", lag.Replayed.P99Ms, other.Replayed.P99Ms, Peer);
-                report.AddPart(with, $"{at}: made", "tps", lag.Writes, other.Writes, Peer);
-                report.AddPart(with, $"{at}: until the log is there, 99 of 100", "ms", lag.Received.P99Ms, other.Received.P99Ms, Peer);
+                string rate = lag.Wanted > 0 ? at : "at the maximum write rate";
+                report.Add($"behind {at}, {with}, median", "ms", lag.Replayed.MedianMs, other.Replayed.MedianMs, Peer,
+                    label: $"replay lag {rate}, {with}, p50");
+                report.Add($"behind {at}, {with}, 99 of 100", "ms", lag.Replayed.P99Ms, other.Replayed.P99Ms, Peer,
+                    label: $"replay lag {rate}, {with}, p99");
+                report.AddPart(with, $"{at}: made", "tps", lag.Writes, other.Writes, Peer, label: $"{rate}: write rate reached");
+                report.AddPart(with, $"{at}: until the log is there, 99 of 100", "ms", lag.Received.P99Ms, other.Received.P99Ms, Peer,
+                    label: $"{rate}: receive lag, p99");
             }
 
             if (Replicas > 0)
             {
-                report.Add($"transactions with {with}, of those without", "1", Turn.Tps / ours.Turn.Tps, peer.Turn.Tps / theirs.Turn.Tps, Peer);
-                report.Add($"the same, had {(Replicas == 1 ? "it" : "they")} a machine of {(Replicas == 1 ? "its" : "their")} own", "1", Elsewhere / ours.Turn.Tps, peer.Elsewhere / theirs.Turn.Tps, Peer);
+                report.Add($"transactions with {with}, of those without", "1", Turn.Tps / ours.Turn.Tps, peer.Turn.Tps / theirs.Turn.Tps, Peer,
+                    label: $"throughput with {with}, relative to none");
+                report.Add($"the same, had {(Replicas == 1 ? "it" : "they")} a machine of {(Replicas == 1 ? "its" : "their")} own", "1", Elsewhere / ours.Turn.Tps, peer.Elsewhere / theirs.Turn.Tps, Peer,
+                    label: $"the same with {with} on separate hardware, estimated");
             }
 
-            report.AddPart(with, $"transactions of {Clients} clients", "tps", Turn.Tps, peer.Turn.Tps, Peer);
-            report.AddPart(with, "processor time a transaction: replicas", "us", Turn.CpuUs(OfReplicas), peer.Turn.CpuUs(OfReplicas), Peer);
-            report.AddPart(with, "processor time a transaction: all but them and pgbench", "us", BesidesUs, peer.BesidesUs, Peer);
+            report.AddPart(with, $"transactions of {Clients} clients", "tps", Turn.Tps, peer.Turn.Tps, Peer,
+                label: $"throughput of {Clients} clients");
+            report.AddPart(with, "processor time a transaction: replicas", "us", Turn.CpuUs(OfReplicas), peer.Turn.CpuUs(OfReplicas), Peer,
+                label: "CPU time per transaction: replicas");
+            report.AddPart(with, "processor time a transaction: all but them and pgbench", "us", BesidesUs, peer.BesidesUs, Peer,
+                label: "CPU time per transaction: all except replicas and pgbench");
         }
     }
 }

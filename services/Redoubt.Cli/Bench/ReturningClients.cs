@@ -43,7 +43,7 @@ internal sealed class ReturningClients : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw new CliException($"A client could not commit within {deadline.TotalSeconds:0} s after the primary had gone.");
+            throw new CliException($"A client could not commit within {deadline.TotalSeconds:0} s after the primary stopped.");
         }
     }
 

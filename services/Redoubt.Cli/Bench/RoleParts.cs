@@ -5,6 +5,8 @@ namespace Redoubt.Cli.Bench;
 /// <summary>A figure by role, of both sides: roles that do the same stand beside each other.</summary>
 internal static class RoleParts
 {
+    private const string Total = "all of that together";
+
     private static readonly (string Name, string[] Ours, string[] Theirs)[] Pairs =
     [
         ("backends", [Roles.Backends], [Roles.Backends]),
@@ -14,7 +16,7 @@ internal static class RoleParts
         ("  standbys: walreceivers", [], [Roles.WalReceivers]),
         ("  standbys: startup (redo)", [], [Roles.StandbyStartups]),
         ("  standbys: rest", [], [Roles.StandbyRest]),
-        ("all of that together", [Roles.Backends, Roles.OtherPostgres, Roles.WalSenders, Roles.Agent, Roles.Storage], [Roles.Backends, Roles.OtherPostgres, Roles.WalSenders, Roles.WalReceivers, Roles.StandbyStartups, Roles.StandbyRest]),
+        (Total, [Roles.Backends, Roles.OtherPostgres, Roles.WalSenders, Roles.Agent, Roles.Storage], [Roles.Backends, Roles.OtherPostgres, Roles.WalSenders, Roles.WalReceivers, Roles.StandbyStartups, Roles.StandbyRest]),
         ("pgbench", [Roles.PgBench], [Roles.PgBench]),
     ];
 
@@ -22,13 +24,14 @@ internal static class RoleParts
     internal delegate double? Figure(params ReadOnlySpan<string> roles);
 
     /// <summary>Adds a part for each pair of roles.</summary>
-    public static void Add(BenchReport report, string of, string what, string unit, Figure ours, Figure theirs)
+    public static void Add(BenchReport report, string of, string what, string unit, Figure ours, Figure theirs, string? label = null)
     {
         foreach (var (name, mine, peers) in Pairs)
         {
             if (((mine.Length > 0 ? ours(mine) : null), theirs(peers)) is var (our, their) && (our ?? their) is not null)
             {
-                report.AddPart(of, $"{what}: {name}", unit, our, their);
+                string part = $"{what}: {name}", shown = $"{label ?? what}: {(name == Total ? "total" : name)}";
+                report.AddPart(of, part, unit, our, their, label: shown == part ? null : shown);
             }
         }
     }

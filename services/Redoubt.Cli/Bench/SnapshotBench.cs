@@ -20,7 +20,7 @@ internal static class SnapshotBench
         await bench.InitializeAsync(options.Scale, cancellation);
         using var client = redoubt.OpenSnapshots();
         _ = await client.ListAsync(cancellation); // connects
-        options.Say($"{Clients} clients, {options.Seconds} s that do not count: a new cluster is quicker than it stays");
+        options.Say($"{Clients} clients, {options.Seconds} s of warm-up");
         _ = await bench.TransactionsAsync(Clients, options.Seconds, cancellation);
         int part = Math.Max(1, options.Seconds / Snapshots);
         var (with, without, ms) = (new List<double>(), new List<double>(), new List<double>());
@@ -42,9 +42,9 @@ internal static class SnapshotBench
         var times = LatencyFigures.Of(ms);
         var report = new BenchReport("snapshot");
         report.Add($"{Clients} clients, {Snapshots} snapshots", "tps", with.Average(), without.Average(), "the same runs without snapshots");
-        report.Add("making one, median", "ms", times.MedianMs);
-        report.Add("making one, longest", "ms", times.LongestMs);
-        report.Notes.Add($"Wanted are a ratio of 0.97 and 100 ms at most. The ratio has a standard error of {StandardError(with, without):0.000}. Each in ms: {string.Join(", ", ms.Select(m => $"{m:0}"))}.");
+        report.Add("making one, median", "ms", times.MedianMs, label: "snapshot creation time, p50");
+        report.Add("making one, longest", "ms", times.LongestMs, label: "snapshot creation time, maximum");
+        report.Notes.Add($"The targets are a ratio of at least 0.97 and a creation time of at most 100 ms. The ratio has a standard error of {StandardError(with, without):0.000}. Creation times in ms: {string.Join(", ", ms.Select(m => $"{m:0}"))}.");
         return report;
     }
 

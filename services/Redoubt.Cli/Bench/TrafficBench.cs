@@ -44,12 +44,13 @@ internal static class TrafficBench
 
         double sent = after.LogBytesSent - before.LogBytesSent, received = after.PageBytesReceived - before.PageBytesReceived;
         double stockBytes = (double)(wal + pages) / transactions;
-        string peer = $"stock {options.Postgres}: log with full pages + data pages";
+        string peer = $"stock {options.Postgres}: WAL with full-page images + data pages";
         report.Add("one copy", "B/tx", sent / options.Copies / done, stockBytes, peer);
         report.Add($"all {options.Copies} copies", "B/tx", sent / done, stockBytes, peer);
-        report.Add("log only, one copy", "B/tx", sent / options.Copies / done, (double)wal / transactions, $"stock {options.Postgres}: log with full pages");
+        report.Add("log only, one copy", "B/tx", sent / options.Copies / done, (double)wal / transactions, $"stock {options.Postgres}: WAL with full-page images",
+            label: "WAL only, one copy");
         report.Add("pages read back", "B/tx", received / done);
-        report.Notes.Add($"One copy takes {1 - (sent / options.Copies / done / stockBytes):P1} less than the stock server's volume. Stock: {wal / transactions:N0} B log and {pages / transactions:N0} B pages a transaction.");
+        report.Notes.Add($"One copy receives {1 - (sent / options.Copies / done / stockBytes):P1} less traffic than the stock server's disk. Stock writes {wal / transactions:N0} B of WAL and {pages / transactions:N0} B of pages per transaction.");
         return report;
     }
 

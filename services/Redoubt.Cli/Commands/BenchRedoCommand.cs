@@ -39,7 +39,7 @@ internal static class BenchRedoCommand
         }
 
         const double mega = 1e6;
-        string peer = $"stock {major}, recovery of the same log";
+        string peer = $"stock {major}, recovery of the same WAL";
         double bytes = result.Bytes / mega;
         double changes = result.BlockChanges;
         var report = new BenchReport("redo") { Build = "redo library inside the command line (.NET runtime)" };
@@ -50,8 +50,9 @@ internal static class BenchRedoCommand
         report.Add("decode and apply, all cores", "MB/s", bytes / result.ApplySeconds, bytes / result.PostgresSeconds, peer);
         report.Add("decode and apply, all cores", "changes/s", changes / result.ApplySeconds, changes / result.PostgresSeconds, peer);
         report.Add("decode and apply, per core", "changes/s", changes / result.ApplySeconds / Environment.ProcessorCount);
-        report.Add("the whole log", "s", result.ApplySeconds, result.PostgresSeconds, peer);
-        report.Add("the whole log, processor time of all threads", "s", result.ApplyCpuSeconds, result.PostgresCpuSeconds, peer);
+        report.Add("the whole log", "s", result.ApplySeconds, result.PostgresSeconds, peer, label: "total redo time");
+        report.Add("the whole log, processor time of all threads", "s", result.ApplyCpuSeconds, result.PostgresCpuSeconds, peer,
+            label: "total CPU time, all threads");
         report.Notes.Add($"{bytes:N0} MB of WAL, {result.Records:N0} records, {changes:N0} block changes; full_page_writes off, as Redoubt's computes run.");
         return report;
     }

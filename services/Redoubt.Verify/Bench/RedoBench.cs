@@ -46,12 +46,12 @@ public static partial class RedoBench
                 progress?.Invoke($"reading {log.Bytes >> 20:N0} MiB of WAL");
                 var result = new RedoBenchResult { Bytes = log.Bytes };
                 log.MeasureRead(result);
-                progress?.Invoke("splitting it");
+                progress?.Invoke("decoding the WAL into block changes");
                 log.MeasureSplit(result);
-                progress?.Invoke("redoing it");
+                progress?.Invoke("applying the WAL");
                 log.MeasureApply(result, standby.DataFolder, scratch, Environment.ProcessorCount);
 
-                progress?.Invoke("PostgreSQL replays it");
+                progress?.Invoke("replaying the WAL with stock PostgreSQL");
                 await RecoverAsync(primary, standby, settings, result, cancel).ConfigureAwait(false);
                 return result;
             }

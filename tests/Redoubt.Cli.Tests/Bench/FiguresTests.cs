@@ -39,18 +39,18 @@ public sealed class FiguresTests
     public void Busy_processors_bound_a_row()
     {
         string says = CommitVerdict.Of("16 clients, Redoubt", 16, Turn(busy: 3.8, idle: 0.2), Disk);
-        Assert.StartsWith("16 clients, Redoubt: bound by the processors, 95% busy (51% by others", says, StringComparison.Ordinal);
-        Assert.Contains("they have 2,000 us for a transaction", says, StringComparison.Ordinal);
-        Assert.Contains("compute 875 us for one (backends 500, agent 250, pgbench 125)", says, StringComparison.Ordinal);
-        Assert.Contains("it takes its client 16,000 us; sessions: IO:WalSync 75%, running or ready to run 25%.", says, StringComparison.Ordinal);
+        Assert.StartsWith("16 clients, Redoubt: CPU-bound, CPU utilization 95% (51% by kernel threads", says, StringComparison.Ordinal);
+        Assert.Contains("CPU capacity per transaction: 2,000 us", says, StringComparison.Ordinal);
+        Assert.Contains("with pgbench: 875 us (backends 500, agent 250, pgbench 125)", says, StringComparison.Ordinal);
+        Assert.Contains("latency: 16,000 us; wait events: IO:WalSync 75%, running or ready to run 25%.", says, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Idle_processors_mean_that_a_row_waits()
     {
         string says = CommitVerdict.Of("1 client, Redoubt", 1, Turn(busy: 1.75, idle: 2.25), Disk);
-        Assert.StartsWith("1 client, Redoubt: bound by waiting, processors 44% busy; ", says, StringComparison.Ordinal);
-        Assert.EndsWith("one fdatasync takes 110 us alone, 220 beside those of the other copies; 0.5 rounds a transaction.", says, StringComparison.Ordinal);
+        Assert.StartsWith("1 client, Redoubt: latency-bound, CPU utilization 44%; ", says, StringComparison.Ordinal);
+        Assert.EndsWith("fdatasync: 110 us alone, 220 us concurrently with the other copies; 0.5 rounds per transaction.", says, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -79,6 +79,9 @@ public sealed class FiguresTests
         var all = Row("1 client: processor: all of that together", "us/transaction");
         Assert.Equal((750, 1750), (all.GetProperty("redoubt").GetDouble(), all.GetProperty("peer").GetDouble()));
         Assert.Equal("1 client", all.GetProperty("of").GetString());
+        Assert.Equal("processor: all of that together", all.GetProperty("part").GetString());
+        Assert.Equal("CPU time: total", all.GetProperty("label").GetString());
+        Assert.False(rows[0].TryGetProperty("label", out _));
         Assert.Equal(250, Row("1 client: processor:   standbys: startup (redo)", "us/transaction").GetProperty("peer").GetDouble());
         Assert.Equal(40, Row("1 client: system calls of agent + storage | walsenders + standbys", "per round").GetProperty("redoubt").GetDouble());
     }

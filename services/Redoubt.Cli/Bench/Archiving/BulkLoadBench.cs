@@ -24,7 +24,7 @@ internal static class BulkLoadBench
                 point = await new RestorePlanner(archive).EndAsync(cancellation);
             }
 
-            options.Say("restoring a cluster from the archive as it was then");
+            options.Say("restoring a cluster from the archive as of the end of that wait");
             var clock = Stopwatch.StartNew();
             await using var restored = await BenchCluster.RestoreAsync(options, url, cancellation, point);
             await BenchSql.ExecuteAsync(restored.ConnectionString, "SELECT * FROM load LIMIT 1", cancellation);
@@ -34,7 +34,7 @@ internal static class BulkLoadBench
                 "s",
                 clock.Elapsed.TotalSeconds,
                 estimate.Seconds,
-                "what status estimates");
+                "estimate in the status");
             report.Notes.Add($"After the load, {estimate.LogBytes / 1e6:0} MB of WAL followed the newest base backup.");
         }
         finally

@@ -29,10 +29,10 @@ internal static class RequestsBench
         await follower.WholeAsync(cancellation);
 
         await CountAsync("busy", () => BenchSql.ExecuteAsync(source.ConnectionString, "INSERT INTO commits VALUES (now())", cancellation));
-        options.Say("waiting until the follower has slowed down");
+        options.Say("waiting until the standby cluster polls less often");
         await Task.Delay(LastRecordAfter + ListingPace.IdleAfter, cancellation);
         await CountAsync("idle", () => Task.CompletedTask);
-        report.Notes.Add($"Requests were counted for {options.Seconds} s each; busy is ten commits a second. Merging begins after "
+        report.Notes.Add($"Requests were counted for {options.Seconds} s each; busy is ten commits per second. Merging begins after "
             + $"{2 * LogMerger.DefaultRunLength} objects and adds a GET and a DELETE for each small one; a shorter count misses it.");
 
         async Task CountAsync(string state, Func<Task> work)
@@ -45,9 +45,9 @@ internal static class RequestsBench
             }
 
             double scale = Month / clock.Elapsed;
-            report.Add($"requests a month, {state} cluster", "requests", Math.Round((store.RequestsOf(Source) - bySource) * scale));
+            report.Add($"requests per month, {state} cluster", "requests", Math.Round((store.RequestsOf(Source) - bySource) * scale));
             report.Add(
-                $"requests a month, its follower ({state})", "requests", Math.Round((store.RequestsOf(Follower) - byFollower) * scale));
+                $"requests per month, standby cluster ({state})", "requests", Math.Round((store.RequestsOf(Follower) - byFollower) * scale));
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class SmallCommitsBench
         {
             var estimate = await RestoreEstimate.MeasureAsync(archive, start, TimeProvider.System, cancellation);
             estimate = estimate with { Latency = own.Latency, LocalCopies = options.Copies };
-            options.Say($"restoring from {estimate.Objects} log objects, {how}");
+            options.Say($"restoring from {estimate.Objects} WAL objects, {how}");
             var clock = Stopwatch.StartNew();
             await using var restored = await BenchCluster.RestoreAsync(options, store.UrlFor(how), cancellation);
             long rows = await BenchSql.QueryAsync<long>(restored.ConnectionString, "SELECT count(*) FROM commits", cancellation);
@@ -44,8 +44,8 @@ internal static class SmallCommitsBench
                 throw new CliException($"The restored cluster has {rows} of {own.Objects} commits; run ./redoubt test --filter Archive.");
             }
 
-            report.Add($"restore after {own.Objects} small commits, {how}", "s", seconds, estimate.Seconds, "what status estimates");
-            report.Notes.Add($"{how}: {estimate.Objects} log objects after the base backup, {store.RequestsOf(how)} requests of "
+            report.Add($"restore after {own.Objects} small commits, {how}", "s", seconds, estimate.Seconds, "estimate in the status");
+            report.Notes.Add($"{how}: {estimate.Objects} WAL objects after the base backup, {store.RequestsOf(how)} requests of "
                 + $"{own.Latency.TotalMilliseconds:0} ms each by {Plural.Of(options.Copies, "copy", "copies")}.");
         }
     }
