@@ -47,7 +47,9 @@ internal static class RequestsBench
             double scale = Month / clock.Elapsed;
             report.Add($"requests per month, {state} cluster", "requests", Math.Round((store.RequestsOf(Source) - bySource) * scale));
             report.Add(
-                $"requests per month, standby cluster ({state})", "requests", Math.Round((store.RequestsOf(Follower) - byFollower) * scale));
+                $"requests per month, standby cluster ({state})",
+                "requests",
+                Math.Round((store.RequestsOf(Follower) - byFollower) * scale));
         }
     }
 }
