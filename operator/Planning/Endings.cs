@@ -20,6 +20,9 @@ internal static class Endings
             (var reason, _) when IsByNode(pod) =>
                 $"the compute pod was terminated by its node ({reason}{(string.IsNullOrEmpty(pod.Status!.Message) ? "" : $": {pod.Status.Message.TrimEnd('.', ' ')}")})",
             (_, { Reason: "OOMKilled" }) => "the compute pod ran out of memory (OOMKilled): raise spec.compute.resources.limits.memory, or lower shared_buffers, work_mem or max_connections",
+
+            // A kubelet may report a pod that it has evicted, and that stopped cleanly, as Succeeded without a reason.
+            (_, { ExitCode: 0 }) => $"the compute pod was stopped, possibly evicted by its node (see kubectl events --for pod/{pod.Metadata.Name})",
             (_, { ExitCode: 3 }) => "the compute pod was fenced by a newer writer",
             (_, { ExitCode: 2 }) => "the compute pod has an invalid configuration",
             (_, { ExitCode: > 128 and < 160 } s) => $"the compute pod was killed by signal {s.ExitCode - 128} (exit status {s.ExitCode})",

@@ -87,7 +87,7 @@ public sealed class MonitoringTests(InstalledFixture installed)
         await Wait.UntilAsync(async () => (await Target.LogAsync(database.Namespace, primary)).Contains("two lines"), TimeSpan.FromMinutes(1), database.StoryAsync);
         using var steady = await Target.KeepOperatorAsync();
         await Target.OperatorIsReadyAsync();
-        var pods = (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running").ToList();
+        var pods = (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running" && p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses.All(c => c.State.Terminated is null)).ToList();
         Assert.True(pods.Count >= 9);
         var statements = new List<string?>();
         foreach (var pod in pods)

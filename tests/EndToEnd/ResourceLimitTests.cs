@@ -50,7 +50,12 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
         using (await Target.KeepOperatorAsync())
         {
             await cluster.OnNodeAsync(second.Spec.NodeName, "fallocate", "--length", $"{cache.EmptyDir.SizeLimit.ToInt64()}", ballast);
-            await IsToldAsync(database, $"terminated by its node (Evicted: Usage of EmptyDir volume \"{cache.Name}\" exceeds the limit");
+
+            // Whether the reason reaches the pod's status is a race within the kubelet. It always is in the pod's events.
+            string reason = $"Usage of EmptyDir volume \"{cache.Name}\" exceeds the limit";
+            await IsToldAsync(database, $"terminated by its node (Evicted: {reason}", $"kubectl events --for pod/{second.Name()}");
+            string events = await Target.KubectlAsync(null, "-n", database.Namespace, "events", "--for", $"pod/{second.Name()}");
+            Assert.Contains(reason, events, StringComparison.Ordinal);
         }
 
         await database.IsWholeAsync();
@@ -62,9 +67,9 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
     private async Task<V1Pod> PrimaryAsync(Database database) =>
         await Target.Client.ReadNamespacedPodAsync((string)(await database.ReadAsync())["status"]!["primary"]!, database.Namespace);
 
-    private Task IsToldAsync(Database database, string words) => Wait.UntilAsync(
+    private Task IsToldAsync(Database database, params string[] anyOf) => Wait.UntilAsync(
         async () => (await Target.Client.CoreV1.ListNamespacedEventAsync(database.Namespace)).Items
-            .Any(e => e.Reason == "ComputeEnded" && e.Message.Contains(words, StringComparison.Ordinal)),
+            .Any(e => e.Reason == "ComputeEnded" && anyOf.Any(words => e.Message.Contains(words, StringComparison.Ordinal))),
         Deadline,
         database.StoryAsync);
 }
