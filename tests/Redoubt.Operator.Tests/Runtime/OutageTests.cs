@@ -9,6 +9,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class OutageTests
 {
     [Theory]
+    [Exclusive]
     [InlineData(Outage.Gone)]
     [InlineData(Outage.HalfOpen)]
     [InlineData(null)]

@@ -98,6 +98,8 @@ internal sealed class KubeApiServer : IDisposable
     public Task StartControllersAsync(params string[] controllers) => StartAsync(
         "kube-controller-manager",
         "--kubeconfig=admin.conf --secure-port=0 --leader-elect=false --kube-api-qps=1000 --kube-api-burst=1000 "
+        // A quota's first count may include pods of the test before, and is otherwise corrected only after five minutes.
+        + "--resource-quota-sync-period=3s "
         + $"--controllers={string.Join(',', controllers)}");
 
     /// <summary>Whether a GET of a path succeeds.</summary>
