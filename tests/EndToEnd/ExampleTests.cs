@@ -96,7 +96,7 @@ public sealed class ExampleTests(InstalledFixture installed)
     {
         var psql = Tool.OnPath("psql");
         Assert.SkipWhen(psql is null, "psql is not installed: apt-get install postgresql-client");
-        var database = new Database(Target, $"{installed.Namespace}-clients", "small");
+        var database = new Database(Target, $"{installed.Namespace}-staff", "small");
         await Target.MakeNamespaceAsync(database.Namespace);
         using var staff = Authority("Staff");
         await Target.KubectlAsync(null, "-n", database.Namespace, "create", "secret", "generic", "staff", $"--from-literal=ca.crt={staff.ExportCertificatePem()}");
