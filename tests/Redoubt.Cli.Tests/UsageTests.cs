@@ -37,6 +37,7 @@ public sealed class UsageTests : IDisposable
     [InlineData("archive status")]
     [InlineData("archive check")]
     [InlineData("bench archive")]
+    [InlineData("bench cold")]
     public async Task Every_command_has_help_with_an_example(string command)
     {
         var run = await CommandLine.RunAsync(_home, [.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
@@ -66,6 +67,10 @@ public sealed class UsageTests : IDisposable
     [InlineData("bench failover --rounds 0", "--rounds takes 1 to 100")]
     [InlineData("bench failover --part disk", "switchover")]
     [InlineData("bench load --mb 0", "--mb takes 1 to 65536")]
+    [InlineData("bench cold --mb 0", "--mb takes 1 to 65536")]
+    [InlineData("bench cold --part hot", "random")]
+    [InlineData("bench cold --part scan --seconds 3", "leave out --seconds")]
+    [InlineData("bench replica --part new --rate 1000,2000", "give one --scale and one --rate")]
     [InlineData("bench pages --mb 0", "--mb takes 1 to 65536")]
     [InlineData("bench repair --mb 1 --copies 1", "--copies 3 or 6")]
     [InlineData("bench recovery --mb 64,0", "--mb takes numbers from 1 to 65536 with commas between them, such as 64,256,1024,4096")]

@@ -2,11 +2,13 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Archive;
 using Redoubt.Cli.Archives;
+using Redoubt.Cli.Bench.Cold;
 using Redoubt.Cli.Bench.Usage;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Toolchain;
+using Redoubt.Cli.Verify;
 using Redoubt.Control.Status;
 using Redoubt.Protocol.Tls;
 using Redoubt.Wal;
@@ -202,10 +204,36 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     }
 
     /// <summary>The compute's metrics: name with labels, value.</summary>
-    public async Task<Dictionary<string, double>> MetricsAsync(CancellationToken cancellation)
+    public Task<Dictionary<string, double>> MetricsAsync(CancellationToken cancellation) =>
+        MetricsAsync(Status.Processes.First(p => p.Role == ProcessRoles.Primary), cancellation);
+
+    /// <summary>The compute's counters of pages.</summary>
+    public async Task<PageCounters> PagesAsync(CancellationToken cancellation) => PageCounters.Of(await MetricsAsync(cancellation));
+
+    /// <summary>Those of the newest replica.</summary>
+    public async Task<PageCounters> ReplicaPagesAsync(CancellationToken cancellation) =>
+        PageCounters.Of(await MetricsAsync((await StatusAsync()).Processes.Last(p => p.Role == ProcessRoles.Replica), cancellation));
+
+    /// <summary>Limits the compute's disk from its next start on.</summary>
+    public void SetCacheSize(int mib) => ClusterFiles.WriteConfiguration(_spec with { CacheSizeMb = mib }, _paths);
+
+    /// <summary>Whether the compute warms its cache by itself, from its next start on.</summary>
+    public void SetSelfWarming(bool isOn) => _supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", isOn ? "1" : "0");
+
+    /// <summary>Does what <c>verify cluster</c> does.</summary>
+    /// <param name="say">Gets its output if it finds something.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <exception cref="CliException">It found something.</exception>
+    public async Task VerifyAsync(Action<string> say, CancellationToken cancellation)
     {
-        using var http = new HttpClient();
-        return MetricsText.Parse(await http.GetStringAsync(Status.Processes.First(p => p.Role == ProcessRoles.Primary).Metrics, cancellation));
+        var lines = new List<string>();
+        using var verifier = new ClusterVerifier(await ReadyAsync(_supervisor, _paths, cancellation), _spec, Identity, lines.Add);
+        await verifier.RunAsync(cancellation);
+        if (verifier.Mismatches + verifier.AmcheckErrors > 0)
+        {
+            lines.ForEach(say);
+            throw new CliException($"The cluster has {verifier.Mismatches} mismatches and {verifier.AmcheckErrors} amcheck errors; report this as a bug.");
+        }
     }
 
     /// <summary>Memory of the agent, and of the storage process that has most, in MiB: <c>VmRSS</c> (now) or <c>VmHWM</c> (most since it started).</summary>
@@ -221,6 +249,12 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         NpgsqlConnection.ClearAllPools();
         await _supervisor.DisposeAsync();
         Directory.Delete(_paths.Folder, recursive: true);
+    }
+
+    private static async Task<Dictionary<string, double>> MetricsAsync(ClusterStatus.Member process, CancellationToken cancellation)
+    {
+        using var http = new HttpClient();
+        return MetricsText.Parse(await http.GetStringAsync(process.Metrics, cancellation));
     }
 
     private static async Task<ClusterStatus> ReadyAsync(Supervisor supervisor, ClusterPaths paths, CancellationToken cancellation)

@@ -61,6 +61,9 @@ internal static partial class CommitTurn
             : figures with { SystemCalls = (await counting).ToDictionary(role => role.Key, role => role.Value / tpsWhileCounting.Average()) };
     }
 
+    /// <summary>Writes what is dirty in the kernel's page cache to the disks.</summary>
+    public static void FlushDisks() => sync();
+
     private static TurnFigures Between(Moment begin, Moment end) => new()
     {
         Seconds = Stopwatch.GetElapsedTime(begin.At, end.At).TotalSeconds,

@@ -50,6 +50,10 @@ internal sealed partial class PgBench
     /// <summary>Starts its TPC-B-like transactions, to be watched while they run.</summary>
     public PgBenchRun Start(int clients, int seconds) => new(_program, [.. Transactions(clients, seconds), "-P", "1"], _environment);
 
+    /// <summary>Starts reading single rows by their key, at random among those of the first units of the scale, to be watched.</summary>
+    public PgBenchRun StartReading(int clients, int seconds, int scale) =>
+        new(_program, [.. Transactions(clients, seconds), "-S", "-D", $"scale={scale}", "-P", "1"], _environment);
+
     /// <summary>The figures it prints at its end.</summary>
     public static Result Parse(string output)
     {

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Npgsql;
+using Redoubt.Cli.Bench.Replicas;
 using Redoubt.Cli.Bench.Usage;
 
 namespace Redoubt.Cli.Bench;
@@ -15,7 +15,6 @@ internal static class ReplicaBench
     private const string Peer = "stock streaming standbys";
     private static readonly int[] Numbers = [1, 3];
     private static readonly string[] OfReplicas = [Roles.Replicas, Roles.WalReceivers, Roles.StandbyStartups, Roles.StandbyRest];
-    private static readonly TimeSpan ProbeEvery = TimeSpan.FromMilliseconds(20);
 
     public static async Task<BenchReport> RunAsync(BenchOptions options, int[] scales, int[] rates, CancellationToken cancellation)
     {
@@ -88,34 +87,9 @@ internal static class ReplicaBench
     private static async Task<LagFigures> LagAsync(string primary, string replica, int rate, int seconds, int scale, CancellationToken cancellation)
     {
         var load = new PgBench(primary).WriteRowsAsync(Clients, seconds, rate, scale, cancellation);
-        var received = new List<double>();
-        var replayed = new List<double>();
-        await using var writing = new NpgsqlConnection(primary);
-        await using var reading = new NpgsqlConnection(replica);
-        await writing.OpenAsync(cancellation);
-        await reading.OpenAsync(cancellation);
-        await using var write = new NpgsqlCommand("SELECT pg_logical_emit_message(true, 'bench', 'x')", writing);
-        await using var end = new NpgsqlCommand("SELECT pg_current_wal_flush_lsn()::text", writing);
-        await using var read = new NpgsqlCommand("SELECT (pg_last_wal_receive_lsn() >= $1::pg_lsn)::int + (pg_last_wal_replay_lsn() >= $1::pg_lsn)::int", reading) { Parameters = { new NpgsqlParameter<string>() } };
-        while (!load.IsCompleted)
-        {
-            await write.ExecuteNonQueryAsync(cancellation);
-            var clock = Stopwatch.StartNew();
-            string lsn = (string)(await end.ExecuteScalarAsync(cancellation))!;
-            ((NpgsqlParameter<string>)read.Parameters[0]).TypedValue = lsn;
-            double? there = null;
-            for (int stage = 0; stage < 2;)
-            {
-                stage = (int)(await read.ExecuteScalarAsync(cancellation))!;
-                there ??= stage > 0 ? clock.Elapsed.TotalMilliseconds : null;
-            }
-
-            received.Add(there!.Value);
-            replayed.Add(clock.Elapsed.TotalMilliseconds);
-            await Task.Delay(ProbeEvery, cancellation);
-        }
-
-        return new LagFigures(rate, (await load).Tps, LatencyFigures.Of(received), LatencyFigures.Of(replayed));
+        var samples = await LagProbe.RunAsync(primary, replica, load, cancellation);
+        return new LagFigures(
+            rate, (await load).Tps, LatencyFigures.Of([.. samples.Select(s => s.ReceivedMs)]), LatencyFigures.Of([.. samples.Select(s => s.ReplayedMs)]));
     }
 
     /// <summary>How long after a commit its log was there, and was replayed, at so many writes a second; wanted 0: as many as there could be.</summary>

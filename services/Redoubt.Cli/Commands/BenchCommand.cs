@@ -2,6 +2,8 @@ using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Bench;
 using Redoubt.Cli.Bench.Archiving;
+using Redoubt.Cli.Bench.Cold;
+using Redoubt.Cli.Bench.Replicas;
 using Redoubt.Verify;
 
 namespace Redoubt.Cli.Commands;
@@ -17,7 +19,7 @@ internal static class BenchCommand
 
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
-        Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Repair(), Snapshot(), Archive(), Replica(),
+        Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
         BenchFailoverCommand.Create(),
     };
 
@@ -88,6 +90,29 @@ internal static class BenchCommand
             CacheBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, cancellation));
     }
 
+    private static Command Cold()
+    {
+        var seconds = Seconds(5);
+        var mib = new Option<int>("--mb") { Description = "Size of the table, and of the working set, in MiB.", DefaultValueFactory = _ => 512 };
+        mib.Within(1, MostMiB);
+        var part = new Option<string?>("--part")
+        {
+            Description = "Run one part. scan: a sequential scan with an empty cache; random: reads by primary key that mostly miss the cache; "
+                + "warm: the time until a new compute has 80% of its warm throughput.",
+        };
+        part.AcceptOnlyFromAmong(ColdBench.Parts);
+        const string does = "Measure a scan, random reads and the time to warm with a cold cache, against the same cluster with a warm one.";
+        return Make("cold", does, "cold --mb 512 --part scan", [seconds, mib, part], (options, parsed, cancellation) =>
+        {
+            if (parsed.GetValue(part) == "scan" && parsed.IsGiven(seconds))
+            {
+                throw new CliException("A scan takes as long as it takes; leave out --seconds, and set its size with --mb.", CliException.WrongUsage);
+            }
+
+            return ColdBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, parsed.GetValue(part), cancellation);
+        });
+    }
+
     private static Command Repair()
     {
         var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 1024 };
@@ -130,9 +155,30 @@ internal static class BenchCommand
         var seconds = Seconds(10);
         var scales = NumbersOption.Create("--scale", "pgbench scale factors at which a replica is added.", 10_000, 1, 30, 100);
         var rates = NumbersOption.Create("--rate", "Write rates, per second, at which the lag is measured.", 100_000, 1000, 2000);
+        var part = new Option<string?>("--part")
+        {
+            Description = $"Run one part. {NewReplicaBench.Part}: the lag of a replica that holds no pages yet, at one --rate (default 1000) "
+                + $"and one --scale (default {NewReplicaBench.UsualScale}); load: start times, then lag and throughput with one and three replicas.",
+        };
+        part.AcceptOnlyFromAmong(NewReplicaBench.Part, "load");
         const string does = "Measure a replica's start time, its lag and its cost to the primary, against a stock streaming standby.";
-        return Make("replica", does, "replica --seconds 10", [seconds, scales, rates], (options, parsed, cancellation) =>
-            ReplicaBench.RunAsync(options with { Seconds = parsed.GetValue(seconds) }, parsed.GetValue(scales)!.Values, parsed.GetValue(rates)!.Values, cancellation));
+        return Make("replica", does, "replica --seconds 10", [seconds, scales, rates, part], async (options, parsed, cancellation) =>
+        {
+            var (only, allScales, allRates) = (parsed.GetValue(part), parsed.GetValue(scales)!.Values, parsed.GetValue(rates)!.Values);
+            if (only == NewReplicaBench.Part && ((parsed.IsGiven(scales) && allScales.Length > 1) || (parsed.IsGiven(rates) && allRates.Length > 1)))
+            {
+                throw new CliException($"--part {only} measures one replica; give one --scale and one --rate.", CliException.WrongUsage);
+            }
+
+            options = options with { Seconds = parsed.GetValue(seconds), Scale = parsed.IsGiven(scales) ? allScales[^1] : NewReplicaBench.UsualScale };
+            var report = only == NewReplicaBench.Part ? new BenchReport("replica") : await ReplicaBench.RunAsync(options, allScales, allRates, cancellation);
+            if (only is null or NewReplicaBench.Part)
+            {
+                await NewReplicaBench.RunAsync(report, options, allRates[0], cancellation);
+            }
+
+            return report;
+        });
     }
 
     private static Option<int> Seconds(int usual)

@@ -133,6 +133,13 @@ internal sealed partial class Supervisor : IAsyncDisposable
         return "reloaded";
     }
 
+    /// <summary>Sets a variable of the primary from its next start on. Replicas that are added later have it too.</summary>
+    public void SetComputeVariable(string name, string value)
+    {
+        var compute = _processes[^1];
+        compute.Become(compute.Is with { Environment = new Dictionary<string, string>(compute.Is.Environment) { [name] = value } });
+    }
+
     /// <summary>Does a drill.</summary>
     /// <param name="kind">kill, stop, start, wipe, corrupt, partition, heal, slow, flap, fill or archive.</param>
     /// <param name="target">compute, storage-N, zone-a; of archive the fault.</param>
