@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Redoubt.Cli.Bench.Cold;
 
 namespace Redoubt.Cli.Bench;
 
@@ -13,8 +14,10 @@ internal static class CacheBench
     private const int RowsOfScale = 100_000;
     private const int FillFactor = 10;     // a tenth of the rows that a page could have: what is read is pages, and what is loaded rows
     private const double MiBOfScale = 132; // accounts and their index
+    private const int PagesOfMiB = 128;
+    private const int MostWarmUps = 10;
     private static readonly double[] Shares = [0.5, 2, 10];
-    private static readonly TimeSpan Settling = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(100);
 
     private sealed record Turn(double Tps, double? LocalShare, double? FetchedPages);
 
@@ -42,19 +45,25 @@ internal static class CacheBench
         options.Say($"Redoubt: loading scale {options.Scale} into a cache of {cache} MiB");
         var reads = new PgBench(redoubt.ConnectionString);
         await reads.InitializeAsync(options.Scale, cancellation, FillFactor);
+
+        // The load's WAL would keep an eighth of the cache, 32 MiB at least, from a workload that writes none. Self-warming would fetch what the rows count.
+        redoubt.SetSelfWarming(false);
+        await BenchSql.ExecuteAsync(redoubt.ConnectionString, "CHECKPOINT", cancellation);
+        await redoubt.RestartComputeAsync(cancellation, wipe: true);
         var report = new BenchReport("cache");
         double most = 0, evicting = 0;
         foreach (var (share, their) in Shares.Zip(theirs))
         {
-            await WarmAsync(redoubt.ConnectionString, options, share, cancellation);
+            await WarmAsync(redoubt, options, share, cancellation);
             var before = await redoubt.MetricsAsync(cancellation);
             double tps = await ReadAsync(reads, options, share, cancellation);
             var after = await redoubt.MetricsAsync(cancellation);
-            double read = after["redoubt_cache_reads"] - before["redoubt_cache_reads"], fetched = after["redoubt_pages_served_total"] - before["redoubt_pages_served_total"];
+            double read = after["redoubt_cache_reads"] - before["redoubt_cache_reads"];
+            var (misses, fetched, _, _) = PageCounters.Of(after) - PageCounters.Of(before);
             string name = string.Create(CultureInfo.InvariantCulture, $"rows of {share:0.#} x the cache");
             report.Add(name, "tps", tps, their.Tps, $"stock {options.Postgres}, all data on local disk",
                 label: string.Create(CultureInfo.InvariantCulture, $"data set of {share:0.#} x the cache"));
-            report.AddPart(name, "pages found on the local disk", "%", read > 0 ? 100 * (1 - (fetched / read)) : 100, 100,
+            report.AddPart(name, "pages found on the local disk", "%", read > 0 ? 100 * (1 - (misses / read)) : 100, 100,
                 label: "cache hit ratio");
             report.AddPart(name, "pages from storage", "1/s", fetched / options.Seconds, null);
             most = Math.Max(most, after["redoubt_cache_disk_used_bytes"]);
@@ -73,34 +82,40 @@ internal static class CacheBench
 
     private static int Rows(BenchOptions options, double share) => (int)(options.Scale * (long)RowsOfScale * share / Shares[^1]);
 
-    /// <summary>Half a cache is read once; what is larger does not fit, and finds its balance while pgbench runs ahead of the measurement.</summary>
-    private static async Task WarmAsync(string connection, BenchOptions options, double share, CancellationToken cancellation)
+    /// <summary>Half a cache is read once; what is larger does not fit, and pgbench runs ahead of the measurement until it has fetched a cache's worth of it.</summary>
+    private static async Task WarmAsync(BenchCluster redoubt, BenchOptions options, double share, CancellationToken cancellation)
     {
         if (share < 1)
         {
-            await BenchSql.ExecuteAsync(connection, $"SELECT sum(abalance) FROM pgbench_accounts WHERE aid <= {Rows(options, share)}", cancellation);
+            await BenchSql.ExecuteAsync(redoubt.ConnectionString, $"SELECT sum(abalance) FROM pgbench_accounts WHERE aid <= {Rows(options, share)}", cancellation);
         }
 
-        await new PgBench(connection).ReadRowsAsync(Clients, options.Seconds, Rows(options, share), cancellation);
+        double enough = (await redoubt.PagesAsync(cancellation)).Fetched + (share < 1 ? 0 : options.MiB[0] * PagesOfMiB);
+        int runs = 0;
+        do
+        {
+            await new PgBench(redoubt.ConnectionString).ReadRowsAsync(Clients, options.Seconds, Rows(options, share), cancellation);
+        }
+        while (++runs < MostWarmUps && (await redoubt.PagesAsync(cancellation)).Fetched < enough);
     }
 
     /// <summary>Reads the most rows into an empty cache until it is full, or the time is over.</summary>
-    /// <returns>Pages a second that came from storage.</returns>
+    /// <returns>Pages a second that came from storage, with the neighbours of those that were asked for.</returns>
     private static async Task<double> FillAsync(BenchCluster redoubt, BenchOptions options, CancellationToken cancellation)
     {
         await redoubt.RestartComputeAsync(cancellation, wipe: true);
         await BenchSql.UntilDoneAsync(redoubt.ConnectionString, "SELECT 1", TimeSpan.FromMinutes(2), cancellation);
         options.Say("the same reads with an empty cache");
-        var reading = new PgBench(redoubt.ConnectionString).ReadRowsAsync(Clients, options.Seconds, Rows(options, Shares[^1]), cancellation);
-        await Task.Delay(Settling, cancellation);
+        PageCounters before = await redoubt.PagesAsync(cancellation), now;
         var clock = Stopwatch.StartNew();
-        double before = (await redoubt.MetricsAsync(cancellation))["redoubt_pages_served_total"], rate = 0;
-        while (!reading.IsCompleted && await redoubt.MetricsAsync(cancellation) is var now && now["redoubt_cache_evicted"] == 0)
+        var reading = new PgBench(redoubt.ConnectionString).ReadRowsAsync(Clients, options.Seconds, Rows(options, Shares[^1]), cancellation);
+        do
         {
-            rate = (now["redoubt_pages_served_total"] - before) / clock.Elapsed.TotalSeconds;
-            await Task.Delay(Settling / 2, cancellation);
+            await Task.Delay(PollEvery, cancellation);
+            now = await redoubt.PagesAsync(cancellation);
         }
-
+        while (!reading.IsCompleted && now.Evicted == 0);
+        double rate = (now - before).Fetched / clock.Elapsed.TotalSeconds;
         await reading;
         return rate;
     }
@@ -109,11 +124,11 @@ internal static class CacheBench
     /// <returns>Pages that came from storage since.</returns>
     private static async Task<double> RestartAsync(BenchCluster redoubt, BenchOptions options, bool wipe, CancellationToken cancellation)
     {
-        await WarmAsync(redoubt.ConnectionString, options, Shares[0], cancellation);
+        await WarmAsync(redoubt, options, Shares[0], cancellation);
         await redoubt.RestartComputeAsync(cancellation, wipe);
         await BenchSql.UntilDoneAsync(redoubt.ConnectionString, "SELECT 1", TimeSpan.FromMinutes(2), cancellation);
         _ = await ReadAsync(new PgBench(redoubt.ConnectionString), options, Shares[0], cancellation);
-        return (await redoubt.MetricsAsync(cancellation))["redoubt_page_bytes_received_total"] / 8192;
+        return (await redoubt.PagesAsync(cancellation)).Fetched;
     }
 
     private static async Task<double> ReadAsync(PgBench bench, BenchOptions options, double share, CancellationToken cancellation)
