@@ -51,7 +51,8 @@
  *
  * Protocol, little-endian: { u32 0x47504452, u16 op (1 get, 2 prefetch without reply), u16 path length, u32 first block of
  * that file, u32 blocks (1..32), path relative to the data directory } -> { u32 status (0 or an errno), u32 blocks, pages }.
- * EINVAL, ENOENT and ESTALE are final; after any other status the request is repeated until the timeout.
+ * EINVAL, ENOENT and ESTALE are final. EALREADY says that the agent was putting the first page into the file, which is to be read again. After any other
+ * status the request is repeated until the timeout.
  *
  * Log: pg_wal/TTTTTTTTXXXXXXXXYYYYYYYY, files of 16 MiB. After each write the end of what was written goes to log_page.written_end,
  * then log_page.writes counts on, and the agent is woken if it sleeps. It answers with log_page.durable: the newest count of writes
@@ -111,6 +112,10 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #define TRACKED_LOG 2
 #define TRACKED_SCRATCH 3       /* temporary files and relations: pages too, of which the log knows nothing */
 #define CUTS 64
+#define PLACERS 0x0F            /* in cache_entry.placed: how many put pages there now; the bits above count on */
+#define PLACING_BEGINS 0x11
+#define PLACING_ENDS 0x0F
+#define READ_AGAIN 1            /* result of fetch */
 #define GROWS_BY (1 << 20)
 #define CHUNK (16 * PAGE)       /* what is remembered of use and eviction is of so many bytes together */
 #define ROOM_WAIT_MS 60000      /* the agent says earlier when there is none to be had */
@@ -140,7 +145,7 @@ struct log_page
 
 /* Shared with the agent too: what the data directory may still take, for each chunk of a file when it was used and how often it was evicted, and up to where the log says that
  * a file was cut. */
-struct cache_entry { uint32_t used; uint16_t punched, placed; }; /* used: tick << 8 | in how many ticks; punched is odd while pages go, placed while they come from storage */
+struct cache_entry { uint32_t used; uint16_t punched, placed; }; /* used: tick << 8 | in how many ticks; punched is odd while pages go; placed: see count_placing */
 struct cache_page
 {
     uint32_t magic, version, entries, tick;                 /* by the agent: CACHE_MAGIC, 3, a power of two, its clock */
@@ -481,16 +486,16 @@ static uint32_t moved(int fd, off_t off, size_t length, int *busy)
         struct cache_entry *entry = entry_of(fd, chunk);
         uint32_t gone = __atomic_load_n(&entry->punched, __ATOMIC_ACQUIRE), come = __atomic_load_n(&entry->placed, __ATOMIC_ACQUIRE);
         sum += gone + come;
-        *busy |= (gone | come) & 1;
+        *busy |= (gone & 1) | (come & PLACERS);
     }
     return sum;
 }
 
 /* Pages from storage are put among these bytes, under the file's lock: called before and after. Who reads there without a lock would have half a page. */
-static void count_placing(int fd, off_t off, size_t length)
+static void count_placing(int fd, off_t off, size_t length, uint16_t step)
 {
     if (!cache || length == 0) return;
-    for (off_t chunk = off / CHUNK; chunk <= (off + (off_t) length - 1) / CHUNK; chunk++) __atomic_add_fetch(&entry_of(fd, chunk)->placed, 1, __ATOMIC_ACQ_REL);
+    for (off_t chunk = off / CHUNK; chunk <= (off + (off_t) length - 1) / CHUNK; chunk++) __atomic_add_fetch(&entry_of(fd, chunk)->placed, step, __ATOMIC_ACQ_REL);
 }
 
 static void wake_agent(void)
@@ -813,19 +818,26 @@ static int ask_once(const char *path, uint32_t block, uint32_t count, char *cons
 {
     char message[sizeof (struct request) + MAX_PATH_LEN];
     struct reply reply;
-    if (agent_connect()
-        || agent_send(path, message, make_request(message, OP_GET, path, block, count), deadline)
-        || agent_receive(path, &reply, sizeof reply, deadline))
+    struct iovec iov[1 + MAX_BLOCKS] = { { &reply, sizeof reply } };
+    struct msghdr parts = { .msg_iov = iov, .msg_iovlen = 1 + count };
+    ssize_t got;
+    size_t have;
+    if (agent_connect() || agent_send(path, message, make_request(message, OP_GET, path, block, count), deadline) || agent_wait(path, POLLIN, deadline))
         goto broken;
+    /* Nearly always one call gets all of it. */
+    for (uint32_t i = 0; i < count; i++) iov[1 + i] = (struct iovec) { pages[i], PAGE };
+    have = (got = recvmsg(agent_fd, &parts, 0)) > 0 ? (size_t) got : 0;
+    if (have < sizeof reply && agent_receive(path, (char *) &reply + have, sizeof reply - have, deadline)) goto broken;
+    have = have < sizeof reply ? 0 : have - sizeof reply;
     if (reply.status != 0)
     {
-        if (reply.count != 0) { errno = EPROTO; goto broken; }
+        if (reply.count != 0 || have != 0) { errno = EPROTO; goto broken; }
         *final = reply.status == EINVAL || reply.status == ENOENT || reply.status == ESTALE;
         return (int) reply.status;
     }
     if (reply.count != count) { errno = EPROTO; goto broken; }
-    for (uint32_t i = 0; i < count; i++)
-        if (agent_receive(path, pages[i], PAGE, deadline)) goto broken;
+    for (size_t i = have / PAGE, part = have % PAGE; i < count; i++, part = 0)
+        if (agent_receive(path, pages[i] + part, PAGE - part, deadline)) goto broken;
     return 0;
 broken:
     {
@@ -835,7 +847,7 @@ broken:
     }
 }
 
-/* Fetches up to MAX_BLOCKS pages into the given buffers. On failure the buffers are undefined and errno is EIO. */
+/* Fetches up to MAX_BLOCKS pages into the given buffers. 0; READ_AGAIN when they may be in the file by now; or -1 and EIO. Then the buffers are undefined. */
 static int fetch(const char *path, uint32_t block, uint32_t count, char *const *pages)
 {
     int64_t start = now_ms(), deadline = start + timeout_ms;
@@ -845,6 +857,7 @@ static int fetch(const char *path, uint32_t block, uint32_t count, char *const *
         struct timespec nap;
         error = ask_once(path, block, count, pages, deadline, &final);
         if (error == 0) return 0;
+        if (error == EALREADY) return READ_AGAIN;
         if (is_interrupted(path, start))
         {
             /* PostgreSQL would repeat a read that ends with EINTR, and takes any other unusual number for a fault in itself. */
@@ -982,7 +995,7 @@ static int store_pages(int fd, uint32_t count, char *const *pages, off_t off, si
     {
         off_t length = (off_t) count * PAGE;
         ssize_t written = 0;
-        count_placing(fd, off, (size_t) length);
+        count_placing(fd, off, (size_t) length, PLACING_BEGINS);
         /* The whole run in one call when it is still one hole; page by page otherwise. */
         if (count > 1 && to >= 0 && off + length <= st.st_size && hole_length(fd, off, st.st_size) >= length)
         {
@@ -996,7 +1009,7 @@ static int store_pages(int fd, uint32_t count, char *const *pages, off_t off, si
                 syscall(SYS_fallocate, to, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, off + written / PAGE * PAGE, (off_t) PAGE);
             for (uint32_t i = 0; i < count && result == 0; i++) result = store_page(fd, to, pages[i], off + (off_t) i * PAGE, st.st_size);
         }
-        count_placing(fd, off, (size_t) length);
+        count_placing(fd, off, (size_t) length, PLACING_ENDS);
     }
     unlock(word);
     if (to >= 0 && to != fd) sys_close(to);
@@ -1073,7 +1086,12 @@ static int get_page(int fd, char *page, off_t at, off_t size)
         uint32_t seen = punched(fd, at, PAGE);
         off_t hole = hole_length(fd, at, size);
         if (hole < 0) return -1;
-        if (hole >= PAGE) return fetch(paths[fd], (uint32_t) (at / PAGE), 1, pages) || store_pages(fd, 1, pages, at, PAGE, seen) ? -1 : 0;
+        if (hole >= PAGE)
+        {
+            int fetched = fetch(paths[fd], (uint32_t) (at / PAGE), 1, pages);
+            if (fetched == READ_AGAIN) continue;
+            return fetched || store_pages(fd, 1, pages, at, PAGE, seen) ? -1 : 0;
+        }
         if (read_local_page(fd, page, at) != PAGE) return 1;
         /* Zeros are a page when it was data and did not go before it was read. */
         if (!is_zero(page) || punched(fd, at, PAGE) == seen) return 0;
@@ -1097,6 +1115,17 @@ static int fill_unaligned(int fd, const struct iovec *iov, int n, off_t off, ssi
     return 0;
 }
 
+/* Reads pages that were holes a moment ago. Those that are cut off meanwhile stay zeros. 0, or -1 with errno. */
+static int read_again(int fd, uint32_t count, char *const *pages, off_t off)
+{
+    struct iovec iov[MAX_BLOCKS];
+    ssize_t got;
+    for (uint32_t i = 0; i < count; i++) iov[i] = (struct iovec) { pages[i], PAGE };
+    if ((got = read_local(fd, iov, (int) count, off)) < 0) return -1;
+    for (size_t i = (size_t) got / PAGE; i < count; i++) memset(pages[i], 0, PAGE);
+    return 0;
+}
+
 /* Replaces the holes among what was read by pages from storage. 0, or -1 with errno. */
 static int fill(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
 {
@@ -1113,6 +1142,7 @@ static int fill(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
         char *page = page_at(iov, n, at, &room);
         off_t hole;
         uint32_t count = 0, seen;
+        int fetched;
         if (!is_zero(page)) { at += PAGE; continue; }
         seen = punched(fd, off + (off_t) at, window);
         if (st.st_size < 0 && sys_fstat(fd, &st) != 0) return -1;
@@ -1129,8 +1159,13 @@ static int fill(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
             pages[count] = page_at(iov, n, at + count * (size_t) PAGE, &room);
             count++;
         }
-        if (fetch(paths[fd], (uint32_t) ((off + (off_t) at) / PAGE), count, pages) || store_pages(fd, count, pages, off + (off_t) at, window, seen))
-            return -1;
+        fetched = fetch(paths[fd], (uint32_t) ((off + (off_t) at) / PAGE), count, pages);
+        if (fetched == READ_AGAIN)
+        {
+            if (read_again(fd, count, pages, off + (off_t) at) != 0) return -1;
+            continue;
+        }
+        if (fetched || store_pages(fd, count, pages, off + (off_t) at, window, seen)) return -1;
         at += count * (size_t) PAGE;
     }
     errno = saved;

@@ -73,7 +73,8 @@ public sealed class EvictionTests
         Assert.InRange(size, 5 * DiskMb, int.MaxValue);
 
         // Who reads one page after the other does not wait for each.
-        Assert.InRange(await MetricAsync(agent, "redoubt_page_cache_hits_total"), size * 128 / 2, double.MaxValue);
+        Assert.InRange(await MetricAsync(agent, "redoubt_pages_prefetched_total"), size * 128 / 2, double.MaxValue);
+        Assert.InRange(await MetricAsync(agent, "redoubt_page_request_seconds_count"), 1, size * 128 / 8);
     }
 
     [Fact]

@@ -24,8 +24,8 @@ public sealed class PageServerTests : IDisposable
     {
         var targets = new FixedTargets();
         _source = new PageSource(targets, timeoutMs: 1, _metrics);
-        var fetcher = new PageFetcher(_source, new FreeSpaceSource(new SegmentReads(targets, 1, _metrics), 1), new PageCache(8), new EvictedPages(), new GroupRouter(1), _metrics);
-        _server = new PageServer(_path, new OsAccount("me", 0, 0, MustChange: false), fetcher, _metrics, NullLogger.Instance);
+        var fetcher = new PageFetcher(_source, new FreeSpaceSource(new SegmentReads(targets, 1, _metrics), 1), new EvictedPages(), new GroupRouter(1), _metrics);
+        _server = new PageServer(_path, new OsAccount("me", 0, 0, MustChange: false), fetcher, prefetcher: null, spilled: null, _metrics, NullLogger.Instance);
     }
 
     [Fact]
@@ -72,20 +72,16 @@ public sealed class PageServerTests : IDisposable
     }
 
     [Fact]
-    public void Where_no_thread_can_be_started_one_process_is_refused_and_the_others_go_on()
+    public void Where_no_thread_can_be_started_all_processes_are_still_answered()
     {
-        using var before = Connect();
-        Assert.Equal(Eio, Ask(before, Question("base/5/16384")));
         _server.StartThread = _ => throw new OutOfMemoryException("Unable to start thread");
-        using (var refused = Connect())
-        {
-            Assert.Equal(0, refused.Receive(new byte[1]));
-        }
-
-        Assert.Equal(1, _metrics.Refused.Value);
-        Assert.Equal(Eio, Ask(before, Question("base/5/16384")));
-        _server.StartThread = t => t.Start();
+        using var first = Connect();
+        Assert.Equal(Eio, Ask(first, Question("base/5/16384")));
         Assert.Equal(Eio, Ask(Question("base/5/16384")));
+        _server.StartThread = t => t.Start();
+        Assert.Equal(Eio, Ask(first, Question("base/5/16384")));
+        Assert.Equal(Eio, Ask(Question("base/5/16384")));
+        Assert.Equal(0, _metrics.Refused.Value);
     }
 
     public void Dispose()

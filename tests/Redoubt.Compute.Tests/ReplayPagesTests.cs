@@ -41,7 +41,9 @@ public sealed class ReplayPagesTests : IDisposable
         _cache = new CachePage(Path.Combine(_folder, "cache"));
         _locks = new FileLocks(Path.Combine(_folder, "locks"));
         _source = new PageSource(new FixedTargets(_storage.Target), timeoutMs: 10_000, _metrics);
-        _pages = new ReplayPages(_folder, PgVersion.Pg17, _cache, _locks, _source, new EvictedPages(), new GroupRouter(1), _metrics, NullLogger.Instance);
+        var files = new CacheFiles(_folder, PgVersion.Pg17, _cache, _locks, new EvictedPages());
+        var fetcher = new PageFetcher(_source, freeSpace: null, files.Evicted, new GroupRouter(1), _metrics);
+        _pages = new ReplayPages(new HoleFiller(files, fetcher), _cache, NullLogger.Instance);
     }
 
     [Fact]
@@ -103,7 +105,7 @@ public sealed class ReplayPagesTests : IDisposable
         int entry = _cache.EntryOf(inode, 0);
         using var file = File.OpenHandle(_file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         _locks.Enter(inode, 0, PageRedo.PageSize);
-        _cache.CountPlacing(entry);
+        _cache.BeginPlacing(entry);
         RandomAccess.Write(file, Page((byte)'x').AsSpan(half), 0);
         var reading = Tool.RunAsync("head", ["-c", $"{PageRedo.PageSize}", "base/5/16384"], _folder, new Dictionary<string, string>
         {
@@ -114,7 +116,7 @@ public sealed class ReplayPagesTests : IDisposable
         });
         Assert.NotSame(reading, await Task.WhenAny(reading, Task.Delay(1_000)));
         RandomAccess.Write(file, Page((byte)'x').AsSpan(half), half);
-        _cache.CountPlacing(entry);
+        _cache.EndPlacing(entry);
         _locks.Exit(inode);
         var read = await reading;
         Assert.Equal("", read.Error);

@@ -37,6 +37,10 @@ public sealed unsafe class CachePage : IDisposable
     private const int HeaderLength = CutsAt + (Cuts * 8);
     private const int EntryLength = 8;
 
+    // The low four bits count who is placing pages now, which can be several where chunks share an entry; the others count on.
+    private const int PlacingBegins = 0x11;
+    private const int PlacingEnds = 0x0F;
+
     private readonly MappedFile _file;
     private readonly byte* _memory;
     private readonly uint _entries;
@@ -85,6 +89,20 @@ public sealed unsafe class CachePage : IDisposable
 
     /// <summary>Gives room, or takes it.</summary>
     public void AddRoom(long bytes) => Interlocked.Add(ref *(long*)(_memory + RoomAt), bytes);
+
+    /// <summary>True while pages that nobody has asked for may come: the last room is for PostgreSQL's own reads and writes.</summary>
+    public bool HasRoomToPrefetch => Room > Low / 2;
+
+    private long Low => Volatile.Read(ref *(long*)(_memory + LowAt));
+
+    /// <summary>Takes room as pgshim does, and wakes the evictor when it runs short.</summary>
+    public void TakeRoom(long bytes)
+    {
+        if (Interlocked.Add(ref *(long*)(_memory + RoomAt), -bytes) < Low)
+        {
+            Interrupt();
+        }
+    }
 
     /// <summary>Below this much room <see cref="WaitForWish"/> returns.</summary>
     public void SetLow(long bytes) => Volatile.Write(ref *(long*)(_memory + LowAt), bytes);
@@ -146,10 +164,13 @@ public sealed unsafe class CachePage : IDisposable
     public void Clear(int entry) => Volatile.Write(ref *Entry(entry), 0);
 
     /// <summary>Pages of a chunk begin to go, or have gone: what is read of it meanwhile is read again, and what was asked for before does not become local.</summary>
-    public void CountPunch(int entry) => Count((ushort*)(Entry(entry) + 1));
+    public void CountPunch(int entry) => Count((ushort*)(Entry(entry) + 1), 1);
 
-    /// <summary>Pages from storage begin to be put into a chunk, or are there: what is read of it meanwhile is read again. Under the file's lock.</summary>
-    public void CountPlacing(int entry) => Count((ushort*)(Entry(entry) + 1) + 1);
+    /// <summary>Pages from storage begin to be put into a chunk: what is read of it meanwhile is read again. Under the file's lock.</summary>
+    public void BeginPlacing(int entry) => Count((ushort*)(Entry(entry) + 1) + 1, PlacingBegins);
+
+    /// <summary>They are there.</summary>
+    public void EndPlacing(int entry) => Count((ushort*)(Entry(entry) + 1) + 1, PlacingEnds);
 
     /// <summary>How often pages of a chunk began or ceased to go.</summary>
     public int Punched(int entry) => Volatile.Read(ref *(ushort*)(Entry(entry) + 1));
@@ -164,14 +185,14 @@ public sealed unsafe class CachePage : IDisposable
         _file.Dispose();
     }
 
-    private static void Count(ushort* counter)
+    private static void Count(ushort* counter, int step)
     {
         ushort seen;
         do
         {
             seen = Volatile.Read(ref *counter);
         }
-        while (Interlocked.CompareExchange(ref *counter, (ushort)(seen + 1), seen) != seen);
+        while (Interlocked.CompareExchange(ref *counter, (ushort)(seen + step), seen) != seen);
     }
 
     private uint* Entry(int entry) => (uint*)(_memory + HeaderLength + ((long)entry * EntryLength));

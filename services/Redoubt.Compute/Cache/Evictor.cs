@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Microsoft.Win32.SafeHandles;
-using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -38,7 +37,6 @@ internal sealed class Evictor : IDisposable
     private readonly DiskBudget _budget;
     private readonly LogFacts _facts;
     private readonly EvictedPages _evicted;
-    private readonly PageCache _prefetched;
     private readonly GroupRouter _router;
     private readonly Func<int, ulong> _readPoint;
     private readonly ILogger _logger;
@@ -61,14 +59,13 @@ internal sealed class Evictor : IDisposable
     /// <param name="budget">How much of it there may be.</param>
     /// <param name="facts">What the log says of pages that may go.</param>
     /// <param name="evicted">Completes pages that come back.</param>
-    /// <param name="prefetched">Forgets pages that it has older.</param>
     /// <param name="groups">How many there are.</param>
     /// <param name="readPoint">Where pages of a group are read from now on; never goes back.</param>
     /// <param name="logger">Told of what nobody expects.</param>
     public Evictor(
-        CachePage page, FileLocks locks, LocalFiles files, DiskBudget budget, LogFacts facts, EvictedPages evicted, PageCache prefetched, int groups, Func<int, ulong> readPoint, ILogger logger)
+        CachePage page, FileLocks locks, LocalFiles files, DiskBudget budget, LogFacts facts, EvictedPages evicted, int groups, Func<int, ulong> readPoint, ILogger logger)
     {
-        (_page, _locks, _files, _budget, _facts, _evicted, _prefetched, _readPoint, _logger) = (page, locks, files, budget, facts, evicted, prefetched, readPoint, logger);
+        (_page, _locks, _files, _budget, _facts, _evicted, _readPoint, _logger) = (page, locks, files, budget, facts, evicted, readPoint, logger);
         _router = new GroupRouter(groups);
         _readPoints = new ulong[groups];
         _thread = new Thread(Run) { Name = "evictor", IsBackground = true };
@@ -376,7 +373,7 @@ internal sealed class Evictor : IDisposable
                 }
             }
 
-            long freed = Punch(handle, offset, go, entry, file.First, pages);
+            long freed = Punch(handle, offset, go, stay, entry, pages);
             if (stay == 0 && go != 0)
             {
                 _page.Clear(entry);
@@ -420,7 +417,7 @@ internal sealed class Evictor : IDisposable
                 go &= i < still && _chunk.AsSpan(page).SequenceEqual(_again.AsSpan(page)) ? uint.MaxValue : ~(1u << i);
             }
 
-            return Punch(handle, offset, go, entry, file.First, pages);
+            return Punch(handle, offset, go, stay: ~go, entry, pages);
         }
         finally
         {
@@ -428,30 +425,29 @@ internal sealed class Evictor : IDisposable
         }
     }
 
-    private long Punch(SafeFileHandle handle, long offset, uint go, int entry, in PageKey first, int pages)
+    /// <summary>Pages that neither go nor stay are holes already: one call reaches across them.</summary>
+    private long Punch(SafeFileHandle handle, long offset, uint go, uint stay, int entry, int pages)
     {
         if (go == 0)
         {
             return 0;
         }
 
-        _prefetched.Forget(first with { Block = first.Block + (uint)(offset / PageRedo.PageSize) }, pages);
         long freed = 0;
         _page.CountPunch(entry);
         try
         {
             for (int i = 0; i < pages; i++)
             {
-                int begin = i;
-                while (i < pages && (go >> i & 1) != 0)
+                int begin = i, going = 0;
+                while (i < pages && (stay >> i & 1) == 0)
                 {
-                    i++;
+                    going += (int)(go >> i++ & 1);
                 }
 
-                long length = (i - begin) * (long)PageRedo.PageSize;
-                if (length > 0 && NativeFile.PunchHole(handle, offset + (begin * (long)PageRedo.PageSize), length))
+                if (going > 0 && NativeFile.PunchHole(handle, offset + (begin * (long)PageRedo.PageSize), (i - begin) * (long)PageRedo.PageSize))
                 {
-                    freed += length;
+                    freed += going * (long)PageRedo.PageSize;
                 }
             }
         }

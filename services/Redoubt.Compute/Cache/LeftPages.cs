@@ -43,16 +43,7 @@ internal sealed class LeftPages : IDisposable
     public long Taken => Volatile.Read(ref _taken);
 
     /// <summary>Takes a page of a main fork; false when it must come from storage.</summary>
-    public bool TryTake(in PageKey key, Span<byte> page) => TryRead(key, page, isTaken: true);
-
-    /// <summary>True when <see cref="TryTake"/> would find it: nobody need fetch it ahead.</summary>
-    public bool Has(in PageKey key)
-    {
-        Span<byte> page = stackalloc byte[PageRedo.PageSize];
-        return TryRead(key, page, isTaken: false);
-    }
-
-    private bool TryRead(in PageKey key, Span<byte> page, bool isTaken)
+    public bool TryTake(in PageKey key, Span<byte> page)
     {
         if (_folders.Count == 0 || key.Fork != Fork.Main || !_facts.Holds(key.Rel, 0))
         {
@@ -79,12 +70,8 @@ internal sealed class LeftPages : IDisposable
                     return false; // older folders have nothing newer
                 }
 
-                if (isTaken)
-                {
-                    NativeFile.PunchHole(file.Handle, offset, PageRedo.PageSize);
-                    Interlocked.Increment(ref _taken);
-                }
-
+                NativeFile.PunchHole(file.Handle, offset, PageRedo.PageSize);
+                Interlocked.Increment(ref _taken);
                 return true;
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)

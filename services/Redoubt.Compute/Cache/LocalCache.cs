@@ -1,5 +1,6 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Pages;
+using Redoubt.Compute.Pages.Prefetching;
 using Redoubt.Compute.Postgres;
 using Redoubt.Wal;
 
@@ -8,20 +9,27 @@ namespace Redoubt.Compute.Cache;
 /// <summary>The local disk as a cache, for one life of PostgreSQL: what it shares with pgshim, and who evicts.</summary>
 internal sealed class LocalCache : IDisposable
 {
+    /// <summary>Scans are read ahead by this share of the cache at most: what comes too early is evicted before it is read.</summary>
+    private const int AheadShare = 32;
+
     private readonly LocalLog _log;
     private readonly Evictor _evictor;
     private readonly DiskBudget _budget;
     private readonly SpilledFiles _spilled;
+    private readonly CacheFiles _shared;
+    private readonly long _prefetchBytes;
 
     /// <summary>Begins: the data directory is made, and PostgreSQL does not run yet. `write` has it write a checkpoint once it runs. `left` is a primary's; `logHandled` is as <see cref="LocalLog"/> takes it.</summary>
-    public LocalCache(ServerFiles files, ComputeOptions options, LogFacts facts, EvictedPages evicted, PageCache prefetched, LeftPages? left, SpilledFiles spilled, Func<int, ulong> readPoint, Func<Lsn> logHandled, Func<Task> write, ILogger logger)
+    public LocalCache(ServerFiles files, ComputeOptions options, LogFacts facts, EvictedPages evicted, LeftPages? left, SpilledFiles spilled, Func<int, ulong> readPoint, Func<Lsn> logHandled, Func<Task> write, ILogger logger)
     {
         _budget = files.Budget!;
         _spilled = spilled;
         Page = new CachePage(files.CachePage);
         Locks = new FileLocks(files.Locks);
+        _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted);
+        _prefetchBytes = (long)options.CacheSizeMb << 20;
         _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled);
-        _evictor = new Evictor(Page, Locks, new LocalFiles(options.PgData), _budget, facts, evicted, prefetched, options.Shape.Groups, readPoint, logger)
+        _evictor = new Evictor(Page, Locks, new LocalFiles(options.PgData), _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
         {
             Left = left,
             Log = _log,
@@ -49,17 +57,51 @@ internal sealed class LocalCache : IDisposable
     /// <summary>Bytes on the disk, and how many there may be.</summary>
     public (long Used, long Size) Disk => (_evictor.Allocated, _budget.Size);
 
-    /// <summary>Nothing goes any more: PostgreSQL has ended cleanly, and the next life goes on with what is here.</summary>
+    /// <inheritdoc cref="CacheFiles.Marks"/>
+    public IPageMarks? Marks
+    {
+        get => _shared.Marks;
+        set => _shared.Marks = value;
+    }
+
+    /// <summary>True while more pages can come without any being evicted.</summary>
+    public bool HasSpareRoom
+    {
+        get
+        {
+            if (!_shared.TryEnter())
+            {
+                return false;
+            }
+
+            long room = Page.Room;
+            _shared.Exit();
+            return room > 2 * _budget.High;
+        }
+    }
+
+    /// <summary>For one thread that puts pages into the files. It may outlive the cache, and then does nothing.</summary>
+    public HoleFiller NewFiller(PageFetcher fetcher) => new(_shared, fetcher);
+
+    /// <summary>Null where prefetching is turned off.</summary>
+    public Prefetcher? NewPrefetcher(PageFetcher fetcher, PageMetrics metrics, ILogger logger) => _prefetchBytes == 0 ? null : new(
+        new PrefetchQueue(() => NewFiller(fetcher), metrics, logger),
+        () => (int)(Math.Min(_prefetchBytes, _budget.Size / AheadShare) / PageRedo.PageSize),
+        () => HasSpareRoom);
+
+    /// <summary>Nothing comes or goes any more: PostgreSQL has ended cleanly, and the next life goes on with what is here.</summary>
     /// <param name="logBegan">Where the log in its files began.</param>
     /// <returns>Where that begins now.</returns>
     public Lsn Leave(Lsn logBegan)
     {
+        _shared.Close();
         _evictor.Dispose();
         return _log.Tidy(logBegan);
     }
 
     public void Dispose()
     {
+        _shared.Close();
         _evictor.Dispose();
         Locks.Dispose();
         Page.Dispose();

@@ -82,7 +82,7 @@ public sealed record ComputeOptions
     /// <summary>Whether each line of the log is a JSON object, PostgreSQL's messages too.</summary>
     public bool JsonLogs { get; init; }
 
-    /// <summary>Memory for prefetched pages, MiB.</summary>
+    /// <summary>How far scans are read ahead at most, MiB; 0: nothing is prefetched.</summary>
     public required int CacheSizeMb { get; init; }
 
     /// <summary>Says what the data directory may take of the disk, MiB, and may change; null: all that is free.</summary>

@@ -231,12 +231,10 @@ internal sealed class PrimaryLife(
         _files.Prepare(volume.EpochBefore);
         var targets = new ReadTargets(_writer!);
         _source = new PageSource(targets, options.PageTimeoutMs, metrics.Pages);
-        var prefetched = new PageCache((int)((long)options.CacheSizeMb << 20 >> 13));
         var evicted = new EvictedPages();
         var fetcher = new PageFetcher(
             _source,
             new FreeSpaceSource(new SegmentReads(new ReadTargets(_writer!), options.PageTimeoutMs, metrics.Pages), options.Shape.Groups),
-            prefetched,
             evicted,
             _router,
             metrics.Pages);
@@ -315,9 +313,9 @@ internal sealed class PrimaryLife(
         _left = fetcher.Left = new LeftPages(folders, options.PgVersion, _changed, facts);
         var spilled = new SpilledFiles(segments.Select(s => s.Process).Distinct(), options.Volume, "", volume.Epoch);
         spilled.Clear();
-        _cache = status.Cache = new LocalCache(_files, options, facts, evicted, prefetched, _left, spilled, g => _writer!.PageReadPoint(g).At, () => new Lsn(_writer!.Vdl), () => WriteCheckpointAsync(stop), logger);
+        _cache = status.Cache = new LocalCache(_files, options, facts, evicted, _left, spilled, g => _writer!.PageReadPoint(g).At, () => new Lsn(_writer!.Vdl), () => WriteCheckpointAsync(stop), logger);
         _names = new CatalogNames(options.PgData, fetcher);
-        _pages = new PageServer(_files.PageSocket, account, fetcher, metrics.Pages, logger) { Spilled = spilled };
+        _pages = new PageServer(_files.PageSocket, account, fetcher, _cache.NewPrefetcher(fetcher, metrics.Pages, logger), spilled, metrics.Pages, logger);
         _ = DeleteDiscardedAsync(stop);
         return (router, control, begin);
     }

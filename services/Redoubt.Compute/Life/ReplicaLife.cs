@@ -46,6 +46,7 @@ internal sealed class ReplicaLife(
     private readonly EvictedPages _evicted = new();
     private readonly GroupRouter _router = new(options.Shape.Groups);
     private PageSource? _source;
+    private PageFetcher? _fetcher;
     private StandbyFreeSpace? _freeSpace;
     private PageServer? _pages;
     private LocalCache? _cache;
@@ -307,8 +308,7 @@ internal sealed class ReplicaLife(
         status.Set(ProcessStates.Recovering, "building the data directory");
         _files.Prepare();
         _source = new PageSource(_volume, options.PageTimeoutMs, metrics.Pages);
-        var prefetched = new PageCache((int)((long)options.CacheSizeMb << 20 >> 13));
-        var fetcher = new PageFetcher(_source, freeSpace: null, prefetched, _evicted, _router, metrics.Pages);
+        var fetcher = _fetcher = new PageFetcher(_source, freeSpace: null, _evicted, _router, metrics.Pages);
         _freeSpace = fetcher.Standby;
         var reading = new BootstrapReader(_volume, options.Shape.Groups, fetcher, logger).ReadAsync(stop);
         _directory.Recreate();
@@ -326,15 +326,15 @@ internal sealed class ReplicaLife(
         _facts = new LogFacts(_control, data.Forks.Keys);
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _spilled.Clear();
-        _cache = status.Cache = new LocalCache(_files, options, _facts, _evicted, prefetched, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
-        _pages = new PageServer(_files.PageSocket, account, fetcher, metrics.Pages, logger) { Spilled = _spilled };
+        _cache = status.Cache = new LocalCache(_files, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
+        _pages = new PageServer(_files.PageSocket, account, fetcher, _cache.NewPrefetcher(fetcher, metrics.Pages, logger), _spilled, metrics.Pages, logger);
         _ = _directory.Left(null); // pages of a life as a primary
         _ = Task.Run(() => _directory.DeleteDiscarded(KeepDiscarded), CancellationToken.None);
         logger.ReplicaBegins(_control.Lsn, _control.LastOnlineCheckpointRedo, data.Forks.Count);
         _clock.End("bootstrap");
     }
 
-    private ReplayPages PagesOfReplay() => new(options.PgData, options.PgVersion, _cache!.Page, _cache.Locks, _source!, _evicted, _router, metrics.Pages, logger);
+    private ReplayPages PagesOfReplay() => new(_cache!.NewFiller(_fetcher!), _cache.Page, logger);
 
     /// <summary>PostgreSQL gives up log, and writes what only its shared buffers have, where the primary has made a checkpoint.</summary>
     private async Task MakeRoomAsync(CancellationToken stop)

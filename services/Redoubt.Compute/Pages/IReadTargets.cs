@@ -14,6 +14,9 @@ public interface IReadTargets
     /// <summary>Where a group is read: see <see cref="Shipping.VolumeWriter.PageReadPoint"/>.</summary>
     GroupPosition ReadPoint(int group);
 
+    /// <summary>Where these pages of a group are read. The keys are <see cref="Wal.PageKey.Write"/> after <see cref="Wal.PageKey.Write"/>.</summary>
+    GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys) => ReadPoint(group);
+
     /// <summary>Segments that are complete at a read point, best first.</summary>
     List<ReadTarget> Candidates(int group, GroupPosition readPoint);
 }

@@ -7,7 +7,9 @@ public sealed class PageMetrics(IMetricFactory metrics)
 {
     public Counter Pages { get; } = metrics.CreateCounter("redoubt_pages_served_total", "Pages that the agent served to PostgreSQL on cache misses.");
 
-    public Counter CacheHits { get; } = metrics.CreateCounter("redoubt_page_cache_hits_total", "Requested pages that had been prefetched.");
+    public Counter CacheHits { get; } = metrics.CreateCounter("redoubt_page_cache_hits_total", "Requested pages that were being prefetched, and were not fetched again.");
+
+    public Counter Shared { get; } = metrics.CreateCounter("redoubt_page_misses_shared_total", "Cache misses that shared a request to storage with others.");
 
     public Counter Left { get; } = metrics.CreateCounter("redoubt_pages_left_total", "Cached pages reused after a crash.");
 

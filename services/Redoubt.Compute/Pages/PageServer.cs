@@ -1,93 +1,84 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net.Sockets;
-using System.Text;
 using Redoubt.Compute.Cache;
+using Redoubt.Compute.Pages.Prefetching;
+using Redoubt.Compute.Pages.Serving;
 using Redoubt.Processes;
-using Redoubt.Protocol.Sockets;
-using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages;
 
 /// <summary>
-/// Answers pgshim on a unix socket, one request at a time per connection: a PostgreSQL process has one, and each has a thread here. Little-endian.
-/// Request: u32 magic, u16 op (1 get, 2 prefetch without reply), u16 path length, u32 first block of that file, u32 blocks (1…32), path.
-/// Reply: u32 status (0 or an errno), u32 blocks, pages.
+/// Answers pgshim on a unix socket, of which each PostgreSQL process has a connection. One thread at a time listens to all of them. It takes
+/// the requests that have come, lets another thread listen, and answers them. So no read waits for another, and on a busy machine, where
+/// requests pile up before the listener runs, they share a request to storage.
 /// </summary>
-public sealed class PageServer : IDisposable
+internal sealed class PageServer : IDisposable
 {
-    private const uint Magic = 0x47504452;
-    private const int RequestLength = 16;
-    private const int ReplyLength = 8;
-    private const int MaxPath = 256;
-    private const int MaxBlocks = 32;
-    private const ushort Get = 1;
-    private const ushort Prefetch = 2;
     private const int AcceptBackOffMs = 50;
     private const int SayEveryMs = 10_000;
+    private const int MostEvents = 64;
+    private const long StopToken = 0;
 
     /// <summary>PostgreSQL's own limit of processes lies far below: more are a mistake of somebody.</summary>
     private const int MaxConnections = 16_384;
-    private const uint Eio = 5;
-    private const uint Einval = 22;
+
+    private static readonly int Yields = int.Parse(Environment.GetEnvironmentVariable("X_YIELDS") ?? "1");
 
     private readonly Socket _listener;
+    private readonly Epoll _epoll = new();
+    private readonly WorkerPool _workers = new("pages");
     private readonly PageFetcher _fetcher;
-    private readonly Prefetcher _prefetcher;
+    private readonly Prefetcher? _prefetcher;
+    private readonly Misses _misses;
     private readonly PageMetrics _metrics;
     private readonly ILogger _logger;
     private readonly Thread _accepting;
-    private readonly ConcurrentDictionary<Socket, bool> _connections = [];
+    private readonly ConcurrentDictionary<long, ShimConnection> _connections = [];
+    private readonly List<ShimRequest> _received = [];
+    private readonly Action _listen;
     private volatile bool _stopping;
+    private long _lastToken = StopToken;
     private long _saidAt = -SayEveryMs;
 
     /// <summary>Listens at once.</summary>
-    public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, PageMetrics metrics, ILogger logger)
+    /// <param name="socketPath">Where.</param>
+    /// <param name="owner">PostgreSQL's account.</param>
+    /// <param name="fetcher">Gets pages.</param>
+    /// <param name="prefetcher">Belongs to this from now on; null: nothing is fetched ahead.</param>
+    /// <param name="spilled">Pages of temporary files that are not here; null: they all are.</param>
+    /// <param name="metrics">Counts them.</param>
+    /// <param name="logger">Told of what nobody expects.</param>
+    public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, Prefetcher? prefetcher, SpilledFiles? spilled, PageMetrics metrics, ILogger logger)
     {
-        _fetcher = fetcher;
-        _prefetcher = new Prefetcher(fetcher, logger);
-        _metrics = metrics;
-        _logger = logger;
+        (_fetcher, _prefetcher, _metrics, _logger, _listen) = (fetcher, prefetcher, metrics, logger, Listen);
+        _misses = new Misses(fetcher, spilled, _workers, metrics, logger);
         File.Delete(socketPath);
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         _listener.Bind(new UnixDomainSocketEndPoint(socketPath));
         File.SetUnixFileMode(socketPath, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         NativeFile.ChangeOwner(socketPath, owner);
         _listener.Listen(1024);
+        _epoll.Add(_listener.SafeHandle, StopToken, forData: false);
         _accepting = new Thread(Accept) { Name = "page-accept", IsBackground = true };
         _accepting.Start();
+        new Thread(Listen) { Name = "pages", IsBackground = true }.Start();
     }
 
-    /// <summary>Pages of temporary files that are not here; null: they all are.</summary>
-    internal SpilledFiles? Spilled { get; init; }
-
-    /// <summary>Starts a connection's thread; tests make it fail.</summary>
-    internal Action<Thread> StartThread { get; set; } = static t => t.Start();
+    /// <summary>Starts a worker's thread; tests make it fail.</summary>
+    internal Action<Thread> StartThread
+    {
+        set => _workers.StartThread = value;
+    }
 
     public void Dispose()
     {
         _stopping = true;
-        _listener.Shutdown(SocketShutdown.Both); // wakes the thread
+        _prefetcher?.Dispose();
+        _listener.Shutdown(SocketShutdown.Both); // wakes the thread that accepts, and the one that listens
         _accepting.Join();
-        _listener.Dispose();
-        _prefetcher.Dispose();
-        foreach (var connection in _connections.Keys)
+        foreach (var connection in _connections.Values)
         {
-            Break(connection);
-        }
-    }
-
-    private static void Break(Socket connection)
-    {
-        try
-        {
-            connection.Shutdown(SocketShutdown.Both);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // it has ended
+            connection.Break();
         }
     }
 
@@ -97,7 +88,7 @@ public sealed class PageServer : IDisposable
         {
             try
             {
-                Start(_listener.Accept());
+                Watch(_listener.Accept());
             }
             catch (Exception e) when (!_stopping)
             {
@@ -112,23 +103,28 @@ public sealed class PageServer : IDisposable
         }
     }
 
-    /// <summary>Serves a connection on a thread of its own, or refuses it: its process's read fails, and nothing else.</summary>
-    private void Start(Socket connection)
+    /// <summary>Listens to a connection, or refuses it: its process's read fails, and nothing else.</summary>
+    private void Watch(Socket socket)
     {
+        string refusal = $"the limit of {MaxConnections} connections is reached";
         if (_connections.Count < MaxConnections)
         {
-            _connections[connection] = true;
-            if (ConnectionThread.TryStart("pages", () => Serve(connection), StartThread))
+            _connections[++_lastToken] = new ShimConnection(socket);
+            try
             {
+                _epoll.Add(socket.SafeHandle, _lastToken);
                 return;
             }
-
-            _connections.TryRemove(connection, out _);
+            catch (IOException e)
+            {
+                _connections.TryRemove(_lastToken, out _);
+                refusal = e.Message;
+            }
         }
 
         _metrics.Refused.Inc();
-        SayRefused(_connections.Count < MaxConnections ? "no thread could be started for it" : $"the limit of {MaxConnections} connections is reached");
-        connection.Dispose();
+        SayRefused(refusal);
+        socket.Dispose();
     }
 
     private void SayRefused(string why)
@@ -140,128 +136,83 @@ public sealed class PageServer : IDisposable
         }
     }
 
-    private void Serve(Socket connection)
+    private void Listen()
     {
-        byte[] request = new byte[RequestLength + MaxPath];
-        var run = default(ReadRun);
-        try
+        var misses = new List<ShimRequest>();
+        while (Receive(misses, timeoutMs: -1))
         {
-            while (!_stopping && Read(connection, request.AsSpan(0, RequestLength)))
+            for (int i = 0; i < Yields && misses.Count > 0 && _fetcher.Waiting > 0; i++)
             {
-                ushort op = BinaryPrimitives.ReadUInt16LittleEndian(request.AsSpan(4));
-                int pathLength = BinaryPrimitives.ReadUInt16LittleEndian(request.AsSpan(6));
-                uint block = BinaryPrimitives.ReadUInt32LittleEndian(request.AsSpan(8));
-                uint count = BinaryPrimitives.ReadUInt32LittleEndian(request.AsSpan(12));
-                if (BinaryPrimitives.ReadUInt32LittleEndian(request) != Magic || op is not (Get or Prefetch) || pathLength > MaxPath
-                    || !Read(connection, request.AsSpan(RequestLength, pathLength)))
-                {
-                    return;
-                }
+                // Others miss too. If they wait for this core, they go first and their reads come along; otherwise this returns at once.
+                Thread.Yield();
+                _ = Receive(misses, timeoutMs: 0);
+            }
 
-                bool valid = TryParsePath(request.AsSpan(RequestLength, pathLength), out var first) && count is > 0 and <= MaxBlocks;
-                first = first with { Block = first.Block + block };
-                if (op == Get)
-                {
-                    int ahead = valid ? Math.Min(run.Follow(first, (int)count), MaxBlocks - (int)count) : 0;
-                    string? temporary = !valid && Spilled is not null && count is > 0 and <= MaxBlocks ? Encoding.UTF8.GetString(request, RequestLength, pathLength) : null;
-                    Answer(connection, first, (int)count, ahead, valid, temporary);
-                }
-                else if (valid)
-                {
-                    _prefetcher.Add(first, (int)count);
-                }
+            bool isRelieved = misses.Count > 0 && _workers.TryRun(_listen);
+            _misses.Answer(misses);
+            if (isRelieved)
+            {
+                return;
             }
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidOperationException)
+
+        _accepting.Join();
+        _epoll.Dispose();
+        _listener.Dispose();
+        foreach (var connection in _connections.Values)
         {
-            // the process has gone, or we go
+            connection.Socket.Dispose();
+        }
+    }
+
+    /// <summary>Takes requests, and adds those that storage must answer now. False: the server stops.</summary>
+    private bool Receive(List<ShimRequest> misses, int timeoutMs)
+    {
+        Span<long> ready = stackalloc long[MostEvents];
+        foreach (long token in ready[.._epoll.Wait(ready, timeoutMs)])
+        {
+            if (token == StopToken)
+            {
+                return false;
+            }
+
+            if (_connections.TryGetValue(token, out var connection) && !TryReceive(connection, misses))
+            {
+                _connections.TryRemove(token, out _);
+                _epoll.Remove(connection.Socket.SafeHandle);
+                connection.Break();
+                connection.Socket.Dispose();
+            }
+        }
+
+        return true;
+    }
+
+    private bool TryReceive(ShimConnection connection, List<ShimRequest> misses)
+    {
+        try
+        {
+            _received.Clear();
+            if (!connection.Receive(_received))
+            {
+                return false;
+            }
+
+            foreach (var request in _received)
+            {
+                if (_prefetcher?.Takes(request) != true && !request.IsPrefetch)
+                {
+                    misses.Add(request);
+                }
+            }
+
+            return true;
         }
         catch (Exception e)
         {
             // The process sees its connection end and fails its read; the others go on.
             _logger.PageServerFailed(e);
+            return false;
         }
-        finally
-        {
-            _connections.TryRemove(connection, out _);
-            connection.Dispose();
-        }
-    }
-
-    private static bool TryParsePath(ReadOnlySpan<byte> utf8, out PageKey first)
-    {
-        Span<char> path = stackalloc char[MaxPath];
-        return RelPath.TryParse(path[..Encoding.UTF8.GetChars(utf8, path)], out first);
-    }
-
-    /// <param name="connection">Of who asks.</param>
-    /// <param name="first">The first page.</param>
-    /// <param name="count">How many.</param>
-    /// <param name="ahead">How many behind them it will ask for next, as far as one can tell.</param>
-    /// <param name="valid">False: the file is none that storage knows.</param>
-    /// <param name="temporary">Then it may be this one.</param>
-    private void Answer(Socket connection, PageKey first, int count, int ahead, bool valid, string? temporary)
-    {
-        valid |= temporary is not null;
-        long began = Stopwatch.GetTimestamp();
-        int length = ReplyLength + (valid ? count * PageRedo.PageSize : 0);
-        byte[] reply = ArrayPool<byte>.Shared.Rent(length);
-        using var activity = Tracing.Source.StartActivity("get pages", ActivityKind.Client);
-        activity?.SetTag("redoubt.pages", count);
-        try
-        {
-            uint status = valid ? 0 : Einval;
-            if (valid)
-            {
-                try
-                {
-                    if (temporary is null)
-                    {
-                        _fetcher.Get(first, count, reply.AsMemory(ReplyLength, count * PageRedo.PageSize), ahead);
-                        _metrics.Pages.Inc(count);
-                    }
-                    else if (!Spilled!.TryGet(temporary, first.Block, count, reply.AsSpan(ReplyLength, count * PageRedo.PageSize)))
-                    {
-                        status = Einval;
-                        length = ReplyLength;
-                    }
-                }
-                catch (PageUnavailableException e)
-                {
-                    _logger.PagesUnavailable(first, count, e.Message);
-                    activity?.SetStatus(ActivityStatusCode.Error, e.Message);
-                    status = Eio;
-                    length = ReplyLength;
-                }
-            }
-
-            BinaryPrimitives.WriteUInt32LittleEndian(reply, status);
-            BinaryPrimitives.WriteUInt32LittleEndian(reply.AsSpan(4), status == 0 ? (uint)count : 0);
-            for (int sent = 0; sent < length;)
-            {
-                sent += connection.Send(reply.AsSpan(sent, length - sent));
-            }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(reply);
-            _metrics.Seconds.Observe(Stopwatch.GetElapsedTime(began).TotalSeconds);
-        }
-    }
-
-    private static bool Read(Socket connection, Span<byte> destination)
-    {
-        while (destination.Length > 0)
-        {
-            int n = connection.Receive(destination);
-            if (n == 0)
-            {
-                return false;
-            }
-
-            destination = destination[n..];
-        }
-
-        return true;
     }
 }

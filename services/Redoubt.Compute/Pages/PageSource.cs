@@ -21,24 +21,25 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     /// <param name="group">The group that holds them all.</param>
     /// <param name="keys">Their keys, <see cref="PageKey.Write"/> after <see cref="PageKey.Write"/>.</param>
     /// <param name="pages">Gets them, 8192 bytes each.</param>
+    /// <param name="waits">False: each segment is asked once.</param>
     /// <exception cref="PageUnavailableException">Nobody could serve them in time.</exception>
-    public void Get(int group, ReadOnlySpan<byte> keys, Span<byte> pages)
+    public void Get(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits = true)
     {
         long deadline = Environment.TickCount64 + timeoutMs;
         string last = "no segment is connected";
         while (true)
         {
-            var readPoint = targets.ReadPoint(group);
+            var readPoint = targets.ReadPoint(group, keys);
             var candidates = targets.Candidates(group, readPoint);
             if (candidates.Count > 0 && TryGet(candidates, readPoint, keys, pages, ref last))
             {
                 return;
             }
 
-            if (Environment.TickCount64 >= deadline || _stopping.IsSet)
+            if (!waits || Environment.TickCount64 >= deadline || _stopping.IsSet)
             {
                 throw new PageUnavailableException(
-                    $"group {group}: no segment served {keys.Length / PageKey.EncodedLength} page(s) at {new Lsn(readPoint.At)} within {timeoutMs} ms: {last}");
+                    $"group {group}: no segment served {keys.Length / PageKey.EncodedLength} page(s) at {new Lsn(readPoint.At)}{(waits ? $" within {timeoutMs} ms" : "")}: {last}");
             }
 
             metrics.Retries.Inc();

@@ -1,22 +1,22 @@
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Pages;
+namespace Redoubt.Compute.Pages.Prefetching;
 
 /// <summary>How a process of PostgreSQL reads: VACUUM, pg_prewarm and sorts take a relation's pages one after the other, and nobody says so.</summary>
-internal struct ReadRun
+internal sealed class ReadRun
 {
     /// <summary>So many pages may lie between two that are asked for: they are in PostgreSQL's buffers, or local.</summary>
-    private const uint Gap = 4;
+    private const uint Gap = 2 * Cache.CachePage.ChunkPages;
 
     private PageKey _next;
     private int _length;
 
     /// <summary>Takes note of a read.</summary>
-    /// <returns>Pages that were read before it in the same run.</returns>
+    /// <returns>Pages that it and those before it in the same run have missed.</returns>
     public int Follow(in PageKey first, int count)
     {
         int before = first.Fork == Fork.Main && first.Rel == _next.Rel && first.Block - _next.Block < Gap ? _length : 0;
         (_next, _length) = (first with { Block = first.Block + (uint)count }, before + count);
-        return before;
+        return _length;
     }
 }

@@ -1,0 +1,54 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Cache;
+
+/// <summary>
+/// What all who put pages into the data directory share. They use it only between <see cref="TryEnter"/> and <see cref="Exit"/>, and never
+/// wait for storage in between, so that PostgreSQL's end need not wait for storage either.
+/// </summary>
+/// <param name="root">The data directory.</param>
+/// <param name="version">PostgreSQL's version.</param>
+/// <param name="page">Free space, use and evictions.</param>
+/// <param name="locks">The files' locks.</param>
+/// <param name="evicted">What WAL does not say about evicted pages.</param>
+internal sealed class CacheFiles(string root, PgVersion version, CachePage page, FileLocks locks, EvictedPages evicted)
+{
+    private int _users;
+    private int _isClosed;
+
+    public CachePage Page => page;
+
+    public FileLocks Locks => locks;
+
+    public EvictedPages Evicted => evicted;
+
+    /// <summary>Null where no record is skipped.</summary>
+    public IPageMarks? Marks { get; set; }
+
+    public string PathOf(in RelFileLocator rel, uint segment) => Path.Combine(root, RelPath.RelationFile(version, rel, Fork.Main, segment));
+
+    /// <summary>False after <see cref="Close"/>.</summary>
+    public bool TryEnter()
+    {
+        Interlocked.Increment(ref _users);
+        if (Volatile.Read(ref _isClosed) == 0)
+        {
+            return true;
+        }
+
+        Exit();
+        return false;
+    }
+
+    public void Exit() => Interlocked.Decrement(ref _users);
+
+    /// <summary>When it returns, nobody writes a file or reads the shared memory any more.</summary>
+    public void Close()
+    {
+        Interlocked.Exchange(ref _isClosed, 1);
+        while (Volatile.Read(ref _users) > 0)
+        {
+            Thread.Sleep(1);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using Microsoft.Win32.SafeHandles;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Cache;
+
+/// <summary>The main-fork files that one <see cref="HoleFiller"/> has open.</summary>
+internal sealed class OpenFiles(CacheFiles cache) : IDisposable
+{
+    private const int MostFiles = 128;
+    private const int SameFileMs = 1_000;
+    private readonly Dictionary<(RelFileLocator Rel, uint Segment), OpenFile> _files = [];
+
+    /// <summary>The file of a page, with its present length; null if there is none.</summary>
+    public OpenFile? Of(in PageKey key)
+    {
+        var name = (key.Rel, Segment: key.Block / RelPath.SegmentBlocks);
+        long now = Environment.TickCount64;
+        if (_files.TryGetValue(name, out var file))
+        {
+            if (now - file.CheckedAt >= SameFileMs && LocalFiles.State(cache.PathOf(name.Rel, name.Segment)).Inode == file.Inode)
+            {
+                file.CheckedAt = now;
+            }
+
+            if (now - file.CheckedAt < SameFileMs)
+            {
+                file.Length = RandomAccess.GetLength(file.Handle);
+                return file;
+            }
+
+            // It was dropped, and its name may be another file's by now.
+            file.Handle.Dispose();
+            _files.Remove(name);
+        }
+
+        return Open(cache.PathOf(name.Rel, name.Segment)) is { } handle
+            ? _files[name] = new OpenFile(handle, NativeFile.Identity(handle).Inode, now)
+            : null;
+    }
+
+    /// <summary>Closes all files if there are many. No result of <see cref="Of"/> may be in use.</summary>
+    public void Trim()
+    {
+        if (_files.Count > MostFiles)
+        {
+            Dispose();
+        }
+    }
+
+    /// <summary>Closes all files; they are opened again when they are asked for.</summary>
+    public void Dispose()
+    {
+        foreach (var file in _files.Values)
+        {
+            file.Handle.Dispose();
+        }
+
+        _files.Clear();
+    }
+
+    private static SafeFileHandle? Open(string path)
+    {
+        try
+        {
+            return LocalFiles.State(path).Inode == 0
+                ? null
+                : File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    internal sealed class OpenFile(SafeFileHandle handle, ulong inode, long checkedAt)
+    {
+        public SafeFileHandle Handle => handle;
+
+        public ulong Inode => inode;
+
+        public long Length { get; set; } = RandomAccess.GetLength(handle);
+
+        /// <summary>When its name last led to it.</summary>
+        public long CheckedAt { get; set; } = checkedAt;
+    }
+}

@@ -1,0 +1,99 @@
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Pages.Prefetching;
+
+/// <summary>
+/// The sequential scans under way, and how far each is read ahead. Parallel workers and PostgreSQL's I/O workers share a scan. For one
+/// thread at a time.
+/// </summary>
+/// <remarks>
+/// A reader whose pages are all in its file says nothing to the agent. Read-ahead therefore leaves out every 256th page, a marker, and the
+/// miss on a marker tells how far the reader has come.
+/// </remarks>
+internal sealed class Scans
+{
+    /// <summary>Pages from one marker to the next.</summary>
+    public const uint MarkerSpacing = 256;
+
+    private const uint Unit = PageStream.MaxPages;
+    private const int LeastRun = 4;
+    private const int MostScans = 32;
+    private const int ExpiryMs = 2_000;
+
+    /// <summary>A miss so near to a scan's position belongs to it. Random reads seldom hit that range in time, and never for long.</summary>
+    private const uint Reach = (2 * MarkerSpacing) + Unit;
+
+    private readonly List<Scan> _scans = [];
+
+    /// <summary>Takes note of a miss in a main fork.</summary>
+    /// <param name="first">Its first page.</param>
+    /// <param name="count">Its pages.</param>
+    /// <param name="run">What <see cref="ReadRun.Follow"/> says of it.</param>
+    /// <param name="mostAhead">Pages that all scans together may be read ahead.</param>
+    /// <param name="now">Milliseconds.</param>
+    /// <returns>The blocks to read ahead, perhaps none; null if the miss is no part of a scan.</returns>
+    public (uint From, uint To)? Follow(in PageKey first, int count, int run, int mostAhead, long now)
+    {
+        for (int i = _scans.Count - 1; i >= 0; i--)
+        {
+            if (now - _scans[i].SeenAt > ExpiryMs)
+            {
+                _scans.RemoveAt(i);
+            }
+        }
+
+        uint end = first.Block + (uint)count;
+        var scan = Find(first);
+        if (scan is null)
+        {
+            if (run < LeastRun || _scans.Count == MostScans)
+            {
+                return null;
+            }
+
+            _scans.Add(scan = new Scan(first.Rel, first.Block) { Position = end, Frontier = end });
+        }
+        else if (end <= scan.Position)
+        {
+            return (end, end);
+        }
+
+        (scan.Position, scan.SeenAt) = (end, now);
+
+        // It grows with what has been read, so a scan that ends early has wasted about as much as it has used.
+        long window = Math.Min(Math.Max(Unit / 2, end - scan.Start), Math.Max(Unit / 2, mostAhead / _scans.Count));
+        uint from = Math.Max(scan.Frontier, end);
+        scan.Frontier = Math.Max(from, (uint)Math.Min(uint.MaxValue, (end + window + Unit - 1) / Unit * Unit));
+        return (from, scan.Frontier);
+    }
+
+    private Scan? Find(in PageKey first)
+    {
+        foreach (var scan in _scans)
+        {
+            long distance = (long)first.Block - scan.Position;
+            if (scan.Rel == first.Rel && Math.Abs(distance) <= Reach && first.Block >= scan.Start && first.Block <= (long)scan.Frontier + Unit)
+            {
+                return scan;
+            }
+        }
+
+        return null;
+    }
+
+    private sealed class Scan(RelFileLocator rel, uint start)
+    {
+        public RelFileLocator Rel => rel;
+
+        public uint Start => start;
+
+        /// <summary>The end of its furthest miss.</summary>
+        public uint Position { get; set; }
+
+        /// <summary>The end of what has been requested.</summary>
+        public uint Frontier { get; set; }
+
+        public long SeenAt { get; set; }
+    }
+}

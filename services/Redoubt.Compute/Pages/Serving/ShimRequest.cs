@@ -1,0 +1,13 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Pages.Serving;
+
+/// <summary>What a PostgreSQL process asks of the agent.</summary>
+/// <param name="Connection">The process's.</param>
+/// <param name="IsPrefetch">It only announces the pages, and waits for no reply.</param>
+/// <param name="First">The first page. Of a file that storage does not know, only its block counts.</param>
+/// <param name="Count">Consecutive pages; 0 if the request names no valid number.</param>
+/// <param name="OtherPath">The path of a file that storage does not know, such as a temporary one.</param>
+/// <param name="ReceivedAt">A <see cref="System.Diagnostics.Stopwatch"/> timestamp.</param>
+internal readonly record struct ShimRequest(
+    ShimConnection Connection, bool IsPrefetch, PageKey First, int Count, string? OtherPath, long ReceivedAt);
