@@ -9,9 +9,10 @@ namespace Redoubt.Protocol;
 /// The same question as SegmentService.GetPages, without HTTP/2 and message objects.
 /// </summary>
 /// <remarks>
-/// Little-endian. Request: u32 length of what follows, u32 number, u64 epoch, u64 read point, u64 complete at, u8 trace (1: the next 24 bytes are
-/// a trace id and a span id), 24 bytes, n × <see cref="PageKey.EncodedLength"/> bytes of keys. Reply: u32 length of what follows, u32 number of the request,
-/// u32 status, then n × 8192 bytes (status 0; zeros for a page without a version) or a sentence (status 1).
+/// Little-endian. Request: u32 length of what follows, u32 number, u64 epoch, u64 read point, u64 complete at, u8 flags (1: the next 24 bytes are
+/// a trace id and a span id; 2: the reply may be packed), 24 bytes, n × <see cref="PageKey.EncodedLength"/> bytes of keys. Reply: u32 length of what follows, u32 number of the request,
+/// u32 status, then n × 8192 bytes (status 0; zeros for a page without a version) or a sentence (status 1), or for each page a u16 length and
+/// so many bytes as <see cref="PackedPage"/> has them (status 2; no bytes for a page without a version). Segments of release 0.1.0 never pack.
 /// </remarks>
 public static class PageStream
 {
@@ -39,6 +40,28 @@ public static class PageStream
     /// <summary>Status: a sentence says why there are none.</summary>
     public const uint Refused = 1;
 
+    /// <summary>Status: packed pages follow.</summary>
+    public const uint Packed = 2;
+
+    /// <summary>Bytes before each page of a packed reply.</summary>
+    public const int PackedPrefixLength = 2;
+
+    /// <summary>Bytes that a page of a packed reply takes at most.</summary>
+    public const int MostPackedBytes = PackedPrefixLength + PackedPage.MostBytes;
+
+    /// <summary>Bytes of the longest reply, after its header.</summary>
+    public const int MaxReply = MaxPages * MostPackedBytes;
+
+    private const byte HasTrace = 1;
+    private const byte MayPack = 2;
+
+    /// <summary>Writes what comes before a packed page of so many bytes; returns the length of both.</summary>
+    public static int WritePackedPrefix(Span<byte> destination, int length)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(destination, (ushort)length);
+        return PackedPrefixLength + length;
+    }
+
     /// <summary>Writes what comes before a request's keys.</summary>
     public static void WriteRequest(Span<byte> destination, in PageStreamRequest request, int keyBytes)
     {
@@ -49,9 +72,10 @@ public static class PageStream
         BinaryPrimitives.WriteUInt64LittleEndian(destination[24..], request.CompleteAt);
         var trace = destination[32..RequestHeaderLength];
         trace.Clear();
+        trace[0] = request.TakesPacked ? MayPack : default;
         if (request.Trace != default)
         {
-            trace[0] = 1;
+            trace[0] |= HasTrace;
             request.Trace.TraceId.CopyTo(trace[1..17]);
             request.Trace.SpanId.CopyTo(trace[17..]);
         }
@@ -66,9 +90,10 @@ public static class PageStream
             BinaryPrimitives.ReadUInt64LittleEndian(source[4..]),
             BinaryPrimitives.ReadUInt64LittleEndian(source[12..]),
             BinaryPrimitives.ReadUInt64LittleEndian(source[20..]),
-            trace[0] == 1
+            (trace[0] & HasTrace) != 0
                 ? new ActivityContext(ActivityTraceId.CreateFromBytes(trace[1..17]), ActivitySpanId.CreateFromBytes(trace[17..]), ActivityTraceFlags.Recorded, isRemote: true)
-                : default);
+                : default)
+        { TakesPacked = (trace[0] & MayPack) != 0 };
     }
 
     /// <summary>Writes what comes before a reply's pages or sentence.</summary>
@@ -86,4 +111,8 @@ public static class PageStream
 /// <param name="ReadPoint">Newest version at or below it.</param>
 /// <param name="CompleteAt">End of the group's last entry at or below the read point: the segment must be complete to there.</param>
 /// <param name="Trace">The caller's span; default: none.</param>
-public readonly record struct PageStreamRequest(uint Number, ulong Epoch, ulong ReadPoint, ulong CompleteAt, ActivityContext Trace);
+public readonly record struct PageStreamRequest(uint Number, ulong Epoch, ulong ReadPoint, ulong CompleteAt, ActivityContext Trace)
+{
+    /// <summary>The reply may be <see cref="PageStream.Packed"/>.</summary>
+    public bool TakesPacked { get; init; }
+}

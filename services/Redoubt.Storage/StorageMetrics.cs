@@ -41,6 +41,7 @@ public sealed class StorageMetrics
     private readonly Gauge _diskFree;
     private readonly Gauge _diskState;
     private readonly Counter _cacheHits;
+    private readonly Counter _hotPages;
     private readonly Counter _cacheMisses;
     private readonly Counter _refused;
     private readonly Gauge _connections;
@@ -95,6 +96,7 @@ public sealed class StorageMetrics
         _diskTotal = factory.CreateGauge("redoubt_storage_disk_bytes", "Size of the file system that holds the data directory.");
         _diskFree = factory.CreateGauge("redoubt_storage_disk_free_bytes", "Free space on the file system that holds the data directory.");
         _diskState = factory.CreateGauge("redoubt_storage_disk_state", "Free space state: 0 ample, 1 low, 2 critically low (tight: tables cannot grow), 3 full (commits wait).");
+        _hotPages = factory.CreateCounter("redoubt_storage_hot_pages_served_total", "Pages served from memory, without the page store.", group);
         _cacheHits = factory.CreateCounter("redoubt_storage_cache_hits_total", "Page store blocks found in the block cache.", group);
         _cacheMisses = factory.CreateCounter("redoubt_storage_cache_misses_total", "Page store blocks read from files.", group);
         _pins = factory.CreateGauge("redoubt_storage_pins", "Snapshots known to this copy.", group);
@@ -171,6 +173,7 @@ public sealed class StorageMetrics
 
         private readonly Gauge.Child _pageStoreBytes = m._pageStoreBytes.WithLabels(group);
         private readonly Gauge.Child _repairing = m._repairing.WithLabels(group);
+        private readonly Counter.Child _hotPages = m._hotPages.WithLabels(group);
         private readonly Counter.Child _cacheHits = m._cacheHits.WithLabels(group);
         private readonly Counter.Child _cacheMisses = m._cacheMisses.WithLabels(group);
         private readonly Gauge.Child _quarantined = m._quarantined.WithLabels(group);
@@ -208,6 +211,8 @@ public sealed class StorageMetrics
             _read.Observe(took.TotalSeconds);
             _pages.Inc(pages);
         }
+
+        public void ReadHot(int pages) => _hotPages.Inc(pages);
 
         public void Applied(long bytes) => _applied.Inc(bytes);
 

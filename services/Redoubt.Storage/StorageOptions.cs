@@ -71,7 +71,7 @@ public sealed record StorageOptions
     /// <summary>How long log gathers before it is applied, unless there is much of it or a read waits: changes of a page that come together are one row.</summary>
     public TimeSpan GatherFor { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Block cache of all page stores of the process (bytes).</summary>
+    /// <summary>Block cache of all page stores of the process (bytes). Hot pages take up to half of it.</summary>
     public long BlockCacheBytes { get; init; } = 48L << 20;
 
     /// <summary>Rate of the background scrub (bytes per second).</summary>

@@ -20,7 +20,7 @@ public sealed class PageConnection : IDisposable
     /// <summary>An answer that has begun goes on within this time (ms).</summary>
     private const int ReplyTimeoutMs = 2_000;
     private readonly byte[] _request = new byte[PageStream.MaxRequest];
-    private readonly byte[] _buffer = new byte[PageStream.ReplyHeaderLength + PageRedo.PageSize];
+    private readonly byte[] _buffer = new byte[3 * PageStream.MostPackedBytes];
     private StreamDial? _dial;
     private StreamChannel? _open;
     private int _requestLength;
@@ -64,7 +64,7 @@ public sealed class PageConnection : IDisposable
     /// <exception cref="SocketException">The connection is broken.</exception>
     public void Ask(ulong epoch, GroupPosition readPoint, ReadOnlySpan<byte> keys, ActivityContext trace)
     {
-        PageStream.WriteRequest(_request, new PageStreamRequest(++_asked, epoch, readPoint.At, readPoint.GroupEnd, trace), keys.Length);
+        PageStream.WriteRequest(_request, new PageStreamRequest(++_asked, epoch, readPoint.At, readPoint.GroupEnd, trace) { TakesPacked = true }, keys.Length);
         keys.CopyTo(_request.AsSpan(PageStream.RequestHeaderLength));
         _requestLength = PageStream.RequestHeaderLength + keys.Length;
         if (!IsConnecting)
@@ -115,6 +115,11 @@ public sealed class PageConnection : IDisposable
                 Take(pages);
                 return;
             }
+            else if (status == PageStream.Packed)
+            {
+                Unpack(length, pages);
+                return;
+            }
             else
             {
                 Refuse(status, length, pages.Length);
@@ -158,9 +163,43 @@ public sealed class PageConnection : IDisposable
         int length = BinaryPrimitives.ReadInt32LittleEndian(header) - (PageStream.ReplyHeaderLength - 4);
         _answered = BinaryPrimitives.ReadUInt32LittleEndian(header[4..]);
         _start += PageStream.ReplyHeaderLength;
-        return length is >= 0 and <= PageStream.MaxPages * PageRedo.PageSize && _asked - _answered <= int.MaxValue
+        return length is >= 0 and <= PageStream.MaxReply && _asked - _answered <= int.MaxValue
             ? (BinaryPrimitives.ReadUInt32LittleEndian(header[8..]), length)
             : throw new SocketException((int)SocketError.MessageSize);
+    }
+
+    /// <summary>Takes a packed answer. After one that contradicts itself, nothing more can be read from the connection.</summary>
+    private void Unpack(int length, Span<byte> pages)
+    {
+        for (; !pages.IsEmpty && length >= PageStream.PackedPrefixLength; pages = pages[PageRedo.PageSize..])
+        {
+            Fill(PageStream.PackedPrefixLength);
+            int size = BinaryPrimitives.ReadUInt16LittleEndian(_buffer.AsSpan(_start));
+            _start += PageStream.PackedPrefixLength;
+            length -= PageStream.PackedPrefixLength + size;
+            if (size > PackedPage.MostBytes || length < 0)
+            {
+                break;
+            }
+
+            Fill(size);
+            var page = pages[..PageRedo.PageSize];
+            if (size == 0)
+            {
+                page.Clear();
+            }
+            else if (!PackedPage.TryUnpack(_buffer.AsSpan(_start, size), page))
+            {
+                break;
+            }
+
+            _start += size;
+        }
+
+        if (!pages.IsEmpty || length != 0)
+        {
+            throw new SocketException((int)SocketError.MessageSize, "the segment's answer cannot be unpacked");
+        }
     }
 
     private void Refuse(uint status, int length, int wanted)
@@ -179,6 +218,11 @@ public sealed class PageConnection : IDisposable
     /// <summary>Waits until so many bytes are in the buffer.</summary>
     private void Fill(int wanted)
     {
+        if (_end - _start >= wanted)
+        {
+            return;
+        }
+
         if (_start > 0)
         {
             _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);

@@ -78,15 +78,23 @@ internal sealed class PageStreamHandler(StreamChannel channel, Segment segment, 
             _keys[i] = PageKey.Read(keys[(i * PageKey.EncodedLength)..]);
         }
 
-        int length = count * PageRedo.PageSize;
+        int length = count * (header.TakesPacked ? PageStream.MostPackedBytes : PageRedo.PageSize);
         if (_reply.Length < PageStream.ReplyHeaderLength + length)
         {
-            _reply = GC.AllocateUninitializedArray<byte>(PageStream.ReplyHeaderLength + length);
+            _reply = GC.AllocateUninitializedArray<byte>(PageStream.ReplyHeaderLength + Math.Min(2 * length, PageStream.MaxReply));
         }
 
         try
         {
             var at = new ReadAt(header.Epoch, header.ReadPoint, header.CompleteAt, header.Trace);
+            if (header.TakesPacked)
+            {
+                var packing = segment.ReadPackedAsync(at, _keys.AsMemory(0, count), _reply.AsMemory(PageStream.ReplyHeaderLength, length));
+                length = packing.IsCompletedSuccessfully ? packing.Result : packing.AsTask().GetAwaiter().GetResult();
+                PageStream.WriteReply(_reply, header.Number, PageStream.Packed, length);
+                return PageStream.ReplyHeaderLength + length;
+            }
+
             var reading = segment.ReadPagesAsync(
                 at, _keys.AsMemory(0, count), _reply.AsMemory(PageStream.ReplyHeaderLength, length), _found.AsMemory(0, count), CancellationToken.None);
             if (!reading.IsCompletedSuccessfully)

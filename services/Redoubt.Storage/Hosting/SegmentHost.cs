@@ -5,6 +5,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
@@ -65,6 +66,7 @@ internal sealed class SegmentHost : IDisposable
 
         // Connections may have five eighths of the descriptors (PortLimits), and the scrub opens a store's tables a second time.
         _cache = new RocksCache(options.BlockCacheBytes) { OpenFiles = Math.Clamp(Descriptors.Limit / 8 / options.Shape.Groups, 128, 4096) };
+        var hot = new HotPages(options.BlockCacheBytes / 2, _cache.Yield);
         try
         {
             for (int group = 0; group < options.Shape.Groups; group++)
@@ -75,7 +77,7 @@ internal sealed class SegmentHost : IDisposable
                     logger.Upgraded(group, SegmentUpgrade.From);
                 }
 
-                Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Kick, Hurry, logger, archive, Snapshots));
+                Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Kick, Hurry, logger, archive, Snapshots, hot));
             }
         }
         catch

@@ -243,6 +243,7 @@ internal sealed partial class ApplyBatch : IDisposable
         Span<byte> rowKey = stackalloc byte[StoreKeys.PageLength];
         StoreKeys.WritePage(rowKey, key, run.First, run.Ordinal);
         Put(rowKey, run.Seal());
+        _store.Stamps.Stamp(key, _lsn);
         _heat.Touch(key, run.StartsPage, run.Count);
     }
 
@@ -254,6 +255,7 @@ internal sealed partial class ApplyBatch : IDisposable
         page.CopyTo(_image.AsSpan(RowValue.HeaderLength));
         RowValue.Seal(_image, RowKind.Image);
         Put(rowKey, _image);
+        _store.Stamps.Stamp(key, _lsn);
     }
 
     private void Grow(in PageKey key)

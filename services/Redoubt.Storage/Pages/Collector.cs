@@ -297,7 +297,7 @@ internal sealed class Collector
 
         store.Write(batch);
         var gone = _cuts;
-        store.Change(cuts => gone.Aggregate(cuts, (left, cut) => left.Without(cut.Rel, cut.Cut)));
+        store.Forget([.. gone.Select(cut => (cut.Rel, cut.Cut))]);
         long removed = gone.Count;
         CutsRemoved += removed;
         _cuts = [];

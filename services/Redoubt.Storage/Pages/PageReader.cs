@@ -5,9 +5,14 @@ namespace Redoubt.Storage.Pages;
 /// <summary>Makes pages out of images and changes. Keeps its buffers; one at a time per instance.</summary>
 internal sealed class PageReader(PgVersion version)
 {
+    // Beyond these, seeking a page's newest version costs less than passing its old ones.
+    private const int MostRowsPassed = 24;
+    private const int MostBytesPassed = 24 << 10;
+
     private readonly List<(int Offset, int Length, ulong Lsn)> _changes = [];
     private byte[] _bytes = new byte[16 << 10];
     private int _used;
+    private (int Offset, int Length) _image;
 
     /// <summary>Changes that the last <see cref="Read"/> applied.</summary>
     public int ChainLength { get; private set; }
@@ -18,6 +23,9 @@ internal sealed class PageReader(PgVersion version)
     /// <summary>True when the last <see cref="Read"/> found a row at all.</summary>
     public bool HasRows { get; private set; }
 
+    /// <summary>The page of the last read, if it is stored packed and has not changed since; otherwise empty.</summary>
+    public ReadOnlySpan<byte> StoredPacked => ChainLength == 0 && _image.Length < PackedPage.MostBytes ? _bytes.AsSpan(_image.Offset, _image.Length) : default;
+
     /// <summary>Makes the newest version at or below <paramref name="readPoint"/>.</summary>
     /// <param name="view">Of the store.</param>
     /// <param name="key">The page.</param>
@@ -27,12 +35,7 @@ internal sealed class PageReader(PgVersion version)
     /// <exception cref="StoreCorruptException">A row fails its CRC, or redo refuses a change. The bytes of <paramref name="page"/> mean nothing.</exception>
     public bool Read(in PageView view, in PageKey key, ulong readPoint, Span<byte> page)
     {
-        _changes.Clear();
-        _used = 0;
-        VersionLsn = 0;
-        HasRows = false;
-        ChainLength = 0;
-        page.Clear();
+        Reset();
         ulong floor = view.Floor(key, readPoint);
         var iterator = view.Rows;
         Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
@@ -56,16 +59,13 @@ internal sealed class PageReader(PgVersion version)
             var payload = RowValue.Open(key, lsn, iterator.GetValueSpan(), out var kind);
             if (kind == RowKind.Image)
             {
-                if (!PackedPage.TryUnpack(payload, page))
-                {
-                    throw new StoreCorruptException($"the image of {key} at {new Lsn(lsn)} cannot be unpacked");
-                }
-
-                VersionLsn = Math.Max(VersionLsn, lsn);
+                KeepImage(lsn, payload);
                 break;
             }
 
+            int oldest = _changes.Count;
             Push(key, lsn, payload, readPoint);
+            _changes.Reverse(oldest, _changes.Count - oldest);
             if (kind == RowKind.FirstChange)
             {
                 break;
@@ -77,9 +77,100 @@ internal sealed class PageReader(PgVersion version)
             PageStore.Check(iterator);
         }
 
-        for (int i = _changes.Count - 1; i >= 0; i--)
+        _changes.Reverse();
+        Make(key, page);
+        return HasRows;
+    }
+
+    /// <summary>Makes the same as <see cref="Read"/>, but moves the iterator forwards, to the next page's first row.</summary>
+    /// <param name="view">Of the store.</param>
+    /// <param name="key">The page.</param>
+    /// <param name="readPoint">R.</param>
+    /// <param name="isThere">The last call on this view was for the page before, and returned true.</param>
+    /// <param name="page">8192 bytes.</param>
+    /// <returns>False if the page has many old versions, or some row is damaged, perhaps one that is not needed: <see cref="Read"/> it.</returns>
+    public bool TryReadOn(in PageView view, in PageKey key, ulong readPoint, bool isThere, Span<byte> page)
+    {
+        Reset();
+        ulong floor = view.Floor(key, readPoint);
+        var iterator = view.Rows;
+        Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
+        StoreKeys.WritePage(seek, key, 0, 0);
+        if (!isThere)
         {
-            var (offset, length, lsn) = _changes[i];
+            iterator.Seek((ReadOnlySpan<byte>)seek);
+        }
+
+        try
+        {
+            for (int rows = 0, bytes = 0; iterator.Valid() && iterator.GetKeySpan() is var rowKey && rowKey.StartsWith(seek[..StoreKeys.PagePrefix]); iterator.Next())
+            {
+                var value = iterator.GetValueSpan();
+                if (rowKey.Length != StoreKeys.PageLength || ++rows > MostRowsPassed || (bytes += value.Length) > MostBytesPassed)
+                {
+                    return false;
+                }
+
+                ulong lsn = StoreKeys.PageLsn(rowKey);
+                if (lsn <= readPoint && (lsn > floor || floor == 0))
+                {
+                    TakeNewer(key, lsn, value, readPoint);
+                }
+            }
+
+            if (!iterator.Valid())
+            {
+                PageStore.Check(iterator);
+            }
+
+            Make(key, page);
+            return true;
+        }
+        catch (StoreCorruptException)
+        {
+            return false;
+        }
+    }
+
+    private void TakeNewer(in PageKey key, ulong lsn, ReadOnlySpan<byte> value, ulong readPoint)
+    {
+        var payload = RowValue.Open(key, lsn, value, out var kind);
+        if (kind != RowKind.Change)
+        {
+            Reset();
+        }
+
+        HasRows = true;
+        if (kind == RowKind.Image)
+        {
+            KeepImage(lsn, payload);
+        }
+        else
+        {
+            Push(key, lsn, payload, readPoint);
+        }
+    }
+
+    private void Reset()
+    {
+        _changes.Clear();
+        (_used, _image, VersionLsn, HasRows, ChainLength) = (0, default, 0, false, 0);
+    }
+
+    /// <summary>Applies the changes, which are in the order of their LSNs, to the image.</summary>
+    private void Make(in PageKey key, Span<byte> page)
+    {
+        if (_image.Length == 0)
+        {
+            page.Clear();
+        }
+        else if (!PackedPage.TryUnpack(_bytes.AsSpan(_image.Offset, _image.Length), page))
+        {
+            throw new StoreCorruptException($"the image of {key} at or before {new Lsn(VersionLsn)} cannot be unpacked");
+        }
+
+        foreach (var (offset, length, lsn) in _changes)
+        {
             try
             {
                 PageRedo.Apply(version, BlockChange.Decode(key, new Lsn(lsn), _bytes.AsSpan(offset, length)), page);
@@ -91,11 +182,28 @@ internal sealed class PageReader(PgVersion version)
         }
 
         ChainLength = _changes.Count;
-        return HasRows;
     }
 
-    /// <summary>Keeps a run's changes up to the read point; newest first, as the rows come.</summary>
+    private void KeepImage(ulong lsn, ReadOnlySpan<byte> payload)
+    {
+        _image = (Keep(payload), payload.Length);
+        VersionLsn = Math.Max(VersionLsn, lsn);
+    }
+
+    /// <summary>Keeps a run's changes up to the read point, oldest first.</summary>
     private void Push(in PageKey key, ulong first, ReadOnlySpan<byte> payload, ulong readPoint)
+    {
+        int at = Keep(payload);
+        var run = new ChangeRunReader(key, first, payload);
+        while (run.MoveNext() && run.Lsn <= readPoint)
+        {
+            _changes.Add((at + run.Offset, run.Length, run.Lsn));
+            VersionLsn = Math.Max(VersionLsn, run.Lsn);
+        }
+    }
+
+    /// <summary>Copies a row's payload; returns where it is.</summary>
+    private int Keep(ReadOnlySpan<byte> payload)
     {
         if (_bytes.Length < _used + payload.Length)
         {
@@ -103,15 +211,7 @@ internal sealed class PageReader(PgVersion version)
         }
 
         payload.CopyTo(_bytes.AsSpan(_used));
-        int oldest = _changes.Count;
-        var run = new ChangeRunReader(key, first, payload);
-        while (run.MoveNext() && run.Lsn <= readPoint)
-        {
-            _changes.Add((_used + run.Offset, run.Length, run.Lsn));
-            VersionLsn = Math.Max(VersionLsn, run.Lsn);
-        }
-
-        _changes.Reverse(oldest, _changes.Count - oldest);
         _used += payload.Length;
+        return _used - payload.Length;
     }
 }

@@ -16,10 +16,12 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>Stands in the folder while the pages of a restored volume come as files.</summary>
     private const string FillingFile = "filling";
+    private static long _eras;
     private readonly IRowStore _rows;
     private CutTable _cuts = CutTable.Empty;
     private (ulong Hits, ulong Misses) _cacheCounts;
     private int _users = 1;
+    private long _era = Interlocked.Increment(ref _eras);
     private Action? _closed;
 
     private PageStore(string folder, RocksCache cache, long writeBufferBytes, bool isFilled)
@@ -38,6 +40,12 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>Truncations and drops, as they are now. To read pages, take a <see cref="PageView"/>.</summary>
     public CutTable Cuts => Volatile.Read(ref _cuts);
+
+    /// <summary>Where its pages last changed.</summary>
+    public ChangeStamps Stamps { get; } = new();
+
+    /// <summary>No other store of the process has this number, and it changes when cuts are forgotten: <see cref="HotPages"/> of another era are void.</summary>
+    public long Era => Volatile.Read(ref _era);
 
     /// <summary>Room on heap pages.</summary>
     public FreeSpaceTable FreeSpace { get; }
@@ -312,6 +320,16 @@ internal sealed class PageStore : IDisposable
     /// <summary>Changes what is known of cuts in memory.</summary>
     public void Change(Func<CutTable, CutTable> cuts) => ImmutableInterlocked.Update(ref _cuts, cuts);
 
+    /// <summary>Forgets cuts that hide no row any more.</summary>
+    public void Forget(IReadOnlyCollection<(RelFileLocator Rel, PageCut Cut)> gone)
+    {
+        if (gone.Count > 0)
+        {
+            Volatile.Write(ref _era, Interlocked.Increment(ref _eras));
+            Change(cuts => gone.Aggregate(cuts, (left, cut) => left.Without(cut.Rel, cut.Cut)));
+        }
+    }
+
     /// <summary>Keeps the store open until <see cref="Release"/>; false when it is closed already.</summary>
     public bool TryAcquire()
     {
@@ -353,6 +371,7 @@ internal sealed class PageStore : IDisposable
     {
         LoadCuts();
         FlushedApplied = ReadApplied();
+        Stamps.StampAll(FlushedApplied);
         return this;
     }
 

@@ -3,17 +3,35 @@ namespace Redoubt.Storage.Rocks;
 /// <summary>An LRU cache of blocks that several databases share. Databases that use it keep it alive after it is disposed.</summary>
 internal sealed class RocksCache(long bytes) : IDisposable
 {
+    private readonly Lock _gate = new();
+    private readonly long _bytes = bytes;
+
     /// <summary>Each database keeps so many files open. One holds 16 MiB or less, and a read from any other opens it first.</summary>
     public int OpenFiles { get; init; } = 128;
 
     public nint Handle { get; private set; } = RocksNative.rocksdb_cache_create_lru((nuint)bytes);
 
+    /// <summary>Leaves so many of its bytes to another cache.</summary>
+    public void Yield(long taken)
+    {
+        lock (_gate)
+        {
+            if (Handle != 0)
+            {
+                RocksNative.rocksdb_cache_set_capacity(Handle, (nuint)(_bytes - taken));
+            }
+        }
+    }
+
     public void Dispose()
     {
-        if (Handle != 0)
+        lock (_gate)
         {
-            RocksNative.rocksdb_cache_destroy(Handle);
-            Handle = 0;
+            if (Handle != 0)
+            {
+                RocksNative.rocksdb_cache_destroy(Handle);
+                Handle = 0;
+            }
         }
     }
 }

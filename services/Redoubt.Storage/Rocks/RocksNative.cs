@@ -68,6 +68,9 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_cache_destroy(nint cache);
 
     [LibraryImport(Library)]
+    public static partial void rocksdb_cache_set_capacity(nint cache, nuint bytes);
+
+    [LibraryImport(Library)]
     public static partial nint rocksdb_block_based_options_create();
 
     [LibraryImport(Library)]

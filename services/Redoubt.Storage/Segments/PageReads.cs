@@ -77,7 +77,8 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         ledger.RequireHeld(pin);
     }
 
-    private async ValueTask ReadBegunAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> pages, Memory<byte> found, CancellationToken cancellation)
+    /// <summary>Reads pages after <see cref="BeginAsync"/>, and repairs those that are damaged.</summary>
+    public async ValueTask ReadBegunAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> pages, Memory<byte> found, CancellationToken cancellation)
     {
         if (context.Hydration.Current is { } hydration)
         {

@@ -41,6 +41,7 @@ internal sealed partial class Segment : IDisposable
     private readonly StoreSlot _slot;
     private readonly Applier _applier;
     private readonly PageReads _reads;
+    private readonly PackedReads _packed;
     private readonly Action _hurry;
     private readonly FreeSpaceReads _freeSpace;
     private readonly BootstrapReads _bootstrap;
@@ -73,14 +74,14 @@ internal sealed partial class Segment : IDisposable
     /// <exception cref="LogFormatException">The folder is another volume's, damaged, or of a newer format.</exception>
     /// <exception cref="ConfigurationException">The configured shape is not the volume's.</exception>
     public Segment(StorageOptions options, int group, RocksCache cache, StorageMetrics metrics, PeerSet peers, RestoreSource? source, DiskSpace disk, DrillState drills, DiskTrust trust,
-        Takeover takeover, Action kick, Action hurry, ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null)
+        Takeover takeover, Action kick, Action hurry, ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null, HotPages? hot = null)
     {
         long began = Stopwatch.GetTimestamp();
         string folder = Path.Combine(options.DataDir, $"group-{group}");
         Directory.CreateDirectory(folder);
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             metrics.Of(group), disk, drills, logger)
-        { Trust = trust, Takeover = takeover, Time = options.Time, Disk = new RealDisk(disk.Ballast) };
+        { Trust = trust, Takeover = takeover, Time = options.Time, Disk = new RealDisk(disk.Ballast), Hot = hot };
         Silence = new WriterSilence(options.Time);
         _ledger = new SegmentLedger(_context, kick);
         _admission = new LogAdmission(disk, () => _ledger.Epoch);
@@ -92,6 +93,7 @@ internal sealed partial class Segment : IDisposable
         _applier = new Applier(_context, _ledger, _slot, hurry);
         var repair = new PageRepair(_context, _ledger, _slot, peers);
         _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
+        _packed = new PackedReads(_context, _ledger, _reads);
         _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
         _bootstrap = new BootstrapReads(_context, _ledger, _reads);
         var retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
@@ -242,6 +244,9 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="PageReads.ReadPagesAsync"/>
     public ValueTask ReadPagesAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> pages, Memory<byte> found, CancellationToken cancellation) =>
         _reads.ReadPagesAsync(at, keys, pages, found, cancellation);
+
+    /// <inheritdoc cref="PackedReads.ReadAsync"/>
+    public ValueTask<int> ReadPackedAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply) => _packed.ReadAsync(at, keys, reply);
 
     /// <inheritdoc cref="PageReads.ChecksumPagesAsync"/>
     public IAsyncEnumerable<PageChecksums> ChecksumPagesAsync(ChecksumPagesRequest request, CancellationToken cancellation) =>

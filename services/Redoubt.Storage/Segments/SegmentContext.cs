@@ -36,6 +36,9 @@ internal sealed record SegmentContext(
     /// <summary>Whether pages of another volume's snapshot are still being copied.</summary>
     public HydrationState Hydration { get; } = new();
 
+    /// <summary>The process's; null: no page is kept in memory.</summary>
+    public HotPages? Hot { get; init; }
+
     /// <summary>Whether work that can wait should.</summary>
     public WriteLoad Load { get; } = new();
 

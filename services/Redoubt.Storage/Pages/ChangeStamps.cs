@@ -1,0 +1,30 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>
+/// For each page of a store, an LSN at or above its last applied change. Pages share slots, which only makes a page look changed. One thread
+/// writes, before it tells anybody that the change is applied.
+/// </summary>
+internal sealed class ChangeStamps
+{
+    private const int SlotBits = 15;
+    private readonly ulong[] _slots = new ulong[1 << SlotBits];
+
+    /// <summary>Any page may have changed up to here.</summary>
+    public void StampAll(ulong lsn) => Array.Fill(_slots, lsn);
+
+    public void Stamp(in PageKey key, ulong lsn)
+    {
+        ref ulong slot = ref SlotOf(key);
+        Volatile.Write(ref slot, Math.Max(slot, lsn));
+    }
+
+    public ulong Of(in PageKey key) => Volatile.Read(ref SlotOf(key));
+
+    private ref ulong SlotOf(in PageKey key)
+    {
+        ulong mixed = (((ulong)(key.Rel.RelNumber + key.Rel.DbOid) << 32) | key.Block) + ((ulong)key.Fork << 27);
+        return ref _slots[(mixed * 0x9E3779B97F4A7C15) >> (64 - SlotBits)];
+    }
+}

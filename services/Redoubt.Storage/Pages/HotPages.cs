@@ -1,0 +1,150 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>
+/// Pages that computes have read lately, packed as they are sent, for all stores of a process. They fill a ring of slabs, and the oldest slab
+/// is emptied when the ring is full. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Applying WAL takes no lock here. A page is served again only if <see cref="PageStore.Stamps"/> shows no change since it was read, and no
+/// cut hides it.
+/// </remarks>
+/// <param name="mostBytes">Memory for pages and their index.</param>
+/// <param name="grown">Is told the memory in use whenever that grows.</param>
+internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
+{
+    private const int SlabBytes = 256 << 10;
+
+    /// <summary>What an entry costs in the index and in its slab's list.</summary>
+    private const int EntryOverhead = 128;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Name, Entry> _entries = [];
+    private readonly Queue<Slab> _full = [];
+    private Slab? _current;
+    private long _bytes;
+
+    /// <summary>Copies a page if it is known to be the one at the view's read point.</summary>
+    /// <returns>Its length as <see cref="PackedPage"/> has it; 0 if it is not here.</returns>
+    public int TryGet(in View view, in PageKey key, Span<byte> packed)
+    {
+        ulong changed = view.Store.Stamps.Of(key), floor = view.Cuts.Floor(key, view.ReadPoint);
+        lock (_gate)
+        {
+            if (!_entries.TryGetValue(new Name(view.Era, key), out var entry)
+                || changed > entry.KnownUpTo || entry.Version > view.ReadPoint || floor >= entry.Version)
+            {
+                return 0;
+            }
+
+            entry.Slab.Bytes.AsSpan(entry.Offset, entry.Length).CopyTo(packed);
+            return entry.Length;
+        }
+    }
+
+    /// <summary>Keeps a page that was read after the view was taken, unless it has changed since its read point.</summary>
+    /// <param name="view">Of the read.</param>
+    /// <param name="key">Which.</param>
+    /// <param name="version">LSN of its last change.</param>
+    /// <param name="packed">The page.</param>
+    public void Add(in View view, in PageKey key, ulong version, ReadOnlySpan<byte> packed)
+    {
+        ulong knownUpTo = Math.Min(view.ReadPoint, view.Applied);
+        if (view.Store.Stamps.Of(key) > knownUpTo || mostBytes < 2 * SlabBytes)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (_current is null || _current.Used + packed.Length > SlabBytes)
+            {
+                _current = NextSlab();
+            }
+
+            var name = new Name(view.Era, key);
+            packed.CopyTo(_current.Bytes.AsSpan(_current.Used));
+            _entries[name] = new Entry(_current, _current.Used, packed.Length, version, knownUpTo);
+            _current.Names.Add(name);
+            _current.Used += packed.Length;
+            _bytes += EntryOverhead;
+        }
+    }
+
+    private Slab NextSlab()
+    {
+        if (_current is not null)
+        {
+            _full.Enqueue(_current);
+        }
+
+        Slab? emptied = null;
+        while (_bytes + SlabBytes > mostBytes && _full.TryDequeue(out var oldest))
+        {
+            foreach (var name in oldest.Names)
+            {
+                // A newer version may be in a newer slab.
+                if (_entries.TryGetValue(name, out var entry) && entry.Slab == oldest)
+                {
+                    _entries.Remove(name);
+                }
+            }
+
+            _bytes -= SlabBytes + ((long)oldest.Names.Count * EntryOverhead);
+            oldest.Names.Clear();
+            oldest.Used = 0;
+            emptied = oldest;
+        }
+
+        _bytes += SlabBytes;
+        if (emptied is null)
+        {
+            grown?.Invoke(Math.Min(_bytes, mostBytes));
+        }
+
+        return emptied ?? new Slab();
+    }
+
+    /// <summary>What a read knows of its store before it looks at any row.</summary>
+    internal readonly struct View
+    {
+        /// <param name="store">The store.</param>
+        /// <param name="readPoint">Of the read.</param>
+        /// <param name="applied">The store has all changes up to here.</param>
+        public View(PageStore store, ulong readPoint, ulong applied)
+        {
+            // The cuts first: the era changes before a cut is forgotten.
+            (Store, ReadPoint, Applied, Cuts) = (store, readPoint, applied, store.Cuts);
+            Era = store.Era;
+        }
+
+        public PageStore Store { get; }
+
+        public ulong ReadPoint { get; }
+
+        public ulong Applied { get; }
+
+        public CutTable Cuts { get; }
+
+        public long Era { get; }
+    }
+
+    private readonly record struct Name(long Era, PageKey Key);
+
+    /// <param name="Slab">Holds the page.</param>
+    /// <param name="Offset">Where.</param>
+    /// <param name="Length">Its bytes.</param>
+    /// <param name="Version">LSN of its last change.</param>
+    /// <param name="KnownUpTo">It has no other change up to here.</param>
+    private readonly record struct Entry(Slab Slab, int Offset, int Length, ulong Version, ulong KnownUpTo);
+
+    private sealed class Slab
+    {
+        public byte[] Bytes { get; } = GC.AllocateUninitializedArray<byte>(SlabBytes);
+
+        public List<Name> Names { get; } = [];
+
+        public int Used { get; set; }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Redoubt.Protocol;
+using Redoubt.Storage.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>Pages at an LSN, packed for a compute's page stream.</summary>
+internal sealed class PackedReads(SegmentContext context, SegmentLedger ledger, PageReads reads)
+{
+    private readonly ConcurrentBag<PackedReader> _readers = [];
+
+    /// <summary>Reads pages, all at one read point. Throws as <see cref="PageReads.GetPagesAsync"/>.</summary>
+    /// <param name="at">Who reads, and where.</param>
+    /// <param name="keys">Of the pages.</param>
+    /// <param name="reply">Gets them: <see cref="PageStream.MostPackedBytes"/> for each.</param>
+    /// <returns>Bytes of the reply.</returns>
+    public async ValueTask<int> ReadAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply)
+    {
+        long began = Stopwatch.GetTimestamp();
+        using var activity = StorageTracing.Source.StartActivity("storage.get_pages", ActivityKind.Server, at.Trace);
+        activity?.SetTag("pages", keys.Length);
+        await reads.BeginAsync(at.Epoch, at.ReadPoint, at.CompleteAt, CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            if (context.Drills.DelayMs is > 0 and int delay)
+            {
+                await Task.Delay(delay).ConfigureAwait(false);
+            }
+
+            var hydration = context.Hydration.Current;
+            if (hydration is not null)
+            {
+                await hydration.EnsureAsync(keys, CancellationToken.None).ConfigureAwait(false);
+            }
+
+            int length = TryRead(at, hydration is null ? context.Hot : null, keys.Span, reply.Span)
+                ?? await RepairAsync(at, keys, reply).ConfigureAwait(false);
+            context.Metrics.Read(Stopwatch.GetElapsedTime(began), keys.Length);
+            return length;
+        }
+        finally
+        {
+            ledger.EndRead(at.ReadPoint);
+        }
+    }
+
+    /// <summary>Null if a page is damaged.</summary>
+    private int? TryRead(in ReadAt at, HotPages? hot, ReadOnlySpan<PageKey> keys, Span<byte> reply)
+    {
+        using var lease = reads.Acquire(at.CompleteAt);
+        var reader = _readers.TryTake(out var pooled)
+            ? pooled
+            : new PackedReader(context.Options.PgVersion, context.Heat, context.Options.CoalesceAfter);
+        try
+        {
+            int length = reader.Read(new HotPages.View(lease.Store, at.ReadPoint, applied: at.CompleteAt), hot, keys, reply);
+            context.Metrics.ReadHot(reader.Hits);
+            return length;
+        }
+        catch (StoreCorruptException)
+        {
+            return null;
+        }
+        finally
+        {
+            _readers.Add(reader);
+        }
+    }
+
+    private async Task<int> RepairAsync(ReadAt at, ReadOnlyMemory<PageKey> keys, Memory<byte> reply)
+    {
+        byte[] pages = new byte[keys.Length * PageRedo.PageSize];
+        await reads.ReadBegunAsync(at, keys, pages, new byte[keys.Length], CancellationToken.None).ConfigureAwait(false);
+        int length = 0;
+        for (int offset = 0; offset < pages.Length; offset += PageRedo.PageSize)
+        {
+            var rest = reply.Span[length..];
+            int size = PackedPage.Pack(pages.AsSpan(offset, PageRedo.PageSize), rest[PageStream.PackedPrefixLength..]);
+            length += PageStream.WritePackedPrefix(rest, size);
+        }
+
+        return length;
+    }
+}
