@@ -50,7 +50,7 @@
  *   REDOUBT_SHIM_TIMEOUT_MS  how long a read waits for the agent (default 30000)
  *
  * Protocol, little-endian: { u32 0x47504452, u16 op (1 get, 2 prefetch without reply), u16 path length, u32 first block of
- * that file, u32 blocks (1..32), path relative to the data directory } -> { u32 status (0 or an errno), u32 blocks, pages }.
+ * that file, u32 blocks (1..32), path relative to the data directory } -> { u32 status (0 or an errno), u16 blocks, u16 flags (1: do not keep them), pages }.
  * EINVAL, ENOENT and ESTALE are final. EALREADY says that the agent was putting the first page into the file, which is to be read again. After any other
  * status the request is repeated until the timeout.
  *
@@ -115,7 +115,8 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #define PLACERS 0x0F            /* in cache_entry.placed: how many put pages there now; the bits above count on */
 #define PLACING_BEGINS 0x11
 #define PLACING_ENDS 0x0F
-#define READ_AGAIN 1            /* result of fetch */
+#define READ_AGAIN 1            /* results of fetch */
+#define NOT_TO_KEEP 2
 #define GROWS_BY (1 << 20)
 #define CHUNK (16 * PAGE)       /* what is remembered of use and eviction is of so many bytes together */
 #define ROOM_WAIT_MS 60000      /* the agent says earlier when there is none to be had */
@@ -124,7 +125,7 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #define EXPORT __attribute__((visibility("default")))
 
 struct request { uint32_t magic; uint16_t op, path_length; uint32_t first_block, count; };
-struct reply { uint32_t status, count; };
+struct reply { uint32_t status; uint16_t count, flags; };
 
 /* Shared with the agent; the two sides' words are in cache lines of their own. */
 struct log_page
@@ -814,7 +815,7 @@ static size_t make_request(char *out, int op, const char *path, uint32_t block, 
 }
 
 /* One request and its answer. 0, or an errno; *final when asking again cannot help. */
-static int ask_once(const char *path, uint32_t block, uint32_t count, char *const *pages, int64_t deadline, int *final)
+static int ask_once(const char *path, uint32_t block, uint32_t count, char *const *pages, int64_t deadline, int *final, int *keep)
 {
     char message[sizeof (struct request) + MAX_PATH_LEN];
     struct reply reply;
@@ -836,6 +837,7 @@ static int ask_once(const char *path, uint32_t block, uint32_t count, char *cons
         return (int) reply.status;
     }
     if (reply.count != count) { errno = EPROTO; goto broken; }
+    *keep = !(reply.flags & 1);
     for (size_t i = have / PAGE, part = have % PAGE; i < count; i++, part = 0)
         if (agent_receive(path, pages[i] + part, PAGE - part, deadline)) goto broken;
     return 0;
@@ -847,16 +849,17 @@ broken:
     }
 }
 
-/* Fetches up to MAX_BLOCKS pages into the given buffers. 0; READ_AGAIN when they may be in the file by now; or -1 and EIO. Then the buffers are undefined. */
+/* Fetches up to MAX_BLOCKS pages into the given buffers. 0 or NOT_TO_KEEP. Otherwise the buffers are undefined: READ_AGAIN when the pages may be in the file by now,
+ * or -1 and EIO. */
 static int fetch(const char *path, uint32_t block, uint32_t count, char *const *pages)
 {
     int64_t start = now_ms(), deadline = start + timeout_ms;
-    int pause_ms = 5, error, final = 0;
+    int pause_ms = 5, error, final = 0, keep = 1;
     for (;;)
     {
         struct timespec nap;
-        error = ask_once(path, block, count, pages, deadline, &final);
-        if (error == 0) return 0;
+        error = ask_once(path, block, count, pages, deadline, &final, &keep);
+        if (error == 0) return keep ? 0 : NOT_TO_KEEP;
         if (error == EALREADY) return READ_AGAIN;
         if (is_interrupted(path, start))
         {
@@ -972,13 +975,13 @@ static int store_page(int fd, int to, char *page, off_t off, off_t size)
 }
 
 /* `seen` is what punched() said of this whole window before the pages were asked for. */
-static int store_pages(int fd, uint32_t count, char *const *pages, off_t off, size_t window, uint32_t seen)
+static int store_pages(int fd, uint32_t count, char *const *pages, off_t off, size_t window, uint32_t seen, int wanted)
 {
     struct stat st;
     uint32_t *word = lock_of(fd, &st);
-    int result = 0, to, keep = take_room((size_t) count * PAGE) || is_small(fd, st.st_size);
+    int result = 0, to, keep = (wanted && take_room((size_t) count * PAGE)) || is_small(fd, st.st_size);
     if (!word) return -1;
-    to = writable(fd);
+    to = keep ? writable(fd) : -1;
     lock(word);
     say_range(word, st.st_ino, off, (size_t) count * PAGE);
     touch(fd, off, (size_t) count * PAGE);
@@ -1090,7 +1093,7 @@ static int get_page(int fd, char *page, off_t at, off_t size)
         {
             int fetched = fetch(paths[fd], (uint32_t) (at / PAGE), 1, pages);
             if (fetched == READ_AGAIN) continue;
-            return fetched || store_pages(fd, 1, pages, at, PAGE, seen) ? -1 : 0;
+            return fetched < 0 || store_pages(fd, 1, pages, at, PAGE, seen, fetched == 0) ? -1 : 0;
         }
         if (read_local_page(fd, page, at) != PAGE) return 1;
         /* Zeros are a page when it was data and did not go before it was read. */
@@ -1165,7 +1168,7 @@ static int fill(int fd, const struct iovec *iov, int n, off_t off, ssize_t got)
             if (read_again(fd, count, pages, off + (off_t) at) != 0) return -1;
             continue;
         }
-        if (fetched || store_pages(fd, count, pages, off + (off_t) at, window, seen)) return -1;
+        if (fetched < 0 || store_pages(fd, count, pages, off + (off_t) at, window, seen, fetched == 0)) return -1;
         at += count * (size_t) PAGE;
     }
     errno = saved;

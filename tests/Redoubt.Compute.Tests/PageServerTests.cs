@@ -25,7 +25,7 @@ public sealed class PageServerTests : IDisposable
         var targets = new FixedTargets();
         _source = new PageSource(targets, timeoutMs: 1, _metrics);
         var fetcher = new PageFetcher(_source, new FreeSpaceSource(new SegmentReads(targets, 1, _metrics), 1), new EvictedPages(), new GroupRouter(1), _metrics);
-        _server = new PageServer(_path, new OsAccount("me", 0, 0, MustChange: false), fetcher, prefetcher: null, spilled: null, _metrics, NullLogger.Instance);
+        _server = new PageServer(_path, new OsAccount("me", 0, 0, MustChange: false), fetcher, cache: null, _metrics, NullLogger.Instance);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Numerics;
 using Microsoft.Win32.SafeHandles;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
@@ -341,10 +342,15 @@ internal sealed class Evictor : IDisposable
         _locks.Enter(file.Inode, offset, CachePage.ChunkLength);
         try
         {
-            int pages = RandomAccess.Read(handle, _chunk, offset) / PageRedo.PageSize;
+            var (pages, present) = ReadData(handle, offset);
             uint go = 0, stay = 0;
             for (int i = 0; i < pages; i++)
             {
+                if ((present >> i & 1) == 0)
+                {
+                    continue;
+                }
+
                 var page = _chunk.AsSpan(i * PageRedo.PageSize, PageRedo.PageSize);
                 var key = file.First with { Block = file.First.Block + (uint)((offset / PageRedo.PageSize) + i) };
                 _commands.Clear();
@@ -389,6 +395,33 @@ internal sealed class Evictor : IDisposable
         {
             _locks.Exit(file.Inode);
         }
+    }
+
+    /// <summary>Reads the pages of a chunk that are no holes: reading a hole would fill the kernel's cache with zeros.</summary>
+    /// <returns>How many pages the chunk has, and a bit for each that was read.</returns>
+    private (int Pages, uint Present) ReadData(SafeFileHandle handle, long offset)
+    {
+        int pages = (int)Math.Clamp((RandomAccess.GetLength(handle) - offset) / PageRedo.PageSize, 0, CachePage.ChunkPages);
+        uint present = 0;
+        for (long i = 0; i < pages && NativeFile.SeekData(handle, offset + (i * PageRedo.PageSize)) is { } data; i++)
+        {
+            i = (data - offset) / PageRedo.PageSize;
+            present |= i < pages ? 1u << (int)i : 0;
+        }
+
+        for (uint rest = present; rest != 0;)
+        {
+            int first = BitOperations.TrailingZeroCount(rest), count = BitOperations.TrailingZeroCount(~(rest >> first));
+            var run = _chunk.AsSpan(first * PageRedo.PageSize, count * PageRedo.PageSize);
+            if (RandomAccess.Read(handle, run, offset + (first * PageRedo.PageSize)) != run.Length)
+            {
+                return default;
+            }
+
+            rest &= uint.MaxValue << (first + count);
+        }
+
+        return (pages, present);
     }
 
     /// <summary>Sends a chunk of a temporary file away and makes holes of it. Nobody waits for that: what was written meanwhile stays.</summary>

@@ -51,6 +51,9 @@ internal sealed class LocalCache : IDisposable
     /// <summary>Pages evicted.</summary>
     public long Evicted => _evictor.Evicted;
 
+    /// <summary>Where pages of temporary files go.</summary>
+    public SpilledFiles SpilledFiles => _spilled;
+
     /// <summary>Bytes of temporary files that storage keeps.</summary>
     public long Spilled => _spilled.Bytes;
 
@@ -82,6 +85,9 @@ internal sealed class LocalCache : IDisposable
 
     /// <summary>For one thread that puts pages into the files. It may outlive the cache, and then does nothing.</summary>
     public HoleFiller NewFiller(PageFetcher fetcher) => new(_shared, fetcher);
+
+    /// <summary>For the misses of this life.</summary>
+    public Admission NewAdmission() => new(_budget.Size, () => HasSpareRoom);
 
     /// <summary>Null where prefetching is turned off.</summary>
     public Prefetcher? NewPrefetcher(PageFetcher fetcher, PageMetrics metrics, ILogger logger) => _prefetchBytes == 0 ? null : new(

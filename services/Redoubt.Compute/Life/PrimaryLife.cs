@@ -315,7 +315,7 @@ internal sealed class PrimaryLife(
         spilled.Clear();
         _cache = status.Cache = new LocalCache(_files, options, facts, evicted, _left, spilled, g => _writer!.PageReadPoint(g).At, () => new Lsn(_writer!.Vdl), () => WriteCheckpointAsync(stop), logger);
         _names = new CatalogNames(options.PgData, fetcher);
-        _pages = new PageServer(_files.PageSocket, account, fetcher, _cache.NewPrefetcher(fetcher, metrics.Pages, logger), spilled, metrics.Pages, logger);
+        _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = DeleteDiscardedAsync(stop);
         return (router, control, begin);
     }

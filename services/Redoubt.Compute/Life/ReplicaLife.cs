@@ -327,7 +327,7 @@ internal sealed class ReplicaLife(
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _spilled.Clear();
         _cache = status.Cache = new LocalCache(_files, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
-        _pages = new PageServer(_files.PageSocket, account, fetcher, _cache.NewPrefetcher(fetcher, metrics.Pages, logger), _spilled, metrics.Pages, logger);
+        _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = _directory.Left(null); // pages of a life as a primary
         _ = Task.Run(() => _directory.DeleteDiscarded(KeepDiscarded), CancellationToken.None);
         logger.ReplicaBegins(_control.Lsn, _control.LastOnlineCheckpointRedo, data.Forks.Count);

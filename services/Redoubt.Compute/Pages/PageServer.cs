@@ -44,14 +44,13 @@ internal sealed class PageServer : IDisposable
     /// <param name="socketPath">Where.</param>
     /// <param name="owner">PostgreSQL's account.</param>
     /// <param name="fetcher">Gets pages.</param>
-    /// <param name="prefetcher">Belongs to this from now on; null: nothing is fetched ahead.</param>
-    /// <param name="spilled">Pages of temporary files that are not here; null: they all are.</param>
+    /// <param name="cache">Null: nothing is prefetched, every page is kept, and temporary files are all here.</param>
     /// <param name="metrics">Counts them.</param>
     /// <param name="logger">Told of what nobody expects.</param>
-    public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, Prefetcher? prefetcher, SpilledFiles? spilled, PageMetrics metrics, ILogger logger)
+    public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, LocalCache? cache, PageMetrics metrics, ILogger logger)
     {
-        (_fetcher, _prefetcher, _metrics, _logger, _listen) = (fetcher, prefetcher, metrics, logger, Listen);
-        _misses = new Misses(fetcher, spilled, _workers, metrics, logger);
+        (_fetcher, _prefetcher, _metrics, _logger, _listen) = (fetcher, cache?.NewPrefetcher(fetcher, metrics, logger), metrics, logger, Listen);
+        _misses = new Misses(fetcher, cache?.SpilledFiles, cache?.NewAdmission(), _workers, metrics, logger);
         File.Delete(socketPath);
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         _listener.Bind(new UnixDomainSocketEndPoint(socketPath));
@@ -145,7 +144,11 @@ internal sealed class PageServer : IDisposable
             {
                 // Others miss too. If they wait for this core, they go first and their reads come along; otherwise this returns at once.
                 Thread.Yield();
-                _ = Receive(misses, timeoutMs: 0);
+                int before = misses.Count;
+                if (!Receive(misses, timeoutMs: 0) || (misses.Count == before && Environment.GetEnvironmentVariable("X_ALL") is null))
+                {
+                    break;
+                }
             }
 
             bool isRelieved = misses.Count > 0 && _workers.TryRun(_listen);

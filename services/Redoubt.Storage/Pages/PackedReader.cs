@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
@@ -11,6 +12,9 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
 {
     /// <summary>After so many pages with many old versions, the rest of a request is read page by page.</summary>
     private const int MostDetours = 4;
+
+    /// <summary>LZ4 skips ahead sooner where it finds no match, so a page that does not compress costs little.</summary>
+    private const int Acceleration = 4;
 
     private readonly PageReader _reader = new(version);
     private readonly byte[] _page = new byte[PageRedo.PageSize];
@@ -77,7 +81,13 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
         }
 
         var stored = _reader.StoredPacked;
+        if (stored.IsEmpty && RocksNative.LZ4_compress_fast(_page, packed, _page.Length, packed.Length - 1, Acceleration) is > 0 and int size)
+        {
+            return size;
+        }
+
+        stored = stored.IsEmpty ? _page : stored;
         stored.CopyTo(packed);
-        return stored.IsEmpty ? PackedPage.Pack(_page, packed) : stored.Length;
+        return stored.Length;
     }
 }

@@ -416,6 +416,9 @@ internal sealed unsafe class RocksDb : IRowStore
         RocksNative.rocksdb_options_set_level0_file_num_compaction_trigger(options, MostNewTables);
         RocksNative.rocksdb_options_set_bytes_per_sync(options, 1 << 20);
 
+        // The kernel reads ahead of a scan, whose pages lie side by side; otherwise each would be a disk read.
+        RocksNative.rocksdb_options_set_advise_random_on_open(options, 0);
+
         // What was dropped is rows of deletions, small beside what they delete: without this they would wait for as much new data before anything is freed.
         RocksNative.rocksdb_options_add_compact_on_deletion_collector_factory(options, DeletionWindow, DeletionWindow * 3 / 4);
 

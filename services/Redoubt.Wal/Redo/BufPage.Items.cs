@@ -53,7 +53,7 @@ internal static partial class BufPage
         int placed = TryAddItem(change, page, item, offset, overwrite, isHeap);
         if (placed == 0)
         {
-            Fail(change, $"cannot add an item of {item.Length} bytes at offset number {offset}: lower {GetLower(page)}, upper {GetUpper(page)}");
+            Fail(change, "cannot add an item of {0} bytes at offset number {1}: lower {2}, upper {3}", item.Length, offset, GetLower(page), GetUpper(page));
         }
 
         return placed;
@@ -67,7 +67,7 @@ internal static partial class BufPage
         int lower = GetLower(page), upper = GetUpper(page), special = GetSpecial(page);
         if (lower < HeaderSize || lower > upper || upper > special || special > Size)
         {
-            Fail(change, $"page header is corrupt: lower {lower}, upper {upper}, special {special}");
+            Fail(change, "page header is corrupt: lower {0}, upper {1}, special {2}", lower, upper, special);
         }
 
         int limit = ((lower - HeaderSize) / ItemIdSize) + 1;

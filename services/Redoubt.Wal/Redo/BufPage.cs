@@ -132,7 +132,7 @@ internal static partial class BufPage
         int lower = GetLower(page);
         if (lower > Size)
         {
-            Fail(change, $"page header is corrupt: lower {lower}");
+            Fail(change, "page header is corrupt: lower {0}", lower);
         }
 
         return lower <= HeaderSize ? 0 : (lower - HeaderSize) / ItemIdSize;
@@ -181,4 +181,9 @@ internal static partial class BufPage
     [DoesNotReturn]
     public static void Fail(in BlockChange change, string message) =>
         throw new RedoException(change.Key, change.Lsn, change.Rmgr, change.Info, message);
+
+    /// <summary>The same for what runs once a tuple: an interpolated message costs its caller stack clearing at every call, and its inlining.</summary>
+    [DoesNotReturn]
+    public static void Fail(in BlockChange change, string format, int first, int second = 0, int third = 0, int fourth = 0) =>
+        throw new RedoException(change.Key, change.Lsn, change.Rmgr, change.Info, string.Format(null, format, first, second, third, fourth));
 }

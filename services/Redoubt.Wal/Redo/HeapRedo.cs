@@ -177,7 +177,7 @@ internal static partial class HeapRedo
     {
         if (offset == 0 || BufPage.MaxOffset(change, page) + 1 < offset)
         {
-            BufPage.Fail(change, $"offset number {offset} leaves a gap");
+            BufPage.Fail(change, "offset number {0} leaves a gap", offset);
         }
 
         BufPage.AddItem(change, page, tuple, offset, overwrite: true, isHeap: true);
@@ -188,7 +188,7 @@ internal static partial class HeapRedo
     {
         if (data.Length > HeapTuple.MaxLength - HeapTuple.HeaderLength)
         {
-            BufPage.Fail(change, $"a tuple with {data.Length} bytes of data is impossible");
+            BufPage.Fail(change, "a tuple with {0} bytes of data is impossible", data.Length);
         }
 
         return data;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Redoubt.Wal.Redo;
 
@@ -69,6 +70,7 @@ internal readonly ref struct HeapTuple(Span<byte> bytes)
     public bool IsLockedOnly => (Infomask & XmaxLockOnly) != 0
         || (Infomask & (XmaxIsMulti | XmaxExclusiveLock | XmaxKeyShareLock)) == XmaxExclusiveLock;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void SetCtid(uint block, int offset)
     {
         BinaryPrimitives.WriteUInt16LittleEndian(_bytes[12..], (ushort)(block >> 16));
@@ -77,6 +79,7 @@ internal readonly ref struct HeapTuple(Span<byte> bytes)
     }
 
     /// <summary><c>HeapTupleHeaderSetCmin</c>, <c>SetCmax</c> with <c>FirstCommandId</c>: redo does not know the command.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void SetFirstCommand()
     {
         Field3 = 0;
@@ -133,7 +136,7 @@ internal readonly ref struct HeapTuple(Span<byte> bytes)
         int length = HeaderLength + data.Length;
         if (length > MaxLength || dataOffset < HeaderLength || dataOffset > length)
         {
-            BufPage.Fail(change, $"a tuple of {length} bytes with its data at {dataOffset} is impossible");
+            BufPage.Fail(change, "a tuple of {0} bytes with its data at {1} is impossible", length, dataOffset);
         }
 
         buffer[..HeaderLength].Clear();

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Redoubt.Wal.Redo;
 
@@ -22,11 +23,12 @@ internal ref struct RedoCursor(ReadOnlySpan<byte> data)
     public uint UInt32(scoped in BlockChange change) => BinaryPrimitives.ReadUInt32LittleEndian(Take(change, 4));
 
     /// <summary>The next <paramref name="length"/> bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> Take(scoped in BlockChange change, int length)
     {
         if ((uint)length > (uint)_rest.Length)
         {
-            BufPage.Fail(change, $"record data ends early: {length} bytes wanted, {_rest.Length} left");
+            BufPage.Fail(change, "record data ends early: {0} bytes wanted, {1} left", length, _rest.Length);
         }
 
         ReadOnlySpan<byte> taken = _rest[..length];

@@ -7,7 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Pages.Serving;
 
 /// <summary>Answers PostgreSQL's reads of pages that are not in their files. Reads that arrive together share a request.</summary>
-internal sealed class Misses(PageFetcher fetcher, SpilledFiles? spilled, WorkerPool workers, PageMetrics metrics, ILogger logger)
+internal sealed class Misses(
+    PageFetcher fetcher, SpilledFiles? spilled, Admission? admission, WorkerPool workers, PageMetrics metrics, ILogger logger)
 {
     private const int Size = PageRedo.PageSize;
     private const int Header = ShimConnection.ReplyLength;
@@ -128,7 +129,7 @@ internal sealed class Misses(PageFetcher fetcher, SpilledFiles? spilled, WorkerP
         foreach (var request in batch)
         {
             // Each reply's header overwrites the end of the reply before it, which has been sent.
-            request.Connection.SendPages(buffer[..(Header + (request.Count * Size))]);
+            request.Connection.SendPages(buffer[..(Header + (request.Count * Size))], Keeps(request));
             buffer = buffer[(request.Count * Size)..];
             Observe(request);
         }
@@ -161,7 +162,7 @@ internal sealed class Misses(PageFetcher fetcher, SpilledFiles? spilled, WorkerP
 
         if (status == 0)
         {
-            request.Connection.SendPages(buffer.AsSpan(0, Header + pages.Length));
+            request.Connection.SendPages(buffer.AsSpan(0, Header + pages.Length), Keeps(request));
         }
         else
         {
@@ -170,6 +171,9 @@ internal sealed class Misses(PageFetcher fetcher, SpilledFiles? spilled, WorkerP
 
         Observe(request);
     }
+
+    private bool Keeps(in ShimRequest request) =>
+        request is not { Count: 1, OtherPath: null } || admission?.Admits(request.First) != false;
 
     private void Observe(in ShimRequest request) => metrics.Seconds.Observe(Stopwatch.GetElapsedTime(request.ReceivedAt).TotalSeconds);
 }

@@ -26,6 +26,7 @@ internal sealed class ShimConnection(Socket socket)
     private const int RequestLength = 16;
     private const int MaxPath = 256;
     private const int MaxBlocks = 32;
+    private const int DoNotKeep = 1 << 16;
     private const ushort Get = 1;
     private const ushort Prefetch = 2;
 
@@ -69,10 +70,11 @@ internal sealed class ShimConnection(Socket socket)
 
     /// <summary>Sends pages.</summary>
     /// <param name="reply">The pages, after <see cref="ReplyLength"/> bytes that are overwritten.</param>
-    public void SendPages(Span<byte> reply) => Send(reply, status: 0);
+    /// <param name="keeps">Whether pgshim is to write them into their file.</param>
+    public void SendPages(Span<byte> reply, bool keeps) => Send(reply, status: 0, keeps ? 0 : DoNotKeep);
 
     /// <summary>Sends a reply without pages.</summary>
-    public void SendStatus(uint status) => Send(stackalloc byte[ReplyLength], status);
+    public void SendStatus(uint status) => Send(stackalloc byte[ReplyLength], status, flags: 0);
 
     /// <summary>Ends the connection: the process's read fails or is repeated.</summary>
     public void Break()
@@ -97,10 +99,10 @@ internal sealed class ShimConnection(Socket socket)
         return new ShimRequest(this, isPrefetch, first, count <= MaxBlocks ? (int)count : 0, other, Stopwatch.GetTimestamp());
     }
 
-    private void Send(Span<byte> reply, uint status)
+    private void Send(Span<byte> reply, uint status, int flags)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(reply, status);
-        BinaryPrimitives.WriteInt32LittleEndian(reply[4..], (reply.Length - ReplyLength) / PageRedo.PageSize);
+        BinaryPrimitives.WriteInt32LittleEndian(reply[4..], ((reply.Length - ReplyLength) / PageRedo.PageSize) | flags);
         try
         {
             while (!reply.IsEmpty)
