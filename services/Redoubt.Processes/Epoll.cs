@@ -31,12 +31,12 @@ public sealed unsafe partial class Epoll : IDisposable
     /// <summary>Stops watching a descriptor that another thread or a child process may keep open a while longer.</summary>
     public void Remove(SafeHandle descriptor) => _ = Control(_handle, RemoveOperation, descriptor, null);
 
-    /// <summary>Waits until descriptors are ready; a timeout of -1 is none.</summary>
+    /// <summary>Waits until descriptors are ready.</summary>
     /// <returns>How many of their tokens it has written.</returns>
-    public int Wait(Span<long> tokens, int timeoutMs)
+    public int Wait(Span<long> tokens)
     {
         byte* events = stackalloc byte[tokens.Length * EventLength];
-        int count = WaitForEvents(_handle, events, tokens.Length, timeoutMs);
+        int count = WaitForEvents(_handle, events, tokens.Length, timeoutMs: -1);
         count = count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Check(count);
         for (int i = 0; i < count; i++)
         {

@@ -22,12 +22,9 @@ internal sealed class PageServer : IDisposable
     /// <summary>PostgreSQL's own limit of processes lies far below: more are a mistake of somebody.</summary>
     private const int MaxConnections = 16_384;
 
-    private static readonly int Yields = int.Parse(Environment.GetEnvironmentVariable("X_YIELDS") ?? "1");
-
     private readonly Socket _listener;
     private readonly Epoll _epoll = new();
     private readonly WorkerPool _workers = new("pages");
-    private readonly PageFetcher _fetcher;
     private readonly Prefetcher? _prefetcher;
     private readonly Misses _misses;
     private readonly PageMetrics _metrics;
@@ -49,7 +46,7 @@ internal sealed class PageServer : IDisposable
     /// <param name="logger">Told of what nobody expects.</param>
     public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, LocalCache? cache, PageMetrics metrics, ILogger logger)
     {
-        (_fetcher, _prefetcher, _metrics, _logger, _listen) = (fetcher, cache?.NewPrefetcher(fetcher, metrics, logger), metrics, logger, Listen);
+        (_prefetcher, _metrics, _logger, _listen) = (cache?.NewPrefetcher(fetcher, metrics, logger), metrics, logger, Listen);
         _misses = new Misses(fetcher, cache?.SpilledFiles, cache?.NewAdmission(), _workers, metrics, logger);
         File.Delete(socketPath);
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -138,19 +135,8 @@ internal sealed class PageServer : IDisposable
     private void Listen()
     {
         var misses = new List<ShimRequest>();
-        while (Receive(misses, timeoutMs: -1))
+        while (Receive(misses))
         {
-            for (int i = 0; i < Yields && misses.Count > 0 && _fetcher.Waiting > 0; i++)
-            {
-                // Others miss too. If they wait for this core, they go first and their reads come along; otherwise this returns at once.
-                Thread.Yield();
-                int before = misses.Count;
-                if (!Receive(misses, timeoutMs: 0) || (misses.Count == before && Environment.GetEnvironmentVariable("X_ALL") is null))
-                {
-                    break;
-                }
-            }
-
             bool isRelieved = misses.Count > 0 && _workers.TryRun(_listen);
             _misses.Answer(misses);
             if (isRelieved)
@@ -169,10 +155,10 @@ internal sealed class PageServer : IDisposable
     }
 
     /// <summary>Takes requests, and adds those that storage must answer now. False: the server stops.</summary>
-    private bool Receive(List<ShimRequest> misses, int timeoutMs)
+    private bool Receive(List<ShimRequest> misses)
     {
         Span<long> ready = stackalloc long[MostEvents];
-        foreach (long token in ready[.._epoll.Wait(ready, timeoutMs)])
+        foreach (long token in ready[.._epoll.Wait(ready)])
         {
             if (token == StopToken)
             {

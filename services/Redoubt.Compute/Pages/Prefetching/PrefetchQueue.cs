@@ -16,14 +16,17 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
 {
     private const int MostJobs = 512;
     private const int MostGuesses = 64;
+    private const int MostThreads = 8;
     private const int IdleMs = 1_000;
 
-    private static readonly int MostThreads = int.Parse(Environment.GetEnvironmentVariable("X_THREADS") ?? "4");
+    /// <summary>Pages under way at which no further job begins: more whole units than cores only compete with their reader.</summary>
+    private static readonly int MostRunning = (Math.Max(2, Environment.ProcessorCount) * PageStream.MaxPages) - (PageStream.MaxPages / 4);
 
     private readonly object _gate = new();
     private readonly Dictionary<PageKey, Job> _jobs = [];
     private readonly LinkedList<Job> _queued = [];
     private readonly LinkedList<(PageKey Unit, ulong Pages)> _guesses = [];
+    private int _running;
     private int _threads;
     private int _idle;
     private bool _isGuessing;
@@ -46,7 +49,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
             {
                 known.Wanted |= pages & ~known.Running;
             }
-            else if (_jobs.Count < MostJobs && TryWakeThread())
+            else if (_jobs.Count < MostJobs && (_running >= MostRunning || TryWakeThread()))
             {
                 var job = _jobs[unit] = new Job(unit) { Wanted = pages };
                 _queued.AddLast(job.Node);
@@ -59,7 +62,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
     {
         lock (_gate)
         {
-            if (!_isClosed && pages != 0 && (_isGuessing || TryWakeThread()))
+            if (!_isClosed && pages != 0 && (_isGuessing || _running >= MostRunning || TryWakeThread()))
             {
                 _guesses.AddFirst((unit, pages));
                 if (_guesses.Count > MostGuesses)
@@ -88,7 +91,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
                     return false;
                 }
 
-                if (job.Running != 0 || _jobs.Count > _threads)
+                if (job.Running != 0 || _running >= MostRunning || _queued.First != job.Node)
                 {
                     // It would have to wait for other pages, which may be slow to come.
                     job.Wanted &= ~((ulong.MaxValue >> (64 - read.Count)) << (int)(read.First.Block % PageStream.MaxPages));
@@ -117,7 +120,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
     private bool TryWakeThread()
     {
         Monitor.Pulse(_gate);
-        if (_idle <= _queued.Count && _threads < MostThreads && ConnectionThread.TryStart("prefetch", Work))
+        if (_idle == 0 && _threads < MostThreads && ConnectionThread.TryStart("prefetch", Work))
         {
             _threads++;
         }
@@ -147,9 +150,15 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
         {
             for (bool isWanted = true; !_isClosed;)
             {
-                if ((TakeQueued() ?? TakeGuess()) is { } job)
+                if (_running < MostRunning && (TakeQueued() ?? TakeGuess()) is { } job)
                 {
                     (job.Running, job.Wanted) = (job.Wanted, 0);
+                    _running += BitOperations.PopCount(job.Running);
+                    if (_running < MostRunning && _queued.Count > 0)
+                    {
+                        TryWakeThread();
+                    }
+
                     return job;
                 }
 
@@ -229,6 +238,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
             ShimRequest[] readers = [.. job.Readers];
             job.Readers.Clear();
             _isGuessing &= !job.IsGuess;
+            _running -= BitOperations.PopCount(job.Running);
             (job.Running, job.IsGuess) = (0, false);
             if (job.Wanted == 0)
             {
