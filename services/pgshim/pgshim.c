@@ -45,6 +45,7 @@
  *   REDOUBT_SHIM_LOCKS       file of 64-byte lock slots shared with the agent; missing: anonymous memory of this process tree
  *   REDOUBT_SHIM_LOG         file of one 4 KiB page shared with the agent (struct log_page); missing: syncs of the log wait for nothing
  *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full and nothing is evicted
+ *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it
  *   REDOUBT_SHIM_TIMEOUT_MS  how long a read waits for the agent (default 30000)
@@ -78,6 +79,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/ipc.h>
 #include <sys/mman.h>
 #include <sys/shm.h>
@@ -880,6 +882,149 @@ static int fetch(const char *path, uint32_t block, uint32_t count, char *const *
     return -1;
 }
 
+/* ---- which pages are in use ---- */
+
+/*
+ * A new compute warms its cache from a list of the pages that were in use. The agent makes it from what is reported here: the reads of clients, and the contents
+ * of shared buffers, whose pages are seldom read. It is advice: nobody waits, and entries that the agent does not take in time are overwritten.
+ */
+#define USAGE_ENTRIES (1 << 17)
+#define USAGE_MOST_PAGES 255
+#define USAGE_RANDOM 0
+#define USAGE_SCAN 1
+#define USAGE_BUFFERED 2
+#define USAGE_SWEEP_END 3
+#define SCAN_STEP 4096          /* a scan goes forward by fewer blocks than this, */
+#define SCAN_STEPS 3            /* so many times in a row */
+#define SWEEP_MS 2000           /* so often the background writer reports */
+#define SWEEP_BUFFERS 65536     /* so many buffers */
+#define DEFAULT_TABLESPACE 1663
+#define GLOBAL_TABLESPACE 1664
+
+struct page_tag { uint32_t spc, db, rel, block; };
+struct usage_entry { struct page_tag first; uint32_t info; }; /* info, written last: lap of the ring from 1 << 16 | kind << 8 | pages */
+struct usage_ring { uint64_t head; struct usage_entry entry[USAGE_ENTRIES] __attribute__((aligned(64))); };
+
+/* BufferDescPadded of PostgreSQL 17 and 18 (buf_internals.h). */
+struct buffer_descriptor { uint32_t spc, db, rel, fork, block, id, state; char rest[36]; };
+#define BM_VALID (1u << 24)
+#define BUF_USAGE_COUNT(state) ((state) >> 18 & 15)
+
+enum process_role { ROLE_OTHER, ROLE_READS_FOR_CLIENTS, ROLE_BACKGROUND_WRITER };
+
+static struct usage_ring *usage;
+static struct { uint32_t next, steps; } scans[MAX_FDS];
+static const volatile struct buffer_descriptor **buffer_descriptors;
+static int *buffer_count, *backend_type;
+static const char *(*backend_type_name)(int);
+static _Bool (*in_maintenance)(void);                       /* VACUUM, ANALYZE, CREATE INDEX, REINDEX and CLUSTER run as restricted operations */
+
+static void map_usage(const char *path)
+{
+    struct stat st;
+    void *memory = MAP_FAILED;
+    int fd;
+    *(void **) &buffer_descriptors = dlsym(RTLD_DEFAULT, "BufferDescriptors");
+    *(void **) &buffer_count = dlsym(RTLD_DEFAULT, "NBuffers");
+    *(void **) &backend_type = dlsym(RTLD_DEFAULT, "MyBackendType");
+    *(void **) &backend_type_name = dlsym(RTLD_DEFAULT, "GetBackendTypeDesc");
+    *(void **) &in_maintenance = dlsym(RTLD_DEFAULT, "InSecurityRestrictedOperation");
+    if (!buffer_descriptors || !buffer_count || !backend_type || !backend_type_name || !in_maintenance) return;
+    if ((fd = sys_openat(AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0)) < 0) return;
+    if (sys_fstat(fd, &st) == 0 && st.st_size == sizeof *usage) memory = mmap(NULL, sizeof *usage, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (memory != MAP_FAILED) usage = memory;
+    sys_close(fd);
+}
+
+/* By name, because the numbers differ between versions. Autovacuum, base backups and replay read for no client. */
+static enum process_role process_role(void)
+{
+    static int type = -1;
+    static enum process_role role;
+    if (!usage) return ROLE_OTHER;
+    if (type != *backend_type)
+    {
+        const char *name = backend_type_name(type = *backend_type);
+        role = !strcmp(name, "background writer") ? ROLE_BACKGROUND_WRITER
+            : !strcmp(name, "client backend") || !strcmp(name, "background worker") || !strcmp(name, "io worker") ? ROLE_READS_FOR_CLIENTS : ROLE_OTHER;
+    }
+    return role;
+}
+
+static void report_usage(uint32_t kind, struct page_tag first, uint32_t pages)
+{
+    uint64_t at = __atomic_fetch_add(&usage->head, 1, __ATOMIC_RELAXED);
+    struct usage_entry *entry = &usage->entry[at % USAGE_ENTRIES];
+    entry->first = first;
+    __atomic_store_n(&entry->info, (uint32_t) (at / USAGE_ENTRIES + 1) << 16 | kind << 8 | pages, __ATOMIC_RELEASE);
+}
+
+static const char *parse_number(const char *p, uint32_t *value)
+{
+    for (*value = 0; *p >= '0' && *p <= '9'; p++) *value = *value * 10 + (uint32_t) (*p - '0');
+    return p;
+}
+
+/* The first page of a file that tracked_path has accepted; false when it is no main fork. */
+static int parse_main_fork(const char *p, struct page_tag *first)
+{
+    *first = (struct page_tag) { GLOBAL_TABLESPACE, 0, 0, 0 };
+    if (p[0] == 'g') p += 6;
+    else if (p[0] == 'b') first->spc = DEFAULT_TABLESPACE, p = parse_number(p + 5, &first->db);
+    else if (!strncmp(p, "pg_tblspc/", 10)) p = parse_number(strchr(parse_number(p + 10, &first->spc) + 1, '/') + 1, &first->db);
+    else return 0;
+    p = parse_number(p + 1, &first->rel);
+    if (*p == '.') p = parse_number(p + 1, &first->block);
+    first->block *= (1u << 30) / PAGE;
+    return *p == 0;
+}
+
+static void report_read(int fd, off_t off, size_t length)
+{
+    struct page_tag first;
+    uint32_t block = (uint32_t) (off / PAGE), pages = length / PAGE < USAGE_MOST_PAGES ? (uint32_t) (length / PAGE) : USAGE_MOST_PAGES;
+    if (pages == 0 || process_role() != ROLE_READS_FOR_CLIENTS || in_maintenance() || is_scratch(fd) || !parse_main_fork(paths[fd], &first)) return;
+    scans[fd].steps = block - scans[fd].next < SCAN_STEP ? scans[fd].steps + 1 : 0;
+    scans[fd].next = block + pages;
+    first.block += block;
+    report_usage(pages > 1 || scans[fd].steps >= SCAN_STEPS ? USAGE_SCAN : USAGE_RANDOM, first, pages);
+}
+
+/* Reports the next part of shared buffers, without their locks: a torn tag costs a needless fetch. Scans and bulk loads leave a usage count of 1. */
+static void report_buffers(void)
+{
+    static int next;
+    static int64_t due;
+    struct page_tag run = { 0 };
+    uint32_t pages = 0;
+    if (!*buffer_descriptors || now_ms() < due) return;
+    due = now_ms() + SWEEP_MS;
+    for (int left = SWEEP_BUFFERS; left > 0 && next < *buffer_count; left--)
+    {
+        const volatile struct buffer_descriptor *buffer = *buffer_descriptors + next++;
+        struct page_tag tag = { buffer->spc, buffer->db, buffer->rel, buffer->block };
+        uint32_t state = buffer->state;
+        if (!(state & BM_VALID) || BUF_USAGE_COUNT(state) < 2 || buffer->fork != 0) continue;
+        if (pages > 0 && (pages == USAGE_MOST_PAGES || tag.block != run.block + pages || tag.rel != run.rel || tag.db != run.db || tag.spc != run.spc))
+            report_usage(USAGE_BUFFERED, run, pages), pages = 0;
+        if (pages++ == 0) run = tag;
+    }
+    if (pages > 0) report_usage(USAGE_BUFFERED, run, pages);
+    if (next >= *buffer_count) report_usage(USAGE_SWEEP_END, run, 0), next = 0;
+}
+
+/* The background writer sleeps here between its rounds, for up to minutes when no buffer is replaced. No commit and no client waits for it. */
+EXPORT int epoll_wait(int fd, struct epoll_event *events, int most, int wait_ms)
+{
+    for (int reports = process_role() == ROLE_BACKGROUND_WRITER;; wait_ms -= SWEEP_MS)
+    {
+        int is_last = !reports || wait_ms <= SWEEP_MS, ready;
+        if (reports) report_buffers();
+        ready = (int) syscall(SYS_epoll_pwait, fd, events, most, is_last ? wait_ms : SWEEP_MS, NULL, 0);
+        if (ready != 0 || is_last) return ready;
+    }
+}
+
 /* ---- holes ---- */
 
 static int is_zero(const char *page)
@@ -1181,6 +1326,7 @@ static ssize_t shim_preadv(int fd, const struct iovec *iov, int n, off_t off)
     if (!is_tracked(fd)) return sys_preadv(fd, iov, n, off);
     if ((got = read_local(fd, iov, n, off)) <= 0) return got;
     touch(fd, off, (size_t) got);
+    report_read(fd, off, (size_t) got);
     if (cache) __atomic_add_fetch(&cache->reads, (uint64_t) got / PAGE, __ATOMIC_RELAXED);
     return fill(fd, iov, n, off, got) ? -1 : got;
 }
@@ -1930,7 +2076,7 @@ __attribute__((constructor)) static void start(void)
 {
     const char *path = getenv("REDOUBT_SHIM_SOCKET"), *locks = getenv("REDOUBT_SHIM_LOCKS"), *timeout = getenv("REDOUBT_SHIM_TIMEOUT_MS");
     const char *log = getenv("REDOUBT_SHIM_LOG"), *memory = getenv("REDOUBT_SHIM_MEMORY"), *shared = getenv("REDOUBT_SHIM_CACHE");
-    const char *data = getenv("REDOUBT_SHIM_DATA");
+    const char *data = getenv("REDOUBT_SHIM_DATA"), *ring = getenv("REDOUBT_SHIM_USAGE");
     size_t length = 1024 * SLOT;
     int fd = -1;
     if (!path || !*path) return;
@@ -1952,6 +2098,7 @@ __attribute__((constructor)) static void start(void)
     slot_mask = length / SLOT - 1;
     if (log && *log) map_log_page(log);
     if (shared && *shared) map_cache(shared);
+    if (ring && *ring) map_usage(ring);
     find_interrupts();
     find_log_functions();
     if (!data || !realpath(data, data_folder)) *data_folder = 0;

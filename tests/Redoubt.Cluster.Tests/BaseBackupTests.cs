@@ -47,6 +47,7 @@ public sealed class BaseBackupTests
         }
 
         // From here on nearly every page is a hole.
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
         string frozen = await cluster.QueryAsync<string>(Frozen);
         await cluster.DrillAsync("kill", "compute");
         await cluster.ExecuteAsync("SELECT 1");

@@ -7,6 +7,7 @@ public sealed class ColdStartTests
     public async Task A_cold_start_replays_nothing_and_fetches_only_what_is_touched()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
         await cluster.ExecuteAsync("CREATE TABLE small (i int)");
         double before = await ColdStartAsync(cluster);
         await cluster.ExecuteAsync("CREATE TABLE big AS SELECT i, repeat(md5(i::text), 8) AS pad FROM generate_series(1, 400000) i");

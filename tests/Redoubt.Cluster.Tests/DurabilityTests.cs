@@ -45,6 +45,7 @@ public sealed class DurabilityTests
         await cluster.ExecuteAsync("CREATE TABLE cold AS SELECT i, md5(i::text) s FROM generate_series(1, 20000) i");
 
         // A compute that has touched nothing yet: what it reads below comes from storage.
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
         await cluster.DrillAsync("wipe", "compute");
         await using var warm = await cluster.ConnectAsync();
         await new NpgsqlCommand("SELECT count(*) FROM t", warm).ExecuteScalarAsync();

@@ -85,6 +85,7 @@ public sealed class FailoverTests
         await subscriber.ExecuteAsync("CREATE TABLE news (i int PRIMARY KEY)");
         int port = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
         await subscriber.ExecuteAsync($"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={port} user=postgres dbname=postgres' PUBLICATION p");
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0"); // only the pages that the replica has kept count
         await cluster.Supervisor.AddReplicaAsync();
         await cluster.Supervisor.AddReplicaAsync();
         Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 1), process: "replica-0"));

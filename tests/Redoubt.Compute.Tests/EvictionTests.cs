@@ -173,6 +173,7 @@ public sealed class EvictionTests
     private static Task<RealAgent> StartAsync(RealVolume volume, int diskMb = DiskMb) => volume.StartAgentAsync("a", new Dictionary<string, string>
     {
         ["REDOUBT_DISK_SIZE_FILE"] = GiveDisk(volume, diskMb),
+        ["REDOUBT_CACHE_WARMING"] = "0", // it would fetch pages before they are counted
         ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "shared_buffers = '16MB'\nautovacuum = 'off'\n"),
     });
 

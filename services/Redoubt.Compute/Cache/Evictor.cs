@@ -92,6 +92,9 @@ internal sealed class Evictor : IDisposable
     /// <summary>Bytes on the disk, at the last look.</summary>
     public long Allocated => _files.Allocated;
 
+    /// <summary>True after the first look, which has told how much room there is.</summary>
+    public bool HasLooked => Volatile.Read(ref _lookedAt) != Never;
+
     /// <summary>Begins with a look at the files. Until that is done, which takes seconds with very many of them, PostgreSQL may take the reserve and no more.</summary>
     public void Start()
     {

@@ -67,6 +67,9 @@ internal sealed class LocalCache : IDisposable
         set => _shared.Marks = value;
     }
 
+    /// <summary>True once the files have been measured; until then there is no spare room.</summary>
+    public bool IsMeasured => _evictor.HasLooked;
+
     /// <summary>True while more pages can come without any being evicted.</summary>
     public bool HasSpareRoom
     {

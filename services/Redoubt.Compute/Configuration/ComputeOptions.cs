@@ -91,6 +91,9 @@ public sealed record ComputeOptions
     /// <summary>Share of the file system that the cache leaves free, in percent.</summary>
     public int DiskKeepFreePercent { get; init; }
 
+    /// <summary>Whether the working set is saved to storage, and the cache is warmed from it.</summary>
+    public bool WarmsCache { get; init; }
+
     /// <summary>Memory for log that some segment has not acknowledged, MiB.</summary>
     public required int LogWindowMb { get; init; }
 
@@ -190,6 +193,7 @@ public sealed record ComputeOptions
             CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),
             DiskSizeFile = s.Optional(Variables.DiskSizeFile),
             DiskKeepFreePercent = s.Number(Variables.DiskKeepFreePercent, 0, 100, 0),
+            WarmsCache = s.Number("REDOUBT_CACHE_WARMING", 0, 1, 1) == 1,
             LogWindowMb = s.Number("REDOUBT_LOG_WINDOW_MB", 4, 1 << 16, 64),
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),

@@ -3,6 +3,7 @@ using Prometheus;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Warming;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Processes;
@@ -47,6 +48,7 @@ public sealed class AgentMetrics
         var postgres = new PostgresMetrics(factory);
         Commit = new CommitTimings(factory);
         Pages = new PageMetrics(factory);
+        Warming = new WarmingMetrics(factory);
         Lives = factory.CreateCounter("redoubt_postgres_starts_total", "PostgreSQL starts by this agent.");
         _epoch = factory.CreateGauge("redoubt_epoch", "Epoch of this writer.");
         _vdl = factory.CreateGauge("redoubt_vdl_bytes", "Volume durable LSN, as a byte position.");
@@ -88,6 +90,8 @@ public sealed class AgentMetrics
     public CommitTimings Commit { get; }
 
     public PageMetrics Pages { get; }
+
+    public WarmingMetrics Warming { get; }
 
     public Counter Lives { get; }
 

@@ -7,6 +7,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
+using Redoubt.Compute.Warming;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -52,6 +53,8 @@ internal sealed class PrimaryLife(
     private VolumeWriter? _writer;
     private PageServer? _pages;
     private LocalCache? _cache;
+    private Warmer? _warmer;
+    private CacheWarming? _warming;
     private ChangedPages? _changed;
     private LeftPages? _left;
     private bool _isFollowed;
@@ -112,6 +115,12 @@ internal sealed class PrimaryLife(
             }
 
             await StartServerAsync(begin, stop).ConfigureAwait(false);
+            if (ReadyAt != 0 && options.WarmsCache)
+            {
+                var store = new WorkingSetStore([.. segments.Select(s => s.Process).Distinct()], options.Volume, control.SystemIdentifier, volume.Epoch, logger);
+                _warming = new CacheWarming(_files, store, _warmer!, metrics.Warming, logger);
+            }
+
             var ended = await WatchAsync(stop).ConfigureAwait(false);
             _isFollowed = ended is LifeEnd.Died or LifeEnd.Isolated or LifeEnd.Broken;
             return ended;
@@ -156,6 +165,7 @@ internal sealed class PrimaryLife(
             await _administration.DisposeAsync().ConfigureAwait(false);
         }
 
+        await (_warming?.DisposeAsync() ?? default).ConfigureAwait(false);
         _follower?.Dispose();
         status.Cache = null;
         _cache?.Dispose();
@@ -314,6 +324,7 @@ internal sealed class PrimaryLife(
         var spilled = new SpilledFiles(segments.Select(s => s.Process).Distinct(), options.Volume, "", volume.Epoch);
         spilled.Clear();
         _cache = status.Cache = new LocalCache(_files, options, facts, evicted, _left, spilled, g => _writer!.PageReadPoint(g).At, () => new Lsn(_writer!.Vdl), () => WriteCheckpointAsync(stop), logger);
+        _warmer = new Warmer(_cache, fetcher, metrics.Warming, logger);
         _names = new CatalogNames(options.PgData, fetcher);
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = DeleteDiscardedAsync(stop);
@@ -562,6 +573,7 @@ internal sealed class PrimaryLife(
 
         status.Set(ProcessStates.Stopping);
         logger.Stopping();
+        var savingWorkingSet = _warming?.StopAsync() ?? Task.CompletedTask;
         if (ReadyAt != 0 && _writer!.HasWriteQuorum)
         {
             // While it still serves; what there is to write after its sessions have ended is short then.
@@ -599,6 +611,7 @@ internal sealed class PrimaryLife(
             Lsn begins = _cache!.Leave(_logBegins);
             await new StatisticsAtStop(options, _writer!, _directory, logger).KeepAsync(PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
+            await savingWorkingSet.ConfigureAwait(false); // a successor would fence it
             status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end
             await _writer!.AnnounceVdlAsync(AnnounceTimeout).ConfigureAwait(false);
         }

@@ -5,6 +5,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
+using Redoubt.Compute.Warming;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
@@ -50,6 +51,7 @@ internal sealed class ReplicaLife(
     private StandbyFreeSpace? _freeSpace;
     private PageServer? _pages;
     private LocalCache? _cache;
+    private CacheWarming? _warming;
     private SpilledFiles? _spilled;
     private LogFacts? _facts;
     private AgentStatement? _checkpoints;
@@ -115,6 +117,11 @@ internal sealed class ReplicaLife(
             _checkpoints = new AgentStatement("CHECKPOINT", login, logger);
             status.Set(ProcessStates.Ready);
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
+            if (options is { WarmsCache: true, AsOf: null })
+            {
+                var store = new WorkingSetStore(processes, options.Volume, _control.SystemIdentifier, epoch: 0, logger);
+                _warming = new CacheWarming(_files, store, new Warmer(_cache!, _fetcher!, metrics.Warming, logger), metrics.Warming, logger);
+            }
         }
 
         return await WatchAsync(stop).ConfigureAwait(false);
@@ -180,6 +187,7 @@ internal sealed class ReplicaLife(
             status.Set(ProcessStates.Stopping);
             logger.Stopping();
             _server.StopFast();
+            await (_warming?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
             await Task.WhenAny(_server.Exited, Task.Delay(StopPatience)).ConfigureAwait(false);
         }
     }
@@ -200,6 +208,7 @@ internal sealed class ReplicaLife(
             await _sender.DisposeAsync().ConfigureAwait(false);
         }
 
+        await (_warming?.DisposeAsync() ?? default).ConfigureAwait(false);
         _cache?.Dispose();
         _spilled?.Clear();
         _pages?.Dispose();

@@ -92,6 +92,9 @@ public sealed class ServerFiles
     /// <summary>What the shim and the agent know together of the local disk.</summary>
     public string CachePage => Path.Combine(MemoryFolder, "pgshim.cache");
 
+    /// <summary>Where the shim reports which pages are in use.</summary>
+    public string UsageRing => Path.Combine(MemoryFolder, "pgshim.usage");
+
     /// <summary>Where the log changed pages: for the life after a crash.</summary>
     public string ChangedPages => Path.Combine(MemoryFolder, "pages.changed");
 
@@ -110,6 +113,7 @@ public sealed class ServerFiles
         // A replica writes no log of its own: nothing that it flushes waits for a quorum.
         ["REDOUBT_SHIM_LOG"] = _options.IsReplica ? "" : LogPage,
         ["REDOUBT_SHIM_CACHE"] = CachePage,
+        ["REDOUBT_SHIM_USAGE"] = _options.WarmsCache ? UsageRing : "",
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,
         ["REDOUBT_SHIM_TIMEOUT_MS"] = (_options.PageTimeoutMs + 5_000).ToString(CultureInfo.InvariantCulture),
@@ -147,6 +151,10 @@ public sealed class ServerFiles
         }
 
         NativeFile.CreateZeroed(LogPage, Shipping.LogPage.Length, _account);
+        if (_options.WarmsCache)
+        {
+            NativeFile.CreateZeroed(UsageRing, Warming.UsageRing.Length, _account);
+        }
     }
 
     /// <summary>From now on new TCP connections get SQLSTATE 57P03 from pgshim; the agent gets in over the socket in its own folder.</summary>

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Hosting;
@@ -68,6 +69,20 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         host.RequireVolume(request.Volume);
         host.Spills.Trim(request.Owner, request.Epoch, request.Length);
         return Task.FromResult(new SpillReply());
+    }
+
+    public override Task<PutWorkingSetReply> PutWorkingSet(PutWorkingSetRequest request, ServerCallContext context)
+    {
+        var segment = host.Find(new SegmentId { Volume = request.Volume });
+        return segment.Room < DiskState.Tight && host.WorkingSets.TryWrite(request.OfReplicas, request.List, () => segment.State().Epoch)
+            ? Task.FromResult(new PutWorkingSetReply())
+            : throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{host.Name} cannot store the working set list now"));
+    }
+
+    public override Task<StoredWorkingSet> GetWorkingSet(GetWorkingSetRequest request, ServerCallContext context)
+    {
+        host.RequireVolume(request.Volume);
+        return Task.FromResult(host.WorkingSets.Read(request.OfReplicas));
     }
 
     public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) => Task.FromResult(host.Find(request).State());

@@ -56,6 +56,7 @@ internal sealed class SegmentHost : IDisposable
         _ballast.Open();
         Disk = new DiskSpace(options) { Ballast = _ballast };
         Spills = new SpillFiles(options.DataDir, Disk);
+        WorkingSets = new WorkingSetFiles(options.DataDir);
         var trust = new DiskTrust(options, options.Time);
         _peers = new PeerSet(options, drills);
         _self = new Peer(options.Index, options.Segments[options.Index], options.Tls, drills);
@@ -103,6 +104,9 @@ internal sealed class SegmentHost : IDisposable
 
     /// <summary>Of the computes' temporary files.</summary>
     public SpillFiles Spills { get; }
+
+    /// <summary>The lists from which computes warm their caches.</summary>
+    public WorkingSetFiles WorkingSets { get; }
 
     public List<Segment> Segments { get; } = [];
 

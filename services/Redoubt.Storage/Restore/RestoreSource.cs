@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Redoubt.Processes;
+using Redoubt.Protocol.V1;
 
 namespace Redoubt.Storage.Restore;
 
@@ -26,6 +27,9 @@ internal abstract class RestoreSource : IDisposable
     /// <summary>Asks who has it.</summary>
     /// <exception cref="RpcException">Nobody answers.</exception>
     public abstract Task<T> AskAsync<T>(int group, Func<IVolumePages, Task<T>> ask, CancellationToken cancellation);
+
+    /// <summary>The pages that the source's primary uses; null when they are not known.</summary>
+    public virtual Task<StoredWorkingSet?> WorkingSetAsync(CancellationToken cancellation) => Task.FromResult<StoredWorkingSet?>(null);
 
     /// <inheritdoc/>
     public abstract void Dispose();

@@ -92,6 +92,12 @@ internal static class Seeding
                 }
             }
         }
+
+        if (await source.WorkingSetAsync(cancellation).ConfigureAwait(false) is { Contents.Length: > 0 and <= WorkingSetFiles.MaxLength } list)
+        {
+            list.Epoch = 0; // the source's epochs mean nothing here
+            _ = new WorkingSetFiles(options.DataDir).TryWrite(ofReplicas: false, list, () => 0);
+        }
     }
 
     /// <exception cref="StoreCorruptException">The chunk is damaged.</exception>

@@ -65,6 +65,21 @@ internal sealed class SnapshotSource : RestoreSource
         throw last!;
     }
 
+    /// <summary>Asks the copy that answered last, once: the list is advice.</summary>
+    public override async Task<StoredWorkingSet?> WorkingSetAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var (file, copies) = Open();
+            return await copies[_first % copies.Length].Client.GetWorkingSetAsync(
+                new GetWorkingSetRequest { Volume = file.Volume }, deadline: DateTime.UtcNow.AddSeconds(2), cancellationToken: cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RpcException or ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
     /// <inheritdoc/>
     public override void Dispose() => Array.ForEach(_copies, c => c.Dispose());
 

@@ -1,0 +1,71 @@
+using Google.Protobuf;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
+
+namespace Redoubt.Storage.Disks;
+
+/// <summary>
+/// The lists of pages from which new computes warm their caches: the primary's, and one that the replicas share. They are advice, so they
+/// are not synced, and their reader checks them. Thread-safe.
+/// </summary>
+/// <param name="folder">The data directory.</param>
+internal sealed class WorkingSetFiles(string folder)
+{
+    /// <summary>The most bytes of a list: more than a compute makes, and less than a gRPC request may have.</summary>
+    public const int MaxLength = 1_728 << 10;
+
+    private const int MaxFileLength = MaxLength + 64;
+
+    private readonly Lock _gate = new();
+
+    /// <summary>Replaces a list.</summary>
+    /// <param name="ofReplicas">Which.</param>
+    /// <param name="list">The new one.</param>
+    /// <param name="currentEpoch">Asked under the lock, so that a fenced primary's list never lands on its successor's.</param>
+    /// <returns>False when the disk does not take it; the old list stays.</returns>
+    /// <exception cref="ArgumentException">There is no list, or it is too long.</exception>
+    /// <exception cref="EpochRefusedException">The primary is fenced.</exception>
+    public bool TryWrite(bool ofReplicas, StoredWorkingSet? list, Func<ulong> currentEpoch)
+    {
+        if (list is not { Contents.Length: > 0 and <= MaxLength })
+        {
+            throw new ArgumentException($"a working set list must have 1 to {MaxLength} bytes");
+        }
+
+        lock (_gate)
+        {
+            if (!ofReplicas && currentEpoch() is var epoch && list.Epoch < epoch)
+            {
+                throw new EpochRefusedException(epoch, $"epoch {list.Epoch} is fenced: the current epoch is {epoch}");
+            }
+
+            string path = PathOf(ofReplicas), temporary = path + ".tmp";
+            try
+            {
+                File.WriteAllBytes(temporary, list.ToByteArray());
+                File.Move(temporary, path, overwrite: true);
+                return true;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>A list; one without contents when there is none, or its file is unreadable.</summary>
+    public StoredWorkingSet Read(bool ofReplicas)
+    {
+        try
+        {
+            using var file = new FileStream(PathOf(ofReplicas), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            return file.Length <= MaxFileLength ? StoredWorkingSet.Parser.ParseFrom(file) : new StoredWorkingSet();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new StoredWorkingSet();
+        }
+    }
+
+    private string PathOf(bool ofReplicas) => Path.Combine(folder, ofReplicas ? "working-set.replicas" : "working-set.primary");
+}
