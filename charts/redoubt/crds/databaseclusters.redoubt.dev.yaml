@@ -327,7 +327,7 @@ spec:
                       maxLength: 24
                       pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     prefetchMemory:
-                      description: Memory that the agent may use for prefetched pages.
+                      description: How far scans are read ahead at most. The pages wait in the kernel's page cache.
                       type: string
                       default: 64Mi
                       maxLength: 24

@@ -80,7 +80,7 @@ public sealed record ComputeEnvironment
     /// <summary>Folder with a password file for each declared role.</summary>
     public string? RolePasswordsDir { get; init; }
 
-    /// <summary>Memory for prefetched pages, in MiB.</summary>
+    /// <summary>How far scans are read ahead at most, in MiB.</summary>
     public long? CacheSizeMb { get; init; }
 
     /// <summary>File with the limit of the local disk cache, in MiB.</summary>
