@@ -61,7 +61,7 @@
  *
  * Lock of a file: slot mix(st_ino) & (slots - 1), slots = largest power of two of 64-byte slots in the lock file. Its first
  * u32: 0 free, else the owner's pid, bit 31 set when somebody waits in futex(FUTEX_WAIT). The lock of a dead owner is taken. At 8: inode, offset and
- * length of what is being written.
+ * length of what is being written. At 32: the same of a dead owner; inode all ones when there was more than one.
  *
  * One file, plain system calls, no allocation, no threads. A page that is not zero costs one 64-bit compare.
  */
@@ -396,6 +396,13 @@ static uint32_t *lock_of(int fd, struct stat *st)
     return (uint32_t *) (slots + (mix(st->st_ino) & slot_mask) * SLOT);
 }
 
+/* The lock was a dead owner's: the next life must still learn which pages may be half written. */
+static void keep_range_of_dead(uint32_t *word)
+{
+    volatile uint64_t *slot = (volatile uint64_t *) word;
+    slot[5] = slot[2], slot[6] = slot[3], slot[4] = slot[4] ? UINT64_MAX : slot[1];
+}
+
 static void lock_slow(uint32_t *word, uint32_t me)
 {
     for (;;)
@@ -412,7 +419,11 @@ static void lock_slow(uint32_t *word, uint32_t me)
         seen |= WAITERS;
         if (syscall(SYS_futex, word, FUTEX_WAIT, seen, &wait, NULL, 0) != 0 && errno == ETIMEDOUT
             && kill((pid_t) (seen & ~WAITERS), 0) != 0 && errno == ESRCH
-            && __atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) return;
+            && __atomic_compare_exchange_n(word, &seen, me | WAITERS, 0, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
+        {
+            keep_range_of_dead(word);
+            return;
+        }
     }
 }
 

@@ -74,7 +74,8 @@ public sealed unsafe class FileLocks : IDisposable
             Futex.Wait(word, seen, LookAgainMs);
             if (Volatile.Read(ref *word) == seen && !Directory.Exists($"/proc/{seen & ~Waiters}") && Interlocked.CompareExchange(ref *word, me | Waiters, seen) == seen)
             {
-                return; // its owner had died
+                KeepRangeOfDead((ulong*)word);
+                return;
             }
         }
     }
@@ -93,6 +94,9 @@ public sealed unsafe class FileLocks : IDisposable
     {
         _file.Dispose();
     }
+
+    /// <summary><c>keep_range_of_dead</c> of pgshim.c.</summary>
+    private static void KeepRangeOfDead(ulong* slot) => (slot[5], slot[6], slot[4]) = (slot[2], slot[3], slot[4] == 0 ? slot[1] : InterruptedWrites.AnyFile);
 
     private uint* Word(ulong inode) => (uint*)(_memory + (long)(Mix(inode) & _mask) * SlotLength);
 }

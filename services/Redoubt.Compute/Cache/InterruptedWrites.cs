@@ -6,6 +6,9 @@ namespace Redoubt.Compute.Cache;
 /// <param name="ranges">Inode, offset, bytes.</param>
 internal sealed class InterruptedWrites(IReadOnlyList<(ulong Inode, long Offset, long Length)> ranges)
 {
+    /// <summary>In place of an inode: nobody knows what was being written.</summary>
+    public const ulong AnyFile = ulong.MaxValue;
+
     private const int SlotLength = 64;
 
     /// <summary>What a lock table says whose processes are dead: each slot that is taken, and of what (pgshim.c, <c>lock_range</c>).</summary>
@@ -18,6 +21,12 @@ internal sealed class InterruptedWrites(IReadOnlyList<(ulong Inode, long Offset,
             {
                 ranges.Add((BitConverter.ToUInt64(locks[8..]), BitConverter.ToInt64(locks[16..]), BitConverter.ToInt64(locks[24..])));
             }
+
+            // Somebody has taken the lock over from a dead holder.
+            if (BitConverter.ToUInt64(locks[32..]) is not 0 and var inode)
+            {
+                ranges.Add((inode, BitConverter.ToInt64(locks[40..]), BitConverter.ToInt64(locks[48..])));
+            }
         }
 
         return new InterruptedWrites(ranges);
@@ -29,7 +38,7 @@ internal sealed class InterruptedWrites(IReadOnlyList<(ulong Inode, long Offset,
 
     /// <summary>True when the page at an offset may be half written.</summary>
     public bool Concern(ulong inode, long offset) =>
-        ranges.Any(r => r.Inode == inode && offset < r.Offset + r.Length && offset + Wal.PageRedo.PageSize > r.Offset);
+        ranges.Any(r => r.Inode == AnyFile || (r.Inode == inode && offset < r.Offset + r.Length && offset + Wal.PageRedo.PageSize > r.Offset));
 
     /// <inheritdoc/>
     public override string ToString() => string.Concat(ranges.Select(r => string.Create(CultureInfo.InvariantCulture, $"{r.Inode} {r.Offset} {r.Length}\n")));

@@ -25,6 +25,7 @@ internal sealed class LeftPages : IDisposable
     private readonly LogFacts _facts;
     private readonly List<LeftFolder> _folders;
     private readonly ConcurrentDictionary<(int Folder, PageKey File), Entry?> _files = [];
+    private readonly Lock[] _taking = [.. Enumerable.Range(0, 64).Select(_ => new Lock())];
     private long _taken;
     private int _opened;
     private bool _isGone;
@@ -50,6 +51,15 @@ internal sealed class LeftPages : IDisposable
             return false;
         }
 
+        // A prefetch and a read may want the same page, and who reads it while the other punches it gets half of it.
+        lock (_taking[key.Block % _taking.Length])
+        {
+            return TryTakeFromAny(key, page);
+        }
+    }
+
+    private bool TryTakeFromAny(in PageKey key, Span<byte> page)
+    {
         for (int folder = 0; folder < _folders.Count; folder++)
         {
             if (Open(folder, key, out bool isKept) is not { } file)

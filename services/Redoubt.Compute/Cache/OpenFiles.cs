@@ -9,7 +9,9 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
 {
     private const int MostFiles = 128;
     private const int SameFileMs = 1_000;
+    private const int MostOpenMs = 5_000;
     private readonly Dictionary<(RelFileLocator Rel, uint Segment), OpenFile> _files = [];
+    private long _closedAt;
 
     /// <summary>The file of a page, with its present length; null if there is none.</summary>
     public OpenFile? Of(in PageKey key)
@@ -39,10 +41,13 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
             : null;
     }
 
-    /// <summary>Closes all files if there are many. No result of <see cref="Of"/> may be in use.</summary>
+    /// <summary>
+    /// Closes all files if there are many, and every few seconds, since one may be a dropped database's. No result of <see cref="Of"/> may
+    /// be in use.
+    /// </summary>
     public void Trim()
     {
-        if (_files.Count > MostFiles)
+        if (_files.Count > MostFiles || Environment.TickCount64 - _closedAt > MostOpenMs)
         {
             Dispose();
         }
@@ -57,6 +62,7 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
         }
 
         _files.Clear();
+        _closedAt = Environment.TickCount64;
     }
 
     private static SafeFileHandle? Open(string path)

@@ -91,7 +91,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
                     return false;
                 }
 
-                if (job.Running != 0 || _running >= MostRunning || _queued.First != job.Node)
+                if (job.Running != 0 || _running >= MostRunning || _queued.First != job.Node || _jobs.Count - _queued.Count >= _threads)
                 {
                     // It would have to wait for other pages, which may be slow to come.
                     job.Wanted &= ~((ulong.MaxValue >> (64 - read.Count)) << (int)(read.First.Block % PageStream.MaxPages));
