@@ -8,6 +8,9 @@ public sealed class StandbyConflictTests
 {
     private const int DelayMs = 1500;
 
+    /// <summary>The size in the WAL of the record that <see cref="ReplayedAsync"/> writes.</summary>
+    private const int MarkerBytes = 56;
+
     private static Dictionary<string, string> Parameters(string feedback) => new()
     {
         ["hot_standby_feedback"] = feedback, ["wal_receiver_status_interval"] = "1", ["max_standby_streaming_delay"] = $"{DelayMs}", ["autovacuum"] = "off",
@@ -18,7 +21,10 @@ public sealed class StandbyConflictTests
     public async Task With_feedback_the_primary_keeps_the_rows_and_without_the_replay_waits_as_long_as_it_may()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3, replicas: 1, parameters: Parameters("on"));
-        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 1000) i");
+
+        // No DDL follows the reader's snapshot: any session could prune the dead catalog rows, and that is a conflict too.
+        // CREATE TABLE AS would leave empty pages at the end, which never become all-visible.
+        await cluster.ExecuteAsync("CREATE TABLE much (x text); CREATE TABLE t (i int); INSERT INTO t SELECT generate_series(1, 1000)");
         await ReplayedAsync(cluster);
         await using var reader = await cluster.ConnectAsync(process: "replica-0");
         await using var read = new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM t", reader);
@@ -29,7 +35,7 @@ public sealed class StandbyConflictTests
             async () => await cluster.QueryAsync<long>($"SELECT count(*) FROM pg_stat_replication WHERE backend_xmin::text = '{xmin}'") == 1, "the primary to know what the replica needs");
 
         // Rows are kept; a truncation would take a lock that no feedback holds back. Much more log than fits the socket that nobody reads.
-        await cluster.ExecuteAsync("CREATE TABLE much AS SELECT repeat('x', 500) FROM generate_series(1, 20000)");
+        await cluster.ExecuteAsync("INSERT INTO much SELECT repeat('x', 500) FROM generate_series(1, 20000)");
         await cluster.ExecuteAsync("DELETE FROM t WHERE i > 10");
         await cluster.ExecuteAsync("VACUUM (TRUNCATE off) t");
         await ReplayedAsync(cluster);
@@ -40,8 +46,15 @@ public sealed class StandbyConflictTests
         // The same query is in the way now.
         await cluster.SetParametersAsync(Parameters("off"));
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication") == 0, "the primary to keep nothing any more");
-        long began = Stopwatch.GetTimestamp();
-        await cluster.ExecuteAsync("VACUUM (TRUNCATE off) t");
+        long began = await RestartDelayAsync(cluster);
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                // A walsender leaves pg_stat_replication before it gives up its xmin, and VACUUM skips a page that is pinned.
+                await cluster.ExecuteAsync("VACUUM (TRUNCATE off) t");
+                return await cluster.QueryAsync<bool>("SELECT relallvisible = relpages FROM pg_class WHERE oid = 't'::regclass");
+            },
+            "VACUUM to remove the rows");
         await ReplayedAsync(cluster);
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalMilliseconds, DelayMs * 0.9, 60_000);
         Assert.Equal("40001", (await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync())).SqlState);
@@ -54,9 +67,10 @@ public sealed class StandbyConflictTests
         await hold.ExecuteNonQueryAsync();
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication") == 1, "the primary to keep rows again");
         await cluster.ExecuteAsync("INSERT INTO much SELECT * FROM much");
-        began = Stopwatch.GetTimestamp();
         await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 20);
+        await TestCluster.UntilAsync(
+            () => Task.FromResult(cluster.LogOf("compute").Contains("Stopped; the WAL is durable", StringComparison.Ordinal)), "the old primary to stop");
+        Assert.DoesNotContain("did not stop within", cluster.LogOf("compute"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -99,9 +113,28 @@ public sealed class StandbyConflictTests
         }
     }
 
+    /// <summary>Returns a timestamp that is no later than the one from which the replica counts <c>max_standby_streaming_delay</c>.</summary>
+    /// <remarks>It counts from the last time that replay had caught up with the newest piece of WAL (<c>XLogReceiptTime</c>, xlogrecovery.c). If two
+    /// pieces arrive before replay wakes, the idle time before them counts too. A single record that finds replay idle always restarts the count.</remarks>
+    private static async Task<long> RestartDelayAsync(TestCluster cluster)
+    {
+        long began = 0;
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                string from = await cluster.QueryAsync<string>("SELECT pg_last_wal_replay_lsn()::text", process: "replica-0");
+                began = Stopwatch.GetTimestamp();
+                await ReplayedAsync(cluster);
+                return await cluster.QueryAsync<bool>($"SELECT pg_last_wal_receive_lsn() - '{from}' = {MarkerBytes}", process: "replica-0");
+            },
+            "one record to reach the replica alone");
+        return began;
+    }
+
+    /// <summary>Writes and flushes a marker, and waits for its replay: VACUUM returns before its WAL is flushed.</summary>
     private static async Task ReplayedAsync(TestCluster cluster)
     {
-        string lsn = await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");
+        string lsn = await cluster.QueryAsync<string>("SELECT pg_logical_emit_message(false, 'x', '', flush => true)::text");
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<bool>($"SELECT pg_last_wal_replay_lsn() >= '{lsn}'", process: "replica-0"), $"the replica to replay {lsn}");
     }
 }
