@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Npgsql;
+using Redoubt.Cli.Local;
 
 namespace Redoubt.EndToEnd;
 
@@ -33,7 +33,7 @@ public sealed class MonitoringTests(InstalledFixture installed)
         await database.SqlAsync("create table returns as select i, i * 3 as price from generate_series(1, 1000) i");
         await database.SqlAsync("delete from returns where i <= 100");
         var folder = Directory.CreateTempSubdirectory("redoubt-prometheus").FullName;
-        var port = FreePort();
+        var port = FreePorts.Take(1)[0];
         var config = Path.Combine(folder, "prometheus.yaml");
         await File.WriteAllTextAsync(config, await ConfigurationAsync(database));
         using var prometheus = Process.Start(new ProcessStartInfo(
@@ -222,12 +222,5 @@ public sealed class MonitoringTests(InstalledFixture installed)
         {
             return new JsonObject { ["status"] = "success", ["data"] = new JsonObject { ["result"] = new JsonArray(), ["groups"] = new JsonArray() } }; // it has not started yet
         }
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

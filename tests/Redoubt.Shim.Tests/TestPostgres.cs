@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Processes;
 
@@ -60,12 +59,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
 
     public async Task StartAsync(IReadOnlyDictionary<string, string>? environment = null, params string[] settings)
     {
-        using (var probe = new TcpListener(IPAddress.Loopback, 0))
-        {
-            probe.Start();
-            Port = ((IPEndPoint)probe.LocalEndpoint).Port;
-        }
-
+        Port = FreePorts.Take(1)[0];
         string[] command =
         [
             .. _account.Prefix(), Path.Combine(_bin, "postgres"), "-D", Data, "-p", $"{Port}", "-c", "listen_addresses=127.0.0.1", "-k", "",

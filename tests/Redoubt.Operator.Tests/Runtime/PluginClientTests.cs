@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
+using Redoubt.Cli.Local;
 using Redoubt.Operator.Tests.Chart;
 
 namespace Redoubt.Operator.Tests.Runtime;
@@ -19,7 +18,7 @@ public sealed class PluginClientTests
         Assert.SkipUnless(missing == 0, "PostgreSQL is not installed");
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         using var plugin = await PluginRunner.OfAsync(harness);
-        string port = FreePort();
+        string port = $"{FreePorts.Take(1)[0]}";
         string script = Repository.PathOf("tests", "Redoubt.Operator.Tests", "Runtime", "postgres.sh");
         using var server = Process.Start(new ProcessStartInfo(script, [plugin.Folder, port])
         {
@@ -53,13 +52,6 @@ public sealed class PluginClientTests
             server.StandardInput.Close();
             await server.WaitForExitAsync();
         }
-    }
-
-    private static string FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"{((IPEndPoint)listener.LocalEndpoint).Port}";
     }
 
     private static async Task PrepareAsync(OperatorHarness harness, PluginRunner plugin, string port)
