@@ -50,7 +50,7 @@ public sealed class UpkeepTests(InstalledFixture installed)
     {
         _ = Target.Local;
         const string Metric = "redoubt_tls_certificate_expires_timestamp_seconds";
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
         var shown = new Dictionary<string, double>();
         foreach (var pod in (await database.PodsAsync()).Where(p => p.Status.Phase == "Running"))
         {

@@ -53,6 +53,23 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
     /// <summary>Clients that work until <paramref name="stop"/>, through every kind of breakdown.</summary>
     public Task RunAsync(int clients, CancellationToken stop) => Task.WhenAll(Enumerable.Range(0, clients).Select(client => Task.Run(() => ClientAsync(client, stop), CancellationToken.None)));
 
+    /// <summary>Runs clients for a while, and longer if none has committed by then.</summary>
+    public async Task RunForAsync(int clients, TimeSpan atLeast)
+    {
+        int before = Committed;
+        using var stop = new CancellationTokenSource();
+        var running = RunAsync(clients, stop.Token);
+        try
+        {
+            await Task.WhenAll(Task.Delay(atLeast), TestCluster.UntilAsync(() => Task.FromResult(Committed > before), "a commit"));
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await running;
+        }
+    }
+
     /// <summary>Every seen commit is there, nothing is there that nobody asked for, and all sums agree.</summary>
     public async Task AssertNothingLostAsync()
     {

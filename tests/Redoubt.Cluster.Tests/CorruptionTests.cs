@@ -14,8 +14,7 @@ public sealed class CorruptionTests
         await cluster.DrillAsync("kill", "storage-1");
         await cluster.WaitForAsync("storage-1 to be repaired", s => s.Phase == "Ready");
         Assert.Matches("(?i)(crc|corrupt|damaged)", cluster.LogOf("storage-1"));
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(3));
-        await bank.RunAsync(2, stop.Token);
+        await bank.RunForAsync(2, TimeSpan.FromSeconds(3));
         await bank.AssertNothingLostAsync();
         await cluster.VerifyAsync();
     }

@@ -9,7 +9,7 @@ public sealed class DiskFaultTests
     private const int Erofs = 30;
     private const int Edquot = 122;
 
-    [Fact]
+    [Fact, Exclusive]
     public async Task After_disks_failed_for_a_moment_everything_goes_on_within_ten_seconds()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);

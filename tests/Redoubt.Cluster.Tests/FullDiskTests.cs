@@ -71,9 +71,11 @@ public sealed class FullDiskTests
         long rows = await FillAsync(cluster);
         disks.Resize(2 * MiB);
         var clock = Stopwatch.StartNew();
-        while (await TryFillAsync(cluster) is { } refused)
+
+        // By when the statement was sent: it computes 15 MB of rows, for as long as the machine takes.
+        for (var sent = clock.Elapsed; await TryFillAsync(cluster) is { } refused; sent = clock.Elapsed)
         {
-            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(10), refused);
+            Assert.True(sent < TimeSpan.FromSeconds(10), refused);
             await Task.Delay(100);
         }
 

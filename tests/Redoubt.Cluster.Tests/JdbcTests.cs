@@ -9,7 +9,7 @@ public sealed class JdbcTests
     private const string Driver = "/usr/share/java/postgresql.jar";
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(15);
 
-    [Fact]
+    [Fact, Exclusive]
     public async Task A_java_application_goes_on_through_a_failover_and_loses_nothing()
     {
         Assert.SkipUnless(File.Exists(Driver) && File.Exists("/usr/bin/javac"), "the JDK or its PostgreSQL driver is missing; install default-jdk-headless and libpostgresql-jdbc-java");

@@ -24,12 +24,7 @@ public class PartitionTests
         var bank = new Bank(cluster, scale: 1);
         await bank.CreateAsync();
         await cluster.DrillAsync("flap", "storage-1", 200);
-        using (var stop = new CancellationTokenSource(TimeSpan.FromSeconds(4)))
-        {
-            await bank.RunAsync(2, stop.Token);
-        }
-
-        Assert.True(bank.Committed > 0);
+        await bank.RunForAsync(2, TimeSpan.FromSeconds(4));
         await cluster.DrillAsync("heal", "storage-1");
         await cluster.WaitForAsync("all copies", s => s.Phase == "Ready");
         await bank.AssertNothingLostAsync();

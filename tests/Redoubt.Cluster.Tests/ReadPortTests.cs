@@ -27,7 +27,7 @@ public sealed class ReadPortTests
     [Exclusive]
     [InlineData(17)]
     [InlineData(18)]
-    public async Task A_commit_shows_on_a_replica_without_waiting_for_a_heartbeat(int version)
+    public async Task A_commit_shows_on_a_replica_without_waiting_for_a_heartbeat_and_a_client_finds_a_new_primary_at_once(int version)
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3, postgres: version, replicas: 1);
         var endpoints = (await cluster.StatusAsync()).Endpoints!;
@@ -37,6 +37,10 @@ public sealed class ReadPortTests
 
         double lag = await WriteAndReadAsync(At(endpoints.Rw!), reads);
         Assert.True(lag < HeartbeatMs * 0.75, $"what is committed shows on a replica after {lag:0.0} ms: it waits for something");
+
+        await using var both = BothHosts(reads, At(endpoints.Rw!));
+        Assert.False(await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite));
+        Assert.InRange((await FailOverAsync(cluster, both)).TotalSeconds, 0, 5);
     }
 
     [Theory]
@@ -69,24 +73,13 @@ public sealed class ReadPortTests
         }
 
         // An application that goes on with what it has while the primary changes.
-        await using (var both = new NpgsqlDataSourceBuilder(
-            new NpgsqlConnectionStringBuilder(writes) { Host = $"127.0.0.1:{PortOf(reads)},127.0.0.1:{PortOf(writes)}", Pooling = true, HostRecheckSeconds = 1 }.ConnectionString).BuildMultiHost())
+        await using (var both = BothHosts(reads, writes))
         {
             Assert.False(await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite));
             Assert.True(await InRecoveryAsync(both, TargetSessionAttributes.PreferStandby));
             Assert.Equal("f", await PsqlAsync(reads, writes, "read-write"));
             Assert.Equal("t", await PsqlAsync(reads, writes, "prefer-standby"));
-            var failover = cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
-            while (!failover.IsCompleted)
-            {
-                _ = await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite);
-                await Task.Delay(10);
-            }
-
-            await failover;
-            long began = Stopwatch.GetTimestamp();
-            await TestCluster.UntilAsync(async () => await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite) == false, "the application to find the new primary");
-            Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 5);
+            _ = await FailOverAsync(cluster, both);
             Assert.Equal("f", await PsqlAsync(reads, writes, "read-write"));
             await TestCluster.UntilAsync(async () => await InRecoveryAsync(both, TargetSessionAttributes.PreferStandby) == true, "a replica to answer again");
             Assert.Equal("t", await PsqlAsync(reads, writes, "prefer-standby"));
@@ -106,6 +99,26 @@ public sealed class ReadPortTests
         Assert.Equal(endpoints.Ro, (await cluster.StatusAsync()).Endpoints!.Ro);
     }
 
+    private static NpgsqlMultiHostDataSource BothHosts(string reads, string writes) => new NpgsqlDataSourceBuilder(
+        new NpgsqlConnectionStringBuilder(writes) { Host = $"127.0.0.1:{PortOf(reads)},127.0.0.1:{PortOf(writes)}", Pooling = true, HostRecheckSeconds = 1 }.ConnectionString).BuildMultiHost();
+
+    /// <summary>Fails over while an application keeps asking for the primary.</summary>
+    /// <returns>How long after the failover it found the new one.</returns>
+    private static async Task<TimeSpan> FailOverAsync(TestCluster cluster, NpgsqlMultiHostDataSource both)
+    {
+        var failover = cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
+        while (!failover.IsCompleted)
+        {
+            _ = await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite);
+            await Task.Delay(10);
+        }
+
+        await failover;
+        long began = Stopwatch.GetTimestamp();
+        await TestCluster.UntilAsync(async () => await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite) == false, "the application to find the new primary");
+        return Stopwatch.GetElapsedTime(began);
+    }
+
     /// <summary>Writes rows, each a transaction, and reads each from a replica as soon as that has it.</summary>
     /// <returns>How long that took after the commit, ms: half took no longer.</returns>
     private static async Task<double> WriteAndReadAsync(string writes, string reads)
@@ -120,7 +133,7 @@ public sealed class ReadPortTests
             await insert.ExecuteNonQueryAsync();
             long committed = Stopwatch.GetTimestamp();
             string lsn = (string)(await token.ExecuteScalarAsync())!;
-            await using var wait = new NpgsqlCommand($"SELECT replayed('{lsn}')", replica);
+            await using var wait = new NpgsqlCommand($"SELECT replayed('{lsn}', '60 s')", replica);
             Assert.True((bool)(await wait.ExecuteScalarAsync())!);
             ms.Add(Stopwatch.GetElapsedTime(committed).TotalMilliseconds);
             await using var last = new NpgsqlCommand("SELECT max(i) = count(*) FROM t", replica);

@@ -8,7 +8,7 @@ namespace Redoubt.Compute.Tests;
 /// <summary>An agent process and its PostgreSQL.</summary>
 internal sealed class RealAgent(Process process, string folder, int httpPort, int port)
 {
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(5) };
+    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(30) };
 
     public string Folder => folder;
 

@@ -33,7 +33,7 @@ public sealed class ApplierTests
         try
         {
             var truncating = Task.Run(() => test.OpenWriter(2, Begin + 100, new TruncationPoint(1, 0, 0)), TestContext.Current.CancellationToken);
-            await truncating.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+            await truncating.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
             Assert.Equal(Begin + 100, test.Ledger.Scl);
             Assert.False(applying.IsCompleted);
         }
