@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
 using Npgsql.Replication;
@@ -33,13 +34,7 @@ public sealed class QuorumFlushTests
         int number = 0;
         foreach (string how in new[] { "cancel", "terminate", "statement_timeout", "Ctrl-C", "client gone", "immediate stop", "fast stop", "kill" })
         {
-            int first = number;
-            for (int i = 0; i < Statements.Length; i++)
-            {
-                await cluster.ExecuteAsync($"BEGIN; INSERT INTO t VALUES ({10_000 + number + i}); PREPARE TRANSACTION 'ready{number + i}'");
-            }
-
-            await RoundAsync(cluster, how, first);
+            await RoundAsync(cluster, how, number);
             number += Statements.Length;
         }
     }
@@ -177,9 +172,17 @@ public sealed class QuorumFlushTests
         await waiting.ExecuteScalarAsync();
         using var consumers = new CancellationTokenSource();
         ulong sent = 0;
-        var decoded = new List<int>();
+        var decoded = new ConcurrentQueue<int>();
         var physical = FollowAsync(cluster, lsn => sent = Math.Max(sent, lsn), consumers.Token);
         var logical = DecodeAsync(cluster, $"s{number}", decoded, consumers.Token);
+
+        // Both must follow before anything is written. A logical slot is not created while a transaction is prepared.
+        await TestCluster.UntilAsync(
+            async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication WHERE state IN ('catchup', 'streaming')") == 2, $"{how}: both consumers to start");
+        for (int i = 0; i < Statements.Length; i++)
+        {
+            await cluster.ExecuteAsync($"BEGIN; INSERT INTO t VALUES ({10_000 + number + i}); PREPARE TRANSACTION 'ready{number + i}'");
+        }
 
         // Warm what the waiters touch, so that none of them waits for a page instead.
         var sessions = new List<NpgsqlConnection>();
@@ -194,6 +197,8 @@ public sealed class QuorumFlushTests
             }
         }
 
+        await TestCluster.UntilAsync(
+            () => Task.FromResult(Volatile.Read(ref sent) != 0 && decoded.Contains(20_000 + number + Statements.Length - 1)), $"{how}: both consumers to get what is durable");
         string[] copies = ["storage-1", "storage-3", "storage-5"];
         foreach (string copy in copies)
         {
@@ -275,7 +280,6 @@ public sealed class QuorumFlushTests
         }
 
         Assert.True((bool)(await new NpgsqlCommand($"SELECT pg_current_wal_insert_lsn() >= '{new NpgsqlLogSequenceNumber(sent)}'", after).ExecuteScalarAsync())!, $"{how}: log was sent that is gone");
-        Assert.NotEqual(0UL, sent);
         sessions.ForEach(s => s.Dispose());
         clients.ForEach(c => c.Dispose());
         foreach (string left in await NamesAsync(after, "SELECT gid FROM pg_prepared_xacts"))
@@ -288,7 +292,7 @@ public sealed class QuorumFlushTests
     {
         try
         {
-            await using var connection = new PhysicalReplicationConnection(cluster.ConnectionString());
+            await using var connection = new PhysicalReplicationConnection($"{cluster.ConnectionString()};Timeout=60");
             await connection.Open(stop);
             var system = await connection.IdentifySystem(stop);
             await foreach (var message in connection.StartReplication(system.XLogPos, stop))
@@ -303,11 +307,11 @@ public sealed class QuorumFlushTests
         }
     }
 
-    private static async Task DecodeAsync(TestCluster cluster, string slotName, List<int> decoded, CancellationToken stop)
+    private static async Task DecodeAsync(TestCluster cluster, string slotName, ConcurrentQueue<int> decoded, CancellationToken stop)
     {
         try
         {
-            await using var connection = new LogicalReplicationConnection(cluster.ConnectionString());
+            await using var connection = new LogicalReplicationConnection($"{cluster.ConnectionString()};Timeout=60");
             await connection.Open(stop);
             var slot = await connection.CreatePgOutputReplicationSlot(slotName, temporarySlot: true, cancellationToken: stop);
             await foreach (var message in connection.StartReplication(slot, new PgOutputReplicationOptions("everything", PgOutputProtocolVersion.V1), stop))
@@ -316,7 +320,7 @@ public sealed class QuorumFlushTests
                 {
                     await foreach (var value in insert.NewRow)
                     {
-                        decoded.Add(int.Parse(await value.Get<string>(stop), System.Globalization.CultureInfo.InvariantCulture));
+                        decoded.Enqueue(int.Parse(await value.Get<string>(stop), System.Globalization.CultureInfo.InvariantCulture));
                     }
                 }
 
