@@ -13,8 +13,22 @@ public sealed class ApiFaultTests
     [Theory]
     [InlineData(429)]
     [InlineData(403)]
-    [InlineData(503)]
-    public async Task A_server_that_fails_every_request_is_asked_ever_less_often_and_followed_when_it_is_well_again(int code)
+    public Task A_server_that_fails_every_request_is_asked_ever_less_often_and_followed_when_it_is_well_again(int code) => FailRequestsAsync(code);
+
+    [Fact]
+    public Task Watches_that_are_all_too_old_are_not_listed_again_in_a_loop() => ExpireWatchesAsync();
+
+    [Fact, Exclusive]
+    public async Task The_status_is_right_within_ten_seconds_of_a_servers_return() => Assert.InRange((await FailRequestsAsync(503)).TotalSeconds, 0, 10);
+
+    [Theory, Soak]
+    [InlineData(429)]
+    [InlineData(403)]
+    [InlineData(410)]
+    public async Task The_status_is_right_within_ten_seconds_after_other_faults(int code) =>
+        Assert.InRange((await (code == 410 ? ExpireWatchesAsync() : FailRequestsAsync(code))).TotalSeconds, 0, 10);
+
+    private static async Task<TimeSpan> FailRequestsAsync(int code)
     {
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}}");
@@ -27,19 +41,19 @@ public sealed class ApiFaultTests
         await Task.Delay(Span); // a span that is observed
         Assert.InRange(Requests() - before, 11, 150);
         harness.Server.Faults.FailNext(0, code);
-        await FollowsAsync(harness);
+        return await FollowsAsync(harness);
 
         double Requests() => harness.Metrics.ApiRequests.GetAllLabelValues().Sum(l => harness.Metrics.ApiRequests.WithLabels(l).Value);
     }
 
-    [Fact]
-    public async Task Watches_that_are_all_too_old_are_not_listed_again_in_a_loop()
+    private static async Task<TimeSpan> ExpireWatchesAsync()
     {
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}}");
         await harness.ReadyAsync();
         var requests = new ConcurrentQueue<string>();
         harness.Server.Requested += (_, path) => requests.Enqueue(path);
+        var expiring = Stopwatch.StartNew();
         harness.Server.Faults.WatchesExpire = true;
         harness.Server.Faults.DropWatches();
         harness.Node.Kill("demo-compute-1", 1);
@@ -47,17 +61,21 @@ public sealed class ApiFaultTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "lists are enough to go on");
         await Task.Delay(Span); // a span that is observed
         var pods = requests.Count(p => p.EndsWith("/pods", StringComparison.Ordinal));
-        Assert.InRange(pods, 1, 12);
+
+        // The backoff ends at one list in two seconds at most, and the wait above takes as long as the machine makes it.
+        Assert.InRange(pods, 1, Math.Max(12, 8 + (int)(expiring.Elapsed.TotalSeconds / 2)));
         harness.Server.Faults.WatchesExpire = false;
-        await FollowsAsync(harness);
+        return await FollowsAsync(harness);
     }
 
-    private static async Task FollowsAsync(OperatorHarness harness)
+    /// <returns>How long it took until the status was right again.</returns>
+    private static async Task<TimeSpan> FollowsAsync(OperatorHarness harness)
     {
         var clock = Stopwatch.StartNew();
         await harness.UntilAsync(() => harness.Cluster()?.Status is { Primary: "demo-compute-2", ObservedGeneration: 2 }, () => "the status is right again");
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0, 10);
+        var took = clock.Elapsed;
         await harness.ReadyAsync();
         Assert.Equal(3, harness.Pods(Names.Storage).Count);
+        return took;
     }
 }

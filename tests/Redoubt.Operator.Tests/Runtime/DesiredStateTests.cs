@@ -225,11 +225,13 @@ public sealed class DesiredStateTests
     public async Task A_size_that_the_volumes_cannot_have_can_be_written_back()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        harness.Apply("{storage: {copies: 1, size: 1Gi}}");
-        await harness.ReadyAsync();
+
+        // Before the cluster: the operator and admission learn of a StorageClass from caches that lag behind.
         var storageClass = harness.Registry.Get(BuiltInTypes.StorageClasses, "", "standard").Clone();
         storageClass["allowVolumeExpansion"] = false;
         harness.Registry.Update(BuiltInTypes.StorageClasses, "", "standard", storageClass, "", new WriteOptions("somebody"));
+        harness.Apply("{storage: {copies: 1, size: 1Gi}}");
+        await harness.ReadyAsync();
         harness.Apply("{storage: {copies: 1, size: 2Gi}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Degraded: size", () => $"the size shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Contains("set spec.storage.size to 1Gi", harness.Cluster()!.Status!.Message, StringComparison.Ordinal);

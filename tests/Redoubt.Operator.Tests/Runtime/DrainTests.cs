@@ -27,7 +27,11 @@ public sealed class DrainTests
         Assert.DoesNotContain(harness.Registry.List(BuiltInTypes.Events, "default"), e => e.Text("reason") == "CalculateExpectedPodCountFailed");
         harness.Node.Cordon(node, false);
         await harness.ReadyAsync();
-        Assert.Equal(Math.Max(0, copies - 1), harness.Registry.Get(BuiltInTypes.DisruptionBudgets, "default", "demo-storage").Integer("spec", "minAvailable"));
+
+        // The status may still be the one from before the drain.
+        await harness.UntilAsync(
+            () => harness.Registry.Get(BuiltInTypes.DisruptionBudgets, "default", "demo-storage").Integer("spec", "minAvailable") == Math.Max(0, copies - 1),
+            () => $"the budget is as before; {drain.Budgets}");
     }
 
     [Fact]

@@ -40,7 +40,8 @@ public sealed class PluginClientTests
                 "setsid", plugin.Folder, null, ["--wait", "env", .. plugin.Command, .. psql, .. interrupt]);
             Assert.Equal((0, 2), (status, groups.Trim().Split('\n').Distinct().Count()));
 
-            Assert.Contains("tps = ", await plugin.RunAsync(0, "bench", "demo", "--", "--time=1"));
+            // pgbench counts its clients' logins towards the time, and prints no rate without a transaction.
+            Assert.Contains("tps = ", await plugin.RunAsync(0, "bench", "demo", "--", "--client=1", "--jobs=1", "--time=5"));
             await plugin.RunAsync(1, "bench", "demo", "--", "--nonsense");
             string databases = await plugin.RunAsync(0, [.. psql, "-c", "SELECT datname FROM pg_database ORDER BY 1"]);
             Assert.Equal("postgres\ntemplate0\ntemplate1\n", databases);

@@ -26,7 +26,7 @@ public sealed class DataPlaneMonitorTests
 
         // None of the requests ends before all have begun, so a limit on open ones would never let this pass.
         await pods.AllAsked.Task.WaitAsync(TimeSpan.FromMinutes(1), cancel);
-        for (var deadline = DateTime.UtcNow.AddMinutes(1); monitor.Reports(Cluster).Count <= Lost; await Task.Delay(50, cancel))
+        for (var deadline = DateTime.UtcNow.AddMinutes(1); !AllReported(); await Task.Delay(50, cancel))
         {
             Assert.True(DateTime.UtcNow < deadline, $"{monitor.Reports(Cluster).Count} pods have a report");
         }
@@ -37,6 +37,9 @@ public sealed class DataPlaneMonitorTests
         Assert.DoesNotContain("lost", monitor.SlowStorage().Keys);
         await stop.CancelAsync();
         await running;
+
+        // On a busy machine the first question to the pod that is well may time out too.
+        bool AllReported() => monitor.Reports(Cluster) is { Count: > Lost } all && all["pod-0"].Storage is not null;
     }
 
     private static V1Pod Pod(int number) => new()
