@@ -194,7 +194,7 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
         await client.CoordinationV1.ReplaceNamespacedLeaseAsync(lease, options.LeaseName, options.Namespace, cancellationToken: limited.Token);
     }
 
-    private async Task ReleaseAsync()
+    private async Task ReleaseAsync(bool retries = true)
     {
         try
         {
@@ -206,6 +206,11 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
                 lease.Spec.LeaseDurationSeconds = 1;
                 await client.CoordinationV1.ReplaceNamespacedLeaseAsync(lease, options.LeaseName, options.Namespace, cancellationToken: limited.Token);
             }
+        }
+        catch (HttpOperationException e) when (retries && e.Response.StatusCode == System.Net.HttpStatusCode.Conflict)
+        {
+            // The server may carry out a renewal after the stop has cancelled it.
+            await ReleaseAsync(retries: false);
         }
         catch (Exception e) when (IsPassing(e, CancellationToken.None))
         {

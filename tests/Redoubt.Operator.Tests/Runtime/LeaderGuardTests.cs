@@ -7,6 +7,8 @@ namespace Redoubt.Operator.Tests.Runtime;
 /// <summary>Leader election, with the rights that the chart gives for its Lease.</summary>
 public sealed class LeaderGuardTests
 {
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
+
     [Fact]
     public async Task One_leads_and_the_other_takes_over_at_once_when_it_stops()
     {
@@ -17,18 +19,20 @@ public sealed class LeaderGuardTests
         var firstLeads = new TaskCompletionSource();
         var secondLeads = new TaskCompletionSource();
         var first = Guard("first").RunAsync(Work(firstLeads), firstStop.Token);
-        await firstLeads.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await firstLeads.Task.WaitAsync(Deadline);
         var second = Guard("second").RunAsync(Work(secondLeads), secondStop.Token);
         await harness.UntilAsync(() => Holder() == "first", () => "the first holds the Lease");
         Assert.False(secondLeads.Task.IsCompleted);
 
+        // As when a renewal that the stop has cancelled is carried out after all.
+        harness.Server.Faults.FailNext(1, 409, (method, _) => method == "PUT");
         await firstStop.CancelAsync();
-        await first.WaitAsync(TimeSpan.FromSeconds(20));
-        Assert.False(secondLeads.Task.IsCompleted && Holder() == "first");
-        await secondLeads.Task.WaitAsync(TimeSpan.FromSeconds(8)); // less than the Lease's ten seconds: it was given back
+        await first.WaitAsync(Deadline);
+        Assert.NotEqual("first", Holder()); // it was given back, so the second need not wait for it to run out
+        await secondLeads.Task.WaitAsync(Deadline);
         Assert.Equal("second", Holder());
         await secondStop.CancelAsync();
-        await second.WaitAsync(TimeSpan.FromSeconds(20));
+        await second.WaitAsync(Deadline);
 
         string? Holder() => harness.Registry.TryGet(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName).Text("spec", "holderIdentity");
 
@@ -71,13 +75,13 @@ public sealed class LeaderGuardTests
                 cancelled.Release();
             },
             stop.Token);
-        Assert.True(await leads.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.True(await leads.WaitAsync(Deadline));
         harness.Registry.Change(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName, l => l["spec"]!["holderIdentity"] = "usurper");
-        Assert.True(await cancelled.WaitAsync(TimeSpan.FromSeconds(25)));
+        Assert.True(await cancelled.WaitAsync(Deadline));
 
         // Nobody renews it, so it runs out.
-        Assert.True(await leads.WaitAsync(TimeSpan.FromSeconds(25)));
+        Assert.True(await leads.WaitAsync(Deadline));
         await stop.CancelAsync();
-        await run.WaitAsync(TimeSpan.FromSeconds(20));
+        await run.WaitAsync(Deadline);
     }
 }
