@@ -109,9 +109,8 @@ internal static class ComputePlan
         if (ended is not null && ended == draft.ComputePods[^1])
         {
             var how = Endings.Of(ended, draft.Snapshot.Reports.GetValueOrDefault(ended.Metadata.Name)?.Compute);
-            if (PauseAfter(draft, ended, out attempt) is var left && left > TimeSpan.Zero)
+            if (draft.Waits(PauseAfter(draft, ended, out attempt)))
             {
-                draft.CheckAgain(left);
                 draft.Problems.Add(new Problem("ComputeFails", $"PostgreSQL exits soon after each start: {how}; backing off before the next start: see kubectl logs {ended.Metadata.Name}", Blocks: true));
                 draft.Activities.Add($"Waiting to start PostgreSQL again: {how}");
                 return;
@@ -221,10 +220,8 @@ internal static class ComputePlan
     {
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name)?.Compute;
         var since = pod.Status?.Conditions?.FirstOrDefault(c => c.Type == "Ready")?.LastTransitionTime ?? pod.Status?.StartTime ?? pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now;
-        var left = since + (report?.State == ProcessStates.Importing ? LongImport : LongStart) - draft.Snapshot.Now;
-        if (left > TimeSpan.Zero)
+        if (draft.Waits(since + (report?.State == ProcessStates.Importing ? LongImport : LongStart) - draft.Snapshot.Now))
         {
-            draft.CheckAgain(left);
             return;
         }
 
@@ -305,9 +302,8 @@ internal static class ComputePlan
         foreach (var pod in keepNewest ? ended.SkipLast(1) : ended)
         {
             // A kubelet reports the end of the container first, and only with the pod's last phase that it has evicted the pod.
-            if (pod.Status?.Phase == "Running" && pod.Ended()?.FinishedAt + LastPhaseDelay - draft.Snapshot.Now is { Ticks: > 0 } left)
+            if (pod.Status?.Phase == "Running" && draft.Waits(pod.Ended()?.FinishedAt + LastPhaseDelay - draft.Snapshot.Now))
             {
-                draft.CheckAgain(left);
                 continue;
             }
 

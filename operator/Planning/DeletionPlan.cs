@@ -81,10 +81,8 @@ internal static class DeletionPlan
 
         // The time of deletion in the API is the end of the grace period, which means nothing to a node that is not there.
         var asked = pod.Metadata.DeletionTimestamp!.Value - TimeSpan.FromSeconds(pod.Metadata.DeletionGracePeriodSeconds ?? 0);
-        var left = asked + Patience - draft.Snapshot.Now;
-        if (left > TimeSpan.Zero)
+        if (draft.Waits(asked + Patience - draft.Snapshot.Now))
         {
-            draft.CheckAgain(left);
             return;
         }
 

@@ -53,12 +53,7 @@ internal static class FinderPlan
         {
             string why = Endings.LastSentence(pod.Ended()?.Message) ?? pod.Status?.Message ?? $"pod {pod.Metadata.Name} terminated without a result";
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"{Begin}: {why.TrimEnd('.')}. {end}", blocks));
-            var left = (pod.Ended()?.FinishedAt ?? draft.Snapshot.Now) + AgainAfter - draft.Snapshot.Now;
-            if (left > TimeSpan.Zero)
-            {
-                draft.CheckAgain(left);
-            }
-            else
+            if (!draft.Waits((pod.Ended()?.FinishedAt ?? draft.Snapshot.Now) + AgainAfter - draft.Snapshot.Now))
             {
                 draft.DeletePod(pod, "the search for the recovery target is retried");
             }

@@ -21,10 +21,8 @@ internal static class PendingPlan
             return;
         }
 
-        var left = (pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now) + Patience - draft.Snapshot.Now;
-        if (left > TimeSpan.Zero)
+        if (draft.Waits((pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now) + Patience - draft.Snapshot.Now))
         {
-            draft.CheckAgain(left);
             return;
         }
 

@@ -226,6 +226,18 @@ public sealed class PlanDraft
         }
     }
 
+    /// <summary>Whether any of a wait is left, and if so plans again at its end. Null: there is nothing to wait for.</summary>
+    public bool Waits(TimeSpan? left)
+    {
+        if (left is not { Ticks: > 0 } rest)
+        {
+            return false;
+        }
+
+        CheckAgain(rest);
+        return true;
+    }
+
     /// <summary>What Kubernetes has against the node of a pod, which may serve all the same; null when nothing, or when nodes cannot be seen.</summary>
     public string? NodeTrouble(V1Pod pod)
     {

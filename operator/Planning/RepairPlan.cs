@@ -73,10 +73,8 @@ internal static class RepairPlan
         }
 
         var since = copy.Pod.Status.Conditions.First(c => c.Type == "PodScheduled").LastTransitionTime ?? copy.Pod.Metadata.CreationTimestamp ?? draft.Snapshot.Now;
-        var left = since + NodePatience - draft.Snapshot.Now;
-        if (left > TimeSpan.Zero)
+        if (draft.Waits(since + NodePatience - draft.Snapshot.Now))
         {
-            draft.CheckAgain(left);
             return null;
         }
 

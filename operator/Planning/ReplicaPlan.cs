@@ -85,13 +85,10 @@ internal static class ReplicaPlan
 
         if (current.Count == living.Count && current.All(p => p.Trouble() is null))
         {
-            var left = current.Max(p => p.Metadata.CreationTimestamp ?? draft.Snapshot.Now) + LongStart - draft.Snapshot.Now;
-            if (left <= TimeSpan.Zero)
+            if (!draft.Waits(current.Max(p => p.Metadata.CreationTimestamp ?? draft.Snapshot.Now) + LongStart - draft.Snapshot.Now))
             {
                 return false;
             }
-
-            draft.CheckAgain(left);
         }
 
         draft.Activities.Add("Restarting the replicas before the primary");
@@ -126,13 +123,7 @@ internal static class ReplicaPlan
             return false;
         }
 
-        var left = Report(draft, pod)!.UnreachableSince!.Value + Witness.Suspicion - draft.Snapshot.Now;
-        if (left > TimeSpan.Zero)
-        {
-            draft.CheckAgain(left);
-        }
-
-        return left <= TimeSpan.Zero;
+        return !draft.Waits(Report(draft, pod)!.UnreachableSince!.Value + Witness.Suspicion - draft.Snapshot.Now);
     }
 
     /// <summary>A pod that the server refuses to delete still counts: no other is made in its place.</summary>
@@ -227,9 +218,8 @@ internal static class ReplicaPlan
             if (ended.FirstOrDefault() is { } before)
             {
                 var how = Endings.Of(before, Report(draft, before)?.Compute);
-                if (ComputePlan.PauseAfter(draft, before, out attempt) is var left && left > TimeSpan.Zero)
+                if (draft.Waits(ComputePlan.PauseAfter(draft, before, out attempt)))
                 {
-                    draft.CheckAgain(left);
                     draft.Problems.Add(new Problem("ReplicaFails", $"A replica exits soon after each start: {how}; see kubectl logs {before.Metadata.Name}"));
                     return;
                 }

@@ -126,13 +126,7 @@ internal static class HandoverPlan
             return witness.IsWriter;
         }
 
-        var left = promoted + LabelDelay - draft.Snapshot.Now;
-        if (left > TimeSpan.Zero)
-        {
-            draft.CheckAgain(left);
-        }
-
-        return left <= TimeSpan.Zero;
+        return !draft.Waits(promoted + LabelDelay - draft.Snapshot.Now);
     }
 
     private static V1Pod? Primary(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);

@@ -40,13 +40,7 @@ internal static class PodHealth
         }
 
         // With a toleration for every taint, its replacement may be bound to the same node.
-        if (pod.Metadata.CreationTimestamp + LostNodeWait - draft.Snapshot.Now is { Ticks: > 0 } left)
-        {
-            draft.CheckAgain(left);
-            return false;
-        }
-
-        return true;
+        return !draft.Waits(pod.Metadata.CreationTimestamp + LostNodeWait - draft.Snapshot.Now);
     }
 
     /// <summary>A write quorum of copies answers, so it is not the operator that is cut off.</summary>

@@ -110,13 +110,7 @@ internal static class SilencePlan
     private static bool IsOver(PlanDraft draft, V1Pod pod, TimeSpan silence, TimeSpan limit)
     {
         var doubled = limit * Math.Pow(2, Math.Min(Count(draft, pod), 10));
-        var left = (doubled < Longest ? doubled : limit > Longest ? limit : Longest) - silence;
-        if (left > TimeSpan.Zero)
-        {
-            draft.CheckAgain(left);
-        }
-
-        return left <= TimeSpan.Zero;
+        return !draft.Waits((doubled < Longest ? doubled : limit > Longest ? limit : Longest) - silence);
     }
 
     private static bool HasSettled(PlanDraft draft)
