@@ -108,6 +108,7 @@ public sealed class StartupTests
                 crowd.Add(RawStream.Connect(ports[i % 2]));
             }
 
+            await TestVolume.Until(() => Task.FromResult(Directory.GetFiles($"/proc/{process.Id}/fd").Length >= 230), "its descriptors are used up");
             var used = process.TotalProcessorTime;
             await Task.Delay(TimeSpan.FromSeconds(2));
             process.Refresh();

@@ -54,6 +54,7 @@ public sealed class KubectlTests
             Assert.Contains("scaled", await kubectl.RunAsync("scale", "dbc", "demo", "--replicas", count), StringComparison.Ordinal);
             await harness.UntilAsync(
                 () => harness.Cluster()?.Status is { } s && s.ReplicasReady == $"{count}/{count}" && s.Replicas == int.Parse(count), () => $"{count} replicas, now {harness.Cluster()?.Status?.ReplicasReady}");
+            await harness.UntilAsync(() => harness.Pods(Names.Replica).Count == int.Parse(count), () => "the pods that terminate are gone");
             Assert.Equal(int.Parse(count), (await kubectl.RunAsync("get", "pods", "-o", "name", "-l", harness.Cluster()!.Status!.Selector!)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         }
     }
