@@ -51,6 +51,10 @@ public sealed partial class PageTests
                     restored.Server(i).Host.Drills.Archive = ArchiveFault.None;
                     await TestVolume.Until(async () => (await restored.StateAsync(i)) is { Hydrating: false, State: "complete" }, "all is copied");
                     Assert.Equal(sums, await ChecksumsAsync(restored, i, writer, at));
+
+                    // Its images are stored packed, and sent as they are.
+                    using var client = new Packed.PageStreamClient(restored, i, writer.Epoch);
+                    client.AssertPackedEqualsPlain(at, [.. sums.Select(sum => sum.Item1)]);
                 }
             }
         }

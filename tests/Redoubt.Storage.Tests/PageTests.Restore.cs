@@ -30,6 +30,10 @@ public sealed partial class PageTests
         byte[] there = (await ReadSourceAsync(source, old, made, Key(0)))!;
         Assert.Equal(there, await ReadAsync(volume, 1, writer, made.Lsn, Key(0)));
         Assert.Null(await ReadAsync(volume, 1, writer, made.Lsn, Key(77)));
+        using (var client = new Packed.PageStreamClient(volume, 0, writer.Epoch))
+        {
+            Assert.Equal(there, Packed.PageStreamClient.Unpack(client.ReadPacked(made.Lsn, Key(0))[0]));
+        }
 
         // A change of a page that is not there yet, and an image of one; a crash in between.
         await AppendAsync(writer, All, TestRecords.Commit(1001));

@@ -143,6 +143,17 @@ internal static class TestRecords
         return Seal(record, xid: 0, rmgr: 4, info: 0x10);
     }
 
+    /// <summary><c>XLOG_DBASE_DROP</c> in the default tablespace.</summary>
+    public static byte[] DropDatabase(uint database) =>
+        OfMain([.. new uint[] { database, 1, 1663 }.SelectMany(BitConverter.GetBytes)], xid: 0, rmgr: 4, info: 0x20);
+
+    /// <summary><c>XLOG_XACT_COMMIT</c> of a transaction that drops a relation.</summary>
+    public static byte[] CommitDrop(uint xid, in RelFileLocator rel)
+    {
+        uint[] main = [0, 0, 4 /* XACT_XINFO_HAS_RELFILELOCATORS */, 1, rel.SpcOid, rel.DbOid, rel.RelNumber];
+        return OfMain([.. main.SelectMany(BitConverter.GetBytes)], xid, rmgr: 1, info: 0x80);
+    }
+
     /// <summary>A page of one byte value, with a page header that redo accepts.</summary>
     public static byte[] Page(byte fill, int lower = 24)
     {

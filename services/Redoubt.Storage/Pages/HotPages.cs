@@ -19,6 +19,10 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
     /// <summary>What an entry costs in the index and in its slab's list.</summary>
     private const int EntryOverhead = 128;
 
+    /// <summary>Nearly empty pages pack to a few dozen bytes: without a limit, their entries would take several times their slab.</summary>
+    private const int MostEntriesOfSlab = 1024;
+    private const int MostBytesOfSlab = SlabBytes + (MostEntriesOfSlab * EntryOverhead);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Name, Entry> _entries = [];
     private readonly Queue<Slab> _full = [];
@@ -58,7 +62,7 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
 
         lock (_gate)
         {
-            if (_current is null || _current.Used + packed.Length > SlabBytes)
+            if (_current is null || _current.Used + packed.Length > SlabBytes || _current.Names.Count == MostEntriesOfSlab)
             {
                 _current = NextSlab();
             }
@@ -80,7 +84,7 @@ internal sealed class HotPages(long mostBytes, Action<long>? grown = null)
         }
 
         Slab? emptied = null;
-        while (_bytes + SlabBytes > mostBytes && _full.TryDequeue(out var oldest))
+        while (_bytes + MostBytesOfSlab > mostBytes && _full.TryDequeue(out var oldest))
         {
             foreach (var name in oldest.Names)
             {

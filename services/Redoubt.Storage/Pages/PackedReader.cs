@@ -71,7 +71,7 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
         return length;
     }
 
-    private static bool IsNext(in PageKey key, in PageKey next) => next == key with { Block = key.Block + 1 };
+    private static bool IsNext(in PageKey key, in PageKey next) => next.Block != 0 && next == key with { Block = key.Block + 1 };
 
     private int Pack(in PageKey key, Span<byte> packed)
     {
