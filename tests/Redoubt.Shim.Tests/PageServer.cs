@@ -37,6 +37,12 @@ internal sealed class PageServer : IAsyncDisposable
     /// <summary>When not 0, every "get" is answered with this errno.</summary>
     public volatile uint FailWith;
 
+    /// <summary>Of every reply with pages.</summary>
+    public ushort Flags { get; set; }
+
+    /// <summary>Offsets at which a reply pauses, so that it arrives in pieces.</summary>
+    public int[] PausesAt { get; set; } = [];
+
     public long PagesServed => Gets.Values.Sum(q => q.Sum(r => r.Count));
 
     public async ValueTask DisposeAsync()
@@ -88,7 +94,7 @@ internal sealed class PageServer : IAsyncDisposable
             await Before(path, first).WaitAsync(_stop.Token);
             byte[] reply = new byte[8 + (FailWith == 0 ? (int)count * Page : 0)];
             BinaryPrimitives.WriteUInt32LittleEndian(reply, FailWith);
-            BinaryPrimitives.WriteUInt32LittleEndian(reply.AsSpan(4), FailWith == 0 ? count : 0);
+            BinaryPrimitives.WriteUInt32LittleEndian(reply.AsSpan(4), FailWith == 0 ? count | ((uint)Flags << 16) : 0);
             if (FailWith == 0)
             {
                 Gets.GetOrAdd(path, _ => new()).Enqueue((first, count));
@@ -104,7 +110,15 @@ internal sealed class PageServer : IAsyncDisposable
                 }
             }
 
-            await stream.WriteAsync(reply, _stop.Token);
+            int sent = 0;
+            foreach (int pause in PausesAt.Where(at => at < reply.Length))
+            {
+                await stream.WriteAsync(reply.AsMemory(sent, pause - sent), _stop.Token);
+                await Task.Delay(20, _stop.Token);
+                sent = pause;
+            }
+
+            await stream.WriteAsync(reply.AsMemory(sent), _stop.Token);
         }
     }
 }
