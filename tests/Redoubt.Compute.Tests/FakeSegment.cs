@@ -56,6 +56,9 @@ internal sealed class FakeSegment : IDisposable
 
     public ReadTarget Target => new(Segment, Latency, Behind: 0);
 
+    /// <summary>Makes the status and the body of the reply for some keys; without it, every page is of 42s.</summary>
+    public Func<PageKey[], (uint Status, byte[] Body)>? Answer { get; set; }
+
     public void Dispose()
     {
         _listener.Dispose();
@@ -131,7 +134,15 @@ internal sealed class FakeSegment : IDisposable
                         stream.ReadExactly(request, 0, 1); // until the compute closes it
                     }
 
-                    PageStream.WriteReply(reply, BinaryPrimitives.ReadUInt32LittleEndian(request.AsSpan(4)), PageStream.Pages, pages);
+                    uint status = PageStream.Pages;
+                    if (Answer is { } answer)
+                    {
+                        var keys = request[PageStream.RequestHeaderLength..(length + 4)].Chunk(PageKey.EncodedLength);
+                        (status, byte[] body) = answer([.. keys.Select(key => PageKey.Read(key))]);
+                        (reply, pages) = ([.. new byte[PageStream.ReplyHeaderLength], .. body], body.Length);
+                    }
+
+                    PageStream.WriteReply(reply, BinaryPrimitives.ReadUInt32LittleEndian(request.AsSpan(4)), status, pages);
                     stream.Write(reply);
                 }
             }

@@ -79,7 +79,7 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
         lock (_gate)
         {
             var unit = read.First with { Block = read.First.Block / PageStream.MaxPages * PageStream.MaxPages };
-            if (!_jobs.TryGetValue(unit, out var job))
+            if (_isClosed || !_jobs.TryGetValue(unit, out var job))
             {
                 return false;
             }
@@ -104,12 +104,18 @@ internal sealed class PrefetchQueue(Func<HoleFiller> newFiller, PageMetrics metr
         }
     }
 
-    /// <summary>Lets the threads end.</summary>
+    /// <summary>Lets the threads end. Jobs that have not begun never will, and the reads that wait for them are told so.</summary>
     public void Dispose()
     {
         lock (_gate)
         {
             _isClosed = true;
+            while (TakeQueued() is { } job)
+            {
+                _jobs.Remove(job.Unit);
+                job.Readers.ForEach(read => read.Connection.SendStatus(ShimConnection.Unavailable));
+            }
+
             Monitor.PulseAll(_gate);
         }
     }

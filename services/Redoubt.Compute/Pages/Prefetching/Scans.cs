@@ -21,7 +21,7 @@ internal sealed class Scans
     private const int MostScans = 32;
     private const int ExpiryMs = 2_000;
 
-    /// <summary>A miss so near to a scan's position belongs to it. Random reads seldom hit that range in time, and never for long.</summary>
+    /// <summary>A miss so near to a scan's position belongs to it.</summary>
     private const uint Reach = (2 * MarkerSpacing) + Unit;
 
     private readonly List<Scan> _scans = [];
@@ -54,8 +54,9 @@ internal sealed class Scans
 
             _scans.Add(scan = new Scan(first.Rel, first.Block) { Position = end, Frontier = end });
         }
-        else if (end <= scan.Position)
+        else if (end <= scan.Position || (run < LeastRun && first.Block % Unit != 0))
         {
+            // A scan's lone misses are at a marker or where its read-ahead ends. Any other is a random read.
             return (end, end);
         }
 

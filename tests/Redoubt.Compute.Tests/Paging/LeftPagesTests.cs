@@ -1,0 +1,60 @@
+using Redoubt.Compute.Cache;
+using Redoubt.Processes;
+using Redoubt.Wal;
+using static Redoubt.Compute.Tests.Paging.PagePath;
+
+namespace Redoubt.Compute.Tests.Paging;
+
+/// <summary>Pages that a crash has left, when a prefetch and a read want the same ones.</summary>
+public sealed class LeftPagesTests : IDisposable
+{
+    private const int Pages = 2_000;
+    private const int Threads = 3;
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-left-").FullName;
+
+    [Fact]
+    public async Task Of_threads_that_take_a_page_at_once_one_gets_all_of_it_and_the_others_nothing()
+    {
+        byte[] whole = [.. new byte[24], .. Enumerable.Repeat((byte)7, Size - 24)];
+        Directory.CreateDirectory(Path.Combine(_folder, "base/5"));
+        using (var file = File.Create(Path.Combine(_folder, "base/5/16384")))
+        {
+            for (int block = 0; block < Pages; block++)
+            {
+                file.Write(whole);
+            }
+        }
+
+        NativeFile.CreateZeroed(Path.Combine(_folder, "changed"), ChangedPages.LengthFor(128 << 20), Me);
+        using var changed = new ChangedPages(Path.Combine(_folder, "changed"), epoch: 1);
+        var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
+        var crashed = new LeftFolder(_folder, End: 1_000, Written: 1_000, new InterruptedWrites([]));
+        using var left = new LeftPages([crashed], PgVersion.Pg17, changed, facts);
+        int[] taken = new int[Pages];
+        int torn = 0;
+        using var together = new Barrier(Threads);
+        await Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Factory.StartNew(TakeAll, TaskCreationOptions.LongRunning)));
+        Assert.Equal(0, torn);
+        Assert.Equal([1], taken.Distinct());
+
+        void TakeAll()
+        {
+            byte[] page = new byte[Size];
+            for (int block = 0; block < Pages; block++)
+            {
+                if (block % 50 == 0)
+                {
+                    together.SignalAndWait(TimeSpan.FromMinutes(1));
+                }
+
+                if (left.TryTake(Key(block), page))
+                {
+                    Interlocked.Increment(ref taken[block]);
+                    Interlocked.Add(ref torn, page.AsSpan().SequenceEqual(whole) ? 0 : 1);
+                }
+            }
+        }
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+}

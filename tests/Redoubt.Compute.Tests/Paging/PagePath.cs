@@ -1,0 +1,137 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net.Sockets;
+using Prometheus;
+using Redoubt.Compute.Cache;
+using Redoubt.Compute.Pages;
+using Redoubt.Compute.Pages.Serving;
+using Redoubt.Processes;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Tests.Paging;
+
+/// <summary>The agent's page path without PostgreSQL: a table of holes, and a segment whose pages name themselves.</summary>
+internal sealed class PagePath : IDisposable
+{
+    public const int Blocks = 1024;
+    public const int Size = PageRedo.PageSize;
+    public static readonly OsAccount Me = new("me", 0, 0, MustChange: false);
+    private readonly FakeSegment _segment = new(isWell: true);
+    private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly List<Socket> _sockets = [];
+    private readonly PageSource _source;
+
+    public PagePath(int groups = 1)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(TableFile)!);
+        NativeFile.CreateSparse(TableFile, Blocks * Size, Me);
+        NativeFile.CreateZeroed(Path.Combine(Folder, "cache"), CachePage.LengthFor(1 << 30), Me);
+        NativeFile.CreateZeroed(Path.Combine(Folder, "locks"), 4096, Me);
+        var (page, locks) = (new CachePage(Path.Combine(Folder, "cache")), new FileLocks(Path.Combine(Folder, "locks")));
+        Files = new CacheFiles(Folder, PgVersion.Pg17, page, locks, new EvictedPages());
+        _segment.Answer = keys =>
+        {
+            Requests.Enqueue(keys);
+            return Serves(keys) ? (PageStream.Packed, Pack(keys.Select(Stored))) : (PageStream.Refused, "damaged"u8.ToArray());
+        };
+        _source = new PageSource(new FixedTargets(_segment.Target), timeoutMs: 1, Metrics);
+        Fetcher = new PageFetcher(_source, freeSpace: null, Files.Evicted, new GroupRouter(groups), Metrics);
+        _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(Folder, "pairs")));
+        _listener.Listen();
+    }
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("redoubt-paging-").FullName;
+
+    public string TableFile => Path.Combine(Folder, "base/5/16384");
+
+    public PageMetrics Metrics { get; } = NewMetrics();
+
+    public CacheFiles Files { get; }
+
+    public PageFetcher Fetcher { get; }
+
+    /// <summary>What the segment was asked.</summary>
+    public ConcurrentQueue<PageKey[]> Requests { get; } = new();
+
+    /// <summary>Runs while a request is under way; false refuses it.</summary>
+    public Func<PageKey[], bool> Serves { get; set; } = _ => true;
+
+    public static PageMetrics NewMetrics() => new(Prometheus.Metrics.WithCustomRegistry(Prometheus.Metrics.NewCustomRegistry()));
+
+    public static PageKey Key(long block) => new(new RelFileLocator(1663, 5, 16384), Fork.Main, (uint)block);
+
+    /// <summary>An empty heap page that holds its key.</summary>
+    public static byte[] Stored(PageKey key)
+    {
+        byte[] page = new byte[Size];
+        BinaryPrimitives.WriteUInt16LittleEndian(page.AsSpan(12), 24); // pd_lower
+        key.Write(page.AsSpan(100));
+        return page;
+    }
+
+    /// <summary>The body of a packed reply.</summary>
+    public static byte[] Pack(IEnumerable<byte[]> pages) => [.. pages.SelectMany(page =>
+    {
+        byte[] packed = new byte[PageStream.MostPackedBytes];
+        return packed[..PageStream.WritePackedPrefix(packed, PackedPage.Pack(page, packed.AsSpan(PageStream.PackedPrefixLength)))];
+    })];
+
+    /// <summary>Takes a reply as pgshim does.</summary>
+    public static (uint Status, bool Keeps, byte[] Pages) Receive(Socket process)
+    {
+        using var stream = new NetworkStream(process);
+        byte[] header = new byte[ShimConnection.ReplyLength];
+        stream.ReadExactly(header);
+        byte[] pages = new byte[BinaryPrimitives.ReadUInt16LittleEndian(header.AsSpan(4)) * Size];
+        stream.ReadExactly(pages);
+        return (BinaryPrimitives.ReadUInt32LittleEndian(header), header[6] == 0, pages);
+    }
+
+    /// <summary>Asserts that a process gets these pages, and returns whether it is to keep them.</summary>
+    public static bool AssertServed(Socket process, PageKey first, int count)
+    {
+        var (status, keeps, pages) = Receive(process);
+        Assert.Equal(0u, status);
+        Assert.Equal(Enumerable.Range(0, count).Select(i => Stored(first with { Block = first.Block + (uint)i })), pages.Chunk(Size));
+        return keeps;
+    }
+
+    /// <summary>A read by a new process, and that process's end of its connection.</summary>
+    public (ShimRequest Request, Socket Process) Read(PageKey first, int count = 1)
+    {
+        var process = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { ReceiveTimeout = 60_000 };
+        process.Connect(_listener.LocalEndPoint!);
+        var agent = _listener.Accept();
+        _sockets.AddRange(process, agent);
+        return (new ShimRequest(new ShimConnection(agent), IsPrefetch: false, first, count, null, Stopwatch.GetTimestamp()), process);
+    }
+
+    /// <summary>The table's blocks that are no holes.</summary>
+    public List<int> LocalBlocks()
+    {
+        using var file = File.OpenHandle(TableFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        return [.. Enumerable.Range(0, Blocks).Where(block => NativeFile.SeekData(file, block * (long)Size) == block * (long)Size)];
+    }
+
+    public byte[] Local(int block)
+    {
+        byte[] page = new byte[Size];
+        using var file = File.OpenHandle(TableFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        Assert.Equal(Size, RandomAccess.Read(file, page, block * (long)Size));
+        return page;
+    }
+
+    public void Dispose()
+    {
+        Files.Close();
+        _source.Dispose();
+        _segment.Dispose();
+        _sockets.ForEach(socket => socket.Dispose());
+        _listener.Dispose();
+        Files.Page.Dispose();
+        Files.Locks.Dispose();
+        Directory.Delete(Folder, recursive: true);
+    }
+}
