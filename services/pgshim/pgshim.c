@@ -38,6 +38,7 @@
  *  - While the agent keeps a file pgshim.closed in its folder of memory, no TCP client gets a session: it is told SQLSTATE 57P03.
  *  - What replication slots are stands in small files of which the log knows nothing. Each goes into the log too, and is on a write quorum before PostgreSQL
  *    hears that it is saved (struct kept_file).
+ *  - A replica skips records of pages that it does not hold (skip.c). A page that was asked for before one of its records was skipped is not put into the file after.
  *  - A standby never becomes a primary by itself (pg_promote(), pg_ctl promote): what it wrote then would be on its own disk alone.
  *
  * Environment, copied when the program starts (PostgreSQL overwrites it later for process titles):
@@ -46,6 +47,7 @@
  *   REDOUBT_SHIM_LOG         file of one 4 KiB page shared with the agent (struct log_page); missing: syncs of the log wait for nothing
  *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full and nothing is evicted
  *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
+ *   REDOUBT_SHIM_MARKS       file shared with a replica's agent (struct marks in skip.h); missing: every record is replayed
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it
  *   REDOUBT_SHIM_TIMEOUT_MS  how long a read waits for the agent (default 30000)
@@ -63,7 +65,7 @@
  * u32: 0 free, else the owner's pid, bit 31 set when somebody waits in futex(FUTEX_WAIT). The lock of a dead owner is taken. At 8: inode, offset and
  * length of what is being written. At 32: the same of a dead owner; inode all ones when there was more than one.
  *
- * One file, plain system calls, no allocation, no threads. A page that is not zero costs one 64-bit compare.
+ * Plain system calls, no allocation, no threads. A page that is not zero costs one 64-bit compare.
  */
 #define _GNU_SOURCE
 #undef _FORTIFY_SOURCE
@@ -90,6 +92,8 @@
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "skip.h"
 
 /* The shim runs in images that are older than the one it is compiled on: glibc 2.34 gave dlsym, and 2.33 fstat, a new version. */
 #if defined(__x86_64__)
@@ -393,7 +397,7 @@ static uint64_t mix(uint64_t h)
 static uint32_t *lock_of(int fd, struct stat *st)
 {
     if (sys_fstat(fd, st) != 0) return NULL;
-    return (uint32_t *) (slots + (mix(st->st_ino) & slot_mask) * SLOT);
+    return shim_lock_of(st->st_ino);
 }
 
 /* The lock was a dead owner's: the next life must still learn which pages may be half written. */
@@ -460,6 +464,11 @@ static void unlock(uint32_t *word)
     errno = saved;
 }
 
+uint64_t shim_mix(uint64_t h) { return mix(h); }
+uint32_t *shim_lock_of(uint64_t inode) { return (uint32_t *) (slots + (mix(inode) & slot_mask) * SLOT); }
+void shim_lock(uint32_t *word) { lock(word); }
+void shim_unlock(uint32_t *word) { unlock(word); }
+
 /* ---- the cache ---- */
 
 static int is_interrupted(const char *path, int64_t since);
@@ -481,11 +490,11 @@ static void touch(int fd, off_t off, size_t length)
     }
 }
 
-/* How often pages among these bytes began or ceased to go. */
+/* Changes when pages among these bytes begin or cease to go, and when a record of theirs is skipped. */
 static uint32_t punched(int fd, off_t off, size_t length)
 {
-    uint32_t sum = 0;
-    if (!cache || length == 0) return 0;
+    uint32_t sum = marks_sum(paths[fd], off, length);
+    if (!cache || length == 0) return sum;
     for (off_t chunk = off / CHUNK; chunk <= (off + (off_t) length - 1) / CHUNK; chunk++) sum += __atomic_load_n(&entry_of(fd, chunk)->punched, __ATOMIC_ACQUIRE);
     return sum;
 }
@@ -1508,6 +1517,7 @@ static int shim_posix_fadvise(int fd, off_t off, off_t length, int advice)
         errno = saved;
         return syscall(SYS_fadvise64, fd, off, length, advice) == 0 ? 0 : errno;
     }
+    if (replays() && skip_is_on()) { errno = saved; return 0; } /* recovery_prefetch asks for the pages of every record */
     off = off / PAGE * PAGE;
     end = length == 0 || off + length > off + hole ? off + hole : off + length;
     if (agent_connect() == 0)
@@ -2055,6 +2065,8 @@ static void die(const char *what, const char *name)
     _exit(2);
 }
 
+void shim_die(const char *what, const char *name) { die(what, name); }
+
 static void map_cache(const char *path)
 {
     struct stat st;
@@ -2087,7 +2099,7 @@ __attribute__((constructor)) static void start(void)
 {
     const char *path = getenv("REDOUBT_SHIM_SOCKET"), *locks = getenv("REDOUBT_SHIM_LOCKS"), *timeout = getenv("REDOUBT_SHIM_TIMEOUT_MS");
     const char *log = getenv("REDOUBT_SHIM_LOG"), *memory = getenv("REDOUBT_SHIM_MEMORY"), *shared = getenv("REDOUBT_SHIM_CACHE");
-    const char *data = getenv("REDOUBT_SHIM_DATA"), *ring = getenv("REDOUBT_SHIM_USAGE");
+    const char *data = getenv("REDOUBT_SHIM_DATA"), *ring = getenv("REDOUBT_SHIM_USAGE"), *marked = getenv("REDOUBT_SHIM_MARKS");
     size_t length = 1024 * SLOT;
     int fd = -1;
     if (!path || !*path) return;
@@ -2110,6 +2122,7 @@ __attribute__((constructor)) static void start(void)
     if (log && *log) map_log_page(log);
     if (shared && *shared) map_cache(shared);
     if (ring && *ring) map_usage(ring);
+    if (marked && *marked) marks_map(marked), skip_start();
     find_interrupts();
     find_log_functions();
     if (!data || !realpath(data, data_folder)) *data_folder = 0;

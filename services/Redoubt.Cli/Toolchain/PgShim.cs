@@ -2,7 +2,7 @@ using Redoubt.Cli.Packaging;
 
 namespace Redoubt.Cli.Toolchain;
 
-/// <summary>Builds services/pgshim/pgshim.c with the machine's C compiler, once for each version of the source.</summary>
+/// <summary>Builds services/pgshim with the machine's C compiler, once for each version of the source.</summary>
 public static class PgShim
 {
     /// <summary>Path of pgshim.so, built when it is older than its source. An installation has it built.</summary>
@@ -14,9 +14,9 @@ public static class PgShim
             return Path.Combine(Installation.Programs, "pgshim", "pgshim.so");
         }
 
-        string source = Path.Combine(RepositoryLayout.Root, "services", "pgshim", "pgshim.c");
+        string[] sources = [.. Directory.GetFiles(Path.Combine(RepositoryLayout.Root, "services", "pgshim")).Order(StringComparer.Ordinal)];
         string target = Path.Combine(RepositoryLayout.Home, "lib", "pgshim.so");
-        if (File.Exists(target) && File.GetLastWriteTimeUtc(target) >= File.GetLastWriteTimeUtc(source))
+        if (File.Exists(target) && File.GetLastWriteTimeUtc(target) >= sources.Max(File.GetLastWriteTimeUtc))
         {
             return target;
         }
@@ -26,10 +26,12 @@ public static class PgShim
         Directory.CreateDirectory(Path.GetDirectoryName(target)!);
         string temporary = $"{target}.{Path.GetRandomFileName()}";
         var built = await Tool.RunAsync(
-            compiler, ["-O2", "-fPIC", "-shared", "-Wall", "-Werror", "-o", temporary, source, "-ldl"], cancellation: cancellation);
+            compiler,
+            ["-O2", "-fPIC", "-shared", "-Wall", "-Werror", "-o", temporary, .. sources.Where(s => Path.GetExtension(s) == ".c"), "-ldl"],
+            cancellation: cancellation);
         if (built.ExitCode != 0)
         {
-            throw new CliException($"pgshim.c does not compile: {built.LastLine} (a missing header comes with: apt-get install libc6-dev linux-libc-dev)");
+            throw new CliException($"pgshim does not compile: {built.LastLine} (a missing header comes with: apt-get install libc6-dev linux-libc-dev)");
         }
 
         File.SetUnixFileMode(temporary, (UnixFileMode)0b111_101_101);

@@ -16,6 +16,12 @@ public sealed class EvictedPages
     private readonly Dictionary<PageKey, Commands> _commands = [];
     private int _finished;
 
+    /// <summary>
+    /// While it says true, nothing is remembered. A replica that skips records reads a page at or after the last record that set its flag,
+    /// and a remembered flag could be one that a skipped record has cleared. No standby needs command ids.
+    /// </summary>
+    internal Func<bool>? IsNeedless { get; set; }
+
     /// <summary>Pages whose command ids are kept.</summary>
     public int WithCommands => _commands.Count;
 
@@ -26,6 +32,11 @@ public sealed class EvictedPages
     /// <param name="reports"><see cref="LogFacts.Reports"/>.</param>
     internal void Remember(in PageKey key, bool isAllVisible, List<CommandId> commands, int reports)
     {
+        if (IsNeedless?.Invoke() == true)
+        {
+            return;
+        }
+
         lock (_gate)
         {
             var word = key with { Block = key.Block / PagesOfWord };

@@ -17,6 +17,9 @@ public sealed record ComputeOptions
     /// <summary>Whether it follows the log and answers reads, rather than to write.</summary>
     public bool IsReplica { get; init; }
 
+    /// <summary>Whether a replica skips heap and B-tree records whose pages it has not cached.</summary>
+    public bool SkipsRecords { get; init; }
+
     /// <summary>File that says the role where it may change while the process runs; null: it is told once.</summary>
     public string? RoleFile { get; init; }
 
@@ -157,6 +160,7 @@ public sealed record ComputeOptions
         {
             Name = s.Optional(Variables.Name) ?? "compute",
             IsReplica = isReplica,
+            SkipsRecords = s.Number("REDOUBT_REPLICA_SKIP", 0, 1, 1) == 1,
             RoleFile = roleFile,
             Turn = new PrimaryTurn(s.ExistingFile(Variables.TurnFile), s.Optional(Variables.ClusterUid)),
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,

@@ -22,6 +22,7 @@ public sealed class AgentMetrics
     private readonly Gauge _lag;
     private readonly Gauge _replicaLag;
     private readonly Gauge _replicaLagBytes;
+    private readonly Counter _replicaSkipped;
     private readonly Gauge _followLag;
     private readonly Gauge _sent;
     private readonly Gauge _waiting;
@@ -56,6 +57,8 @@ public sealed class AgentMetrics
         _ready = factory.CreateGauge("redoubt_ready", "1 when PostgreSQL accepts connections and commits can reach a write quorum.");
         _replicaLag = factory.CreateGauge("redoubt_replica_lag_seconds", "Age of the oldest commit that this replica has not replayed. 0 on a primary.");
         _replicaLagBytes = factory.CreateGauge("redoubt_replica_lag_bytes", "Durable WAL that this replica has not replayed. 0 on a primary.");
+        _replicaSkipped = factory.CreateCounter(
+            "redoubt_replica_skipped_records_total", "WAL records that this replica did not apply to a page because the page was not cached.");
         _followLag = factory.CreateGauge("redoubt_follow_lag_seconds", "Lag of a standby cluster behind the archive that it follows. 0 in other clusters.");
         _sent = factory.CreateGauge("redoubt_log_bytes_sent", "Bytes of WAL sent to storage, summed over all copies.");
         _waiting = factory.CreateGauge("redoubt_commits_waiting", "Commits waiting for a write quorum.");
@@ -109,6 +112,7 @@ public sealed class AgentMetrics
         _collationMismatches.Set(status.CollationMismatches?.Count ?? 0);
         _replicaLag.Set((status.Replica?.LagMs ?? 0) / 1000);
         _followLag.Set((status.Follow?.LagMs ?? 0) / 1000.0);
+        _replicaSkipped.Inc(status.Replica?.TakeSkipped() ?? 0);
         _replicaLagBytes.Set(status.Replica?.LagBytes ?? 0);
         _ready.Set(status.State == ProcessStates.Ready && writer?.HasWriteQuorum == true ? 1 : 0);
         var waiting = status.Gate?.Waiting ?? default;

@@ -49,6 +49,7 @@ internal sealed class ReplicaLife(
     private PageSource? _source;
     private PageFetcher? _fetcher;
     private StandbyFreeSpace? _freeSpace;
+    private SkippedRecords? _skipped;
     private PageServer? _pages;
     private LocalCache? _cache;
     private CacheWarming? _warming;
@@ -213,6 +214,7 @@ internal sealed class ReplicaLife(
         _spilled?.Clear();
         _pages?.Dispose();
         _source?.Dispose();
+        _volume.Marks?.Dispose();
         await _volume.DisposeAsync().ConfigureAwait(false);
         _files.RemoveMemory();
         status.PostgresPid = 0;
@@ -294,7 +296,7 @@ internal sealed class ReplicaLife(
             return;
         }
 
-        if (!_freeSpace!.TryForget(options.PgData, options.PgVersion))
+        if (!_freeSpace!.TryForget(options.PgData, options.PgVersion) || _skipped?.TryResetFreeSpace(options.PgData, options.PgVersion, account) == false)
         {
             logger.PromotedCold("its file system cannot punch holes");
             return;
@@ -316,6 +318,13 @@ internal sealed class ReplicaLife(
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
         _files.Prepare();
+        if (_files.SkipMarks is { } path)
+        {
+            var marks = _volume.Marks = new SkipMarks(path, account, options.PgVersion, _router);
+            _skipped = new SkippedRecords(marks);
+            _evicted.IsNeedless = () => marks.IsSkipping;
+        }
+
         _source = new PageSource(_volume, options.PageTimeoutMs, metrics.Pages);
         var fetcher = _fetcher = new PageFetcher(_source, freeSpace: null, _evicted, _router, metrics.Pages);
         _freeSpace = fetcher.Standby;
@@ -336,6 +345,7 @@ internal sealed class ReplicaLife(
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _spilled.Clear();
         _cache = status.Cache = new LocalCache(_files, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
+        _cache.Marks = _volume.Marks;
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = _directory.Left(null); // pages of a life as a primary
         _ = Task.Run(() => _directory.DeleteDiscarded(KeepDiscarded), CancellationToken.None);
@@ -343,7 +353,7 @@ internal sealed class ReplicaLife(
         _clock.End("bootstrap");
     }
 
-    private ReplayPages PagesOfReplay() => new(_cache!.NewFiller(_fetcher!), _cache.Page, logger);
+    private ReplayPages PagesOfReplay() => new(_cache!.NewFiller(_fetcher!), _cache.Page, logger) { Skipped = _skipped };
 
     /// <summary>PostgreSQL gives up log, and writes what only its shared buffers have, where the primary has made a checkpoint.</summary>
     private async Task MakeRoomAsync(CancellationToken stop)

@@ -95,6 +95,9 @@ public sealed class ServerFiles
     /// <summary>Where the shim reports which pages are in use.</summary>
     public string UsageRing => Path.Combine(MemoryFolder, "pgshim.usage");
 
+    /// <summary>Where pgshim marks the pages whose records it skips; null: it skips none.</summary>
+    public string? SkipMarks => _options is { IsReplica: true, SkipsRecords: true } ? Path.Combine(MemoryFolder, "pgshim.marks") : null;
+
     /// <summary>Where the log changed pages: for the life after a crash.</summary>
     public string ChangedPages => Path.Combine(MemoryFolder, "pages.changed");
 
@@ -114,6 +117,7 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_LOG"] = _options.IsReplica ? "" : LogPage,
         ["REDOUBT_SHIM_CACHE"] = CachePage,
         ["REDOUBT_SHIM_USAGE"] = _options.WarmsCache ? UsageRing : "",
+        ["REDOUBT_SHIM_MARKS"] = SkipMarks ?? "",
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,
         ["REDOUBT_SHIM_TIMEOUT_MS"] = (_options.PageTimeoutMs + 5_000).ToString(CultureInfo.InvariantCulture),

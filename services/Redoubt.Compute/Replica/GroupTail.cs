@@ -110,6 +110,7 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
             }
 
             _segment!.Read(payload, Take);
+            volume.Delivered(_segment, _last);
             _failures = 0;
         }
 

@@ -6,7 +6,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Replica;
 
 /// <summary>
-/// Puts the pages that records change into a replica's files before PostgreSQL has the records: many with one request, where the process that replays would ask for one after the other and wait
+/// Puts the pages of records that are never skipped into a replica's files before PostgreSQL has the records: many with one request, where the process that replays would ask for one after the other and wait
 /// for each. For one thread at a time.
 /// </summary>
 internal sealed class ReplayPages : IDisposable
@@ -29,15 +29,23 @@ internal sealed class ReplayPages : IDisposable
         filler.IsLocal = (key, entry, punched) => KnownOf(key) = new Known(key, entry, punched);
     }
 
+    /// <summary>Null where every record is replayed.</summary>
+    public SkippedRecords? Skipped { get; init; }
+
     /// <summary>A record will be replayed after the next <see cref="Fetch"/>.</summary>
     public void Expect(in WalRecord record)
     {
-        if (record.Part != RecordPart.Whole || record.Rmgr is RmgrId.Transaction or RmgrId.Standby)
+        if (record.Part != RecordPart.Whole || record.Rmgr is RmgrId.Xlog or RmgrId.Transaction or RmgrId.Standby)
         {
             return;
         }
 
         RecordParts.Parse(record, out RecordParts parts);
+        if (Skipped?.Admit(record, parts) == true)
+        {
+            return;
+        }
+
         foreach (ref readonly var block in parts.Blocks)
         {
             // What redo makes anew it does not read; of maps there are few pages, and each is read once.

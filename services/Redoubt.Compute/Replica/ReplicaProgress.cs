@@ -81,6 +81,9 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
         }
     }
 
+    /// <inheritdoc cref="SkipMarks.TakeSkipped"/>
+    public ulong TakeSkipped() => volume.Marks?.TakeSkipped() ?? 0;
+
     /// <summary>Log went to PostgreSQL.</summary>
     /// <param name="end">Up to there.</param>
     /// <param name="commits">Commits in it, with their times.</param>

@@ -14,8 +14,8 @@ namespace Redoubt.Compute.Replica;
 /// those versions. Decides where pages are read [I].
 /// </summary>
 /// <remarks>
-/// A hole in the replica's files is a page that no record touched that was replayed since the bootstrap: redo reads every page that it changes. So it is the same at
-/// every LSN from the bootstrap's to the replay's, and any read point between them is right. One that was applied a moment ago is cheapest. One beyond the replay
+/// A hole in the replica's files is the same at every LSN from the read point, or from its mark if that is later, to the replay's: redo reads every page that it
+/// changes, and marks every page that it skips. Any LSN between them is right. One that was applied a moment ago is cheapest. One beyond the replay
 /// would show readers a page of their future; one that is moved back, a page that storage may have collected.
 /// </remarks>
 public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
@@ -52,6 +52,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 
     /// <inheritdoc/>
     public ulong Epoch { get; private set; }
+
+    /// <summary>Null where every record is replayed.</summary>
+    internal SkipMarks? Marks { get; set; }
 
     /// <summary>The highest VDL that a copy has heard of.</summary>
     public ulong Vdl { get; private set; }
@@ -124,12 +127,23 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys)
+    {
+        ulong mark = Marks?.Highest(keys) ?? 0;
+        var point = ReadPoint(group);
+        return mark > point.At ? new GroupPosition(mark, mark) : point;
+    }
+
+    /// <summary>A copy has sent its group's durable log up to there. Marks are soon beyond what the copies last said of themselves.</summary>
+    public void Delivered(GrpcSegment segment, ulong end) => _copies[segment.Group][segment.Copy].Delivered = end;
+
+    /// <inheritdoc/>
     public List<ReadTarget> Candidates(int group, GroupPosition readPoint)
     {
         var found = new List<ReadTarget>(Copies);
         foreach (var copy in _copies[group])
         {
-            if (copy.IsHeard && copy.State!.Scl >= readPoint.GroupEnd && copy.Horizon <= readPoint.At)
+            if (copy.IsHeard && Math.Max(copy.State!.Scl, copy.Delivered) >= readPoint.GroupEnd && copy.Horizon <= readPoint.At)
             {
                 found.Add(ReadTarget.Of(copy.Segment, copy.Latency, copy.State.Applied, readPoint));
             }
@@ -334,6 +348,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         public SegmentLatency Latency { get; } = new();
 
         public SegmentState? State => _last?.State;
+
+        public ulong Delivered { get; set; }
 
         public ulong Horizon => _last?.Horizon ?? 0;
 

@@ -15,9 +15,6 @@ internal static class TailStreamHandler
     private const int PatienceMs = 30_000;
     private const int LookEveryMs = 100;
 
-    /// <summary>Each message wakes three processes of the replica, however little is in it: what follows one closely goes together.</summary>
-    private const int GatherMs = 2;
-
     /// <summary>Serves the stream until it ends.</summary>
     public static void Run(StreamChannel channel, Segment segment, DrillState drills)
     {
@@ -26,6 +23,7 @@ internal static class TailStreamHandler
         channel.ReceiveExactly(from);
         byte[] message = GC.AllocateUninitializedArray<byte>(TailStream.HeaderLength + TailStream.MaxPayload);
         var payload = message.AsSpan(TailStream.HeaderLength);
+        var pacing = new TailPacing();
         try
         {
             using var log = segment.FollowLog(BinaryPrimitives.ReadUInt64LittleEndian(from));
@@ -34,9 +32,9 @@ internal static class TailStreamHandler
                 if (log.Read(payload) is > 0 and int length)
                 {
                     Send(TailStream.Log, length);
-                    if (length < TailStream.FullPayload / 4)
+                    if (length < TailStream.FullPayload / 4 && pacing.PausesAfter(Environment.TickCount64))
                     {
-                        Thread.Sleep(GatherMs);
+                        Thread.Sleep(TailPacing.PauseMs);
                     }
                 }
                 else if (!log.AwaitMore(LookEveryMs) && channel.Socket.Poll(0, SelectMode.SelectRead))

@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Replica;
+
+/// <summary>The records that pgshim skips where their pages are not cached (skip.c), as the agent sees them pass. Thread-safe.</summary>
+/// <param name="marks">Says whether pgshim skips at all.</param>
+internal sealed class SkippedRecords(SkipMarks marks)
+{
+    // access/heapam_xlog.h
+    private const int HeapOpMask = 0x70;
+    private const int HeapInplace = 0x70;
+
+    private readonly ConcurrentDictionary<RelFileLocator, bool> _tables = [];
+
+    /// <summary>True if no page should be fetched for a record. The few that are replayed all the same fetch their own.</summary>
+    public bool Admit(in WalRecord record, in RecordParts parts)
+    {
+        bool isHeap = record.Rmgr == RmgrId.Heap2 || (record.Rmgr == RmgrId.Heap && (record.Info & HeapOpMask) != HeapInplace);
+        if ((!isHeap && record.Rmgr != RmgrId.Btree) || parts.BlockCount == 0 || !marks.IsSkipping)
+        {
+            return false;
+        }
+
+        if (isHeap && !_tables.ContainsKey(parts.Blocks[0].Rel))
+        {
+            _tables[parts.Blocks[0].Rel] = true;
+        }
+
+        foreach (ref readonly var block in parts.Blocks)
+        {
+            if (block.HasImage)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// PostgreSQL has stopped and goes on as a primary. Skipped records have not updated or extended their tables' free space maps, so
+    /// these become holes that cover the whole table, and come from storage.
+    /// </summary>
+    /// <returns>False if the file system cannot punch holes; then the files must not be used.</returns>
+    public bool TryResetFreeSpace(string root, PgVersion version, OsAccount owner)
+    {
+        foreach (var table in _tables.Keys)
+        {
+            long blocks = 0;
+            for (uint segment = 0; new FileInfo(PathOf(table, Fork.Main, segment)) is { Exists: true } part; segment++)
+            {
+                blocks += part.Length / PageRedo.PageSize;
+            }
+
+            if (blocks == 0)
+            {
+                continue;
+            }
+
+            long mapBlocks = FreeSpaceMap.BlocksFor((uint)(blocks - 1));
+            for (uint segment = 0; mapBlocks > 0; segment++, mapBlocks -= RelPath.SegmentBlocks)
+            {
+                string path = PathOf(table, Fork.FreeSpaceMap, segment);
+                if (!TryMakeHoles(path, Math.Min(mapBlocks, RelPath.SegmentBlocks) * PageRedo.PageSize, owner))
+                {
+                    return false;
+                }
+            }
+        }
+
+        return true;
+
+        string PathOf(RelFileLocator rel, Fork fork, uint segment) => Path.Combine(root, RelPath.RelationFile(version, rel, fork, segment));
+    }
+
+    private static bool TryMakeHoles(string path, long length, OsAccount owner)
+    {
+        if (!File.Exists(path))
+        {
+            NativeFile.CreateSparse(path, length, owner);
+            return true;
+        }
+
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        length = Math.Max(length, RandomAccess.GetLength(file));
+        RandomAccess.SetLength(file, length);
+        return NativeFile.PunchHole(file, 0, length);
+    }
+}

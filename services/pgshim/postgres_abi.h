@@ -1,0 +1,132 @@
+/*
+ * What skip.c knows of PostgreSQL 17 and 18, which agree on all of it: pgshim is compiled without PostgreSQL's headers, once for both.
+ * tests/Redoubt.Shim.Tests/abi.c compares every line with the real headers.
+ */
+#ifndef PGSHIM_POSTGRES_ABI_H
+#define PGSHIM_POSTGRES_ABI_H
+#include <stdint.h>
+
+#define ABI_OLDEST_MAJOR 17
+#define ABI_NEWEST_MAJOR 18
+#define ABI_BLCKSZ 8192
+#define ABI_RELSEG_SIZE 131072
+
+/* storage/relfilelocator.h, common/relpath.h, storage/buf_internals.h. A BufferTag is a locator, a fork and a block. */
+struct abi_locator { uint32_t spcOid, dbOid, relNumber; };
+struct abi_tag { struct abi_locator rlocator; int forknum; uint32_t blkno; };
+#define ABI_MAIN_FORKNUM 0
+#define ABI_VISIBILITYMAP_FORKNUM 2
+#define ABI_INVALID_PROC_NUMBER (-1)
+
+/* access/xlogreader.h: DecodedBkpBlock, DecodedXLogRecord, and the beginning of XLogReaderState. */
+struct abi_block
+{
+    _Bool in_use;
+    struct abi_tag tag;
+    int prefetch_buffer;
+    uint8_t flags;
+    _Bool has_image;
+    uint64_t rest[4];
+};
+#define ABI_BKPBLOCK_WILL_INIT 0x40
+#define ABI_MAX_BLOCKS 5 /* of the records that are skipped; PostgreSQL allocates only up to max_block_id */
+
+struct abi_record
+{
+    uint64_t before[4];
+    uint64_t next_lsn;
+    uint32_t xl_tot_len, xl_xid;
+    uint64_t xl_prev;
+    uint8_t xl_info, xl_rmid;
+    uint32_t between[3];
+    uint8_t *main_data;
+    uint32_t main_data_len;
+    int max_block_id;
+    struct abi_block blocks[ABI_MAX_BLOCKS];
+};
+
+struct abi_reader
+{
+    uint64_t before[6];
+    uint64_t EndRecPtr;
+    uint64_t between[6];
+    struct abi_record *record;
+};
+
+/* access/xlog_internal.h: RmgrData. access/rmgrlist.h. */
+struct abi_rmgr { const char *rm_name; void (*rm_redo)(struct abi_reader *); void *rest[6]; };
+#define ABI_RM_HEAP2_ID 9
+#define ABI_RM_HEAP_ID 10
+#define ABI_RM_BTREE_ID 11
+
+/* storage/lwlock.h: LWLockPadded. utils/wait_event.h. */
+struct abi_lock { uint16_t tranche; char rest[126]; };
+#define ABI_LW_SHARED 1
+#define ABI_NUM_BUFFER_PARTITIONS 128
+#define ABI_PG_WAIT_LWLOCK 0x01000000U
+
+/* access/xlogutils.h, storage/bufmgr.h. */
+#define ABI_STANDBY_SNAPSHOT_PENDING 2
+#define ABI_BLK_NEEDS_REDO 0
+#define ABI_RBM_NORMAL 0
+#define ABI_RBM_ZERO_ON_ERROR 3
+#define ABI_BUFFER_LOCK_UNLOCK 0
+
+/* storage/bufpage.h, storage/itemid.h, access/htup_details.h. */
+struct abi_item { unsigned lp_off : 15, lp_flags : 2, lp_len : 15; };
+struct abi_page { uint32_t xlogid, xrecoff; uint16_t before[3], pd_upper, between[4]; struct abi_item pd_linp[]; };
+struct abi_tuple { uint32_t before[3]; uint16_t bi_hi, bi_lo, ip_posid; };
+
+/* access/visibilitymapdefs.h. */
+#define ABI_VISIBILITYMAP_ALL_FROZEN 0x02
+#define ABI_VISIBILITYMAP_VALID_BITS 0x03
+#define ABI_VISIBILITYMAP_XLOG_CATALOG_REL 0x04
+
+/* access/heapam_xlog.h. */
+#define ABI_XLOG_HEAP_OPMASK 0x70
+#define ABI_XLOG_HEAP_INIT_PAGE 0x80
+#define ABI_XLOG_HEAP_INSERT 0x00
+#define ABI_XLOG_HEAP_DELETE 0x10
+#define ABI_XLOG_HEAP_UPDATE 0x20
+#define ABI_XLOG_HEAP_HOT_UPDATE 0x40
+#define ABI_XLOG_HEAP_CONFIRM 0x50
+#define ABI_XLOG_HEAP_LOCK 0x60
+#define ABI_XLOG_HEAP2_PRUNE_ON_ACCESS 0x10
+#define ABI_XLOG_HEAP2_PRUNE_VACUUM_SCAN 0x20
+#define ABI_XLOG_HEAP2_PRUNE_VACUUM_CLEANUP 0x30
+#define ABI_XLOG_HEAP2_VISIBLE 0x40
+#define ABI_XLOG_HEAP2_MULTI_INSERT 0x50
+#define ABI_XLOG_HEAP2_LOCK_UPDATED 0x60
+#define ABI_XLH_INSERT_ALL_VISIBLE_CLEARED 0x01
+#define ABI_XLH_DELETE_ALL_VISIBLE_CLEARED 0x01
+#define ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED 0x01
+#define ABI_XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED 0x02
+#define ABI_XLH_LOCK_ALL_FROZEN_CLEARED 0x01
+#define ABI_XLHP_IS_CATALOG_REL 0x02
+#define ABI_XLHP_HAS_CONFLICT_HORIZON 0x08
+
+struct abi_heap_insert { uint16_t offnum; uint8_t flags; };
+struct abi_heap_multi_insert { uint8_t flags; };
+struct abi_heap_delete { uint32_t xmax; uint16_t offnum; uint8_t infobits_set, flags; }; /* also xl_heap_lock, xl_heap_lock_updated */
+struct abi_heap_update { uint32_t old_xmax; uint16_t old_offnum; uint8_t old_infobits_set, flags; uint32_t new_xmax; uint16_t new_offnum; };
+struct abi_heap_prune { uint8_t reason, flags, horizon[4]; };
+struct abi_heap_visible { uint32_t snapshotConflictHorizon; uint8_t flags; };
+
+/* access/nbtxlog.h. */
+#define ABI_XLOG_BTREE_INSERT_LEAF 0x00
+#define ABI_XLOG_BTREE_INSERT_UPPER 0x10
+#define ABI_XLOG_BTREE_INSERT_META 0x20
+#define ABI_XLOG_BTREE_SPLIT_L 0x30
+#define ABI_XLOG_BTREE_SPLIT_R 0x40
+#define ABI_XLOG_BTREE_INSERT_POST 0x50
+#define ABI_XLOG_BTREE_DEDUP 0x60
+#define ABI_XLOG_BTREE_DELETE 0x70
+#define ABI_XLOG_BTREE_UNLINK_PAGE 0x80
+#define ABI_XLOG_BTREE_UNLINK_PAGE_META 0x90
+#define ABI_XLOG_BTREE_NEWROOT 0xA0
+#define ABI_XLOG_BTREE_MARK_PAGE_HALFDEAD 0xB0
+#define ABI_XLOG_BTREE_VACUUM 0xC0
+
+struct abi_btree_delete { uint32_t snapshotConflictHorizon; uint16_t ndeleted, nupdated; _Bool isCatalogRel; };
+
+#endif

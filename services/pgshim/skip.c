@@ -1,0 +1,456 @@
+/*
+ * A replica applies heap and B-tree records only to the pages that it holds (docs/internals/replicas.md, tests/models/skip.pml).
+ *
+ * Recovery calls RmgrTable[rmid].rm_redo, which is wrapped here. A page is absent when it is in no buffer and is a hole in its file.
+ * For a record whose pages are absent:
+ *
+ *   1. What it does beside its pages is done, by PostgreSQL's functions: the conflict with snapshots, the visibility map.
+ *      This may wait for queries, with no lock held, and may be done twice.
+ *   2. Under the files' locks and the buffer mapping's, the pages are looked at again and get the record's end as their mark.
+ *      A backend enters a page into the mapping before it reads: either the record is replayed, or the backend finds the mark.
+ *
+ * Everything else goes to PostgreSQL's redo, which fetches what it lacks. No reader ever waits for the replay.
+ */
+#define _GNU_SOURCE
+#undef _FORTIFY_SOURCE
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "postgres_abi.h"
+#include "skip.h"
+
+/* As in pgshim.c: older images lack the newer version. */
+#if defined(__x86_64__)
+__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
+#elif defined(__aarch64__)
+__asm__(".symver dlsym, dlsym@GLIBC_2.17");
+#endif
+
+#define MAX_GAP 128             /* pages between the end of a file and a new page that is skipped */
+#define MAX_INDIVIDUAL_LOCKS 128
+#define KIND(rmid, op) ((rmid) << 8 | (op))
+#define HEAP(op) KIND(ABI_RM_HEAP_ID, ABI_XLOG_HEAP_##op)
+#define HEAP2(op) KIND(ABI_RM_HEAP2_ID, ABI_XLOG_HEAP2_##op)
+#define BTREE(op) KIND(ABI_RM_BTREE_ID, ABI_XLOG_BTREE_##op)
+
+/* PostgreSQL's variables and functions, by their own names. */
+static struct
+{
+    struct abi_rmgr *RmgrTable;
+    struct abi_lock **MainLWLockArray;
+    char **BufferBlocks;
+    int *standbyState;
+    const char *(*GetLWLockIdentifier)(uint32_t class_id, uint16_t tranche);
+    _Bool (*LWLockAcquire)(struct abi_lock *, int mode);
+    void (*LWLockRelease)(struct abi_lock *);
+    uint32_t (*BufTableHashCode)(struct abi_tag *);
+    int (*BufTableLookup)(struct abi_tag *, uint32_t hash);
+    char *(*GetDatabasePath)(uint32_t database, uint32_t tablespace);
+    void (*pfree)(void *);
+    void *(*smgropen)(struct abi_locator, int backend);
+    void (*smgrrelease)(void *);
+    void (*ResolveRecoveryConflictWithSnapshot)(uint32_t horizon, _Bool is_catalog, struct abi_locator);
+    void *(*CreateFakeRelcacheEntry)(struct abi_locator);
+    void (*FreeFakeRelcacheEntry)(void *);
+    void (*visibilitymap_pin)(void *relation, uint32_t block, int *buffer);
+    _Bool (*visibilitymap_clear)(void *relation, uint32_t block, int buffer, uint8_t bits);
+    void (*visibilitymap_set)(void *relation, uint32_t block, int heap_buffer, uint64_t lsn, int buffer, uint32_t cutoff, uint8_t bits);
+    int (*XLogReadBufferForRedoExtended)(struct abi_reader *, uint8_t id, int mode, _Bool cleanup, int *buffer);
+    void (*PageInit)(void *page, size_t size, size_t special);
+    void (*LockBuffer)(int buffer, int mode);
+    void (*MarkBufferDirty)(int buffer);
+    void (*ReleaseBuffer)(int buffer);
+    void (*UnlockReleaseBuffer)(int buffer);
+} pg;
+
+static void (*real_redo[ABI_RM_BTREE_ID + 1])(struct abi_reader *);
+static struct abi_lock *mapping_locks;
+
+/* A page of a main fork that the record changes. */
+struct target
+{
+    struct abi_tag tag;
+    uint32_t hash;
+    int is_new;                 /* redo would not read it */
+    int fd;
+    struct stat st;
+};
+
+/* ---- absent pages ---- */
+
+/* The locks of the buffer mapping are found by name, so that it does not matter how many others a build has before them. */
+static struct abi_lock *find_mapping_locks(void)
+{
+    struct abi_lock *locks = *pg.MainLWLockArray;
+    int first = 0, count = 0;
+    while (first < MAX_INDIVIDUAL_LOCKS && locks[first].tranche == first) first++;
+    while (count <= ABI_NUM_BUFFER_PARTITIONS && locks[first + count].tranche == locks[first].tranche) count++;
+    if (first == 0 || count != ABI_NUM_BUFFER_PARTITIONS) return NULL;
+    return strcmp(pg.GetLWLockIdentifier(ABI_PG_WAIT_LWLOCK, locks[first].tranche), "BufferMapping") ? NULL : locks + first;
+}
+
+static struct abi_lock *mapping_lock(const struct target *t) { return &mapping_locks[t->hash % ABI_NUM_BUFFER_PARTITIONS]; }
+
+static off_t offset_of(const struct target *t) { return (off_t) (t->tag.blkno % ABI_RELSEG_SIZE) * ABI_BLCKSZ; }
+
+/* The first page that is not in the file yet, or the page itself. */
+static uint32_t first_missing(const struct target *t)
+{
+    return offset_of(t) <= t->st.st_size ? t->tag.blkno : t->tag.blkno - (uint32_t) ((offset_of(t) - t->st.st_size) / ABI_BLCKSZ);
+}
+
+/*
+ * A new page beyond the end counts as a hole if the file can grow by holes up to it. Those before it need a mark too, or they would be read
+ * as they were before a truncation; and a mark must be a record of the page's group. An empty file may be a segment that is not in use.
+ */
+static int is_hole(struct target *t)
+{
+    off_t at = offset_of(t), data;
+    if (syscall(SYS_fstat, t->fd, &t->st) != 0) return 0;
+    if (at + ABI_BLCKSZ > t->st.st_size)
+    {
+        return t->is_new && t->st.st_size > 0 && t->st.st_size % ABI_BLCKSZ == 0 && t->tag.blkno - first_missing(t) < MAX_GAP
+            && marks_group(t->tag.rlocator.relNumber, first_missing(t)) == marks_group(t->tag.rlocator.relNumber, t->tag.blkno);
+    }
+    data = syscall(SYS_lseek, t->fd, at, SEEK_DATA);
+    return data < 0 ? errno == ENXIO : data >= at + ABI_BLCKSZ;
+}
+
+/* Opened for each record: a descriptor that was kept could be that of a dropped relation. */
+static int open_file(const struct abi_tag *tag)
+{
+    char path[192], *folder = pg.GetDatabasePath(tag->rlocator.dbOid, tag->rlocator.spcOid);
+    uint32_t segment = tag->blkno / ABI_RELSEG_SIZE;
+    if (segment) snprintf(path, sizeof path, "%s/%u.%u", folder, tag->rlocator.relNumber, segment);
+    else snprintf(path, sizeof path, "%s/%u", folder, tag->rlocator.relNumber);
+    pg.pfree(folder);
+    return (int) syscall(SYS_openat, AT_FDCWD, path, O_RDWR | O_CLOEXEC, 0);
+}
+
+/* True a moment ago; try_mark() decides. A page in a buffer costs no system call. */
+static int seems_absent(struct target *t)
+{
+    int buffer;
+    pg.LWLockAcquire(mapping_lock(t), ABI_LW_SHARED);
+    buffer = pg.BufTableLookup(&t->tag, t->hash);
+    pg.LWLockRelease(mapping_lock(t));
+    return buffer < 0 && (t->fd >= 0 || (t->fd = open_file(&t->tag)) >= 0) && is_hole(t);
+}
+
+/* Adds a lock to a set; false when it is there already. */
+static int add_lock(void **set, int *count, void *lock)
+{
+    for (int i = 0; i < *count; i++) if (set[i] == lock) return 0;
+    set[(*count)++] = lock;
+    return 1;
+}
+
+/*
+ * Marks the pages if all of them are absent; seems_absent() has opened their files. Nobody else holds two of these locks at once, or waits
+ * for one while holding another, so the order is free. The files' locks come first: queries need the mapping's far more often.
+ */
+static int try_mark(struct target *t, int count, uint64_t lsn)
+{
+    void *files[ABI_MAX_BLOCKS], *mappings[ABI_MAX_BLOCKS];
+    int file_count = 0, mapping_count = 0, absent = 1, grown = 0;
+    for (int i = 0; i < count; i++)
+        if (add_lock(files, &file_count, shim_lock_of(t[i].st.st_ino))) shim_lock(files[file_count - 1]);
+    for (int i = 0; absent && i < count; i++) absent = is_hole(&t[i]);
+    for (int i = 0; absent && i < count; i++)
+    {
+        if (add_lock(mappings, &mapping_count, mapping_lock(&t[i]))) pg.LWLockAcquire(mapping_lock(&t[i]), ABI_LW_SHARED);
+        absent = pg.BufTableLookup(&t[i].tag, t[i].hash) < 0;
+    }
+    for (int i = 0; absent && i < count; i++)
+    {
+        off_t end = offset_of(&t[i]) + ABI_BLCKSZ;
+        for (uint32_t block = first_missing(&t[i]); block <= t[i].tag.blkno; block++) marks_set(t[i].tag.rlocator.relNumber, block, lsn);
+        if (end <= t[i].st.st_size) continue;
+        /* Another of the pages may have made the file longer than this. */
+        if (syscall(SYS_fstat, t[i].fd, &t[i].st) != 0 || (end > t[i].st.st_size && syscall(SYS_ftruncate, t[i].fd, end) != 0))
+            shim_die("cannot extend", "a relation");
+        grown = 1;
+    }
+    while (mapping_count > 0) pg.LWLockRelease(mappings[--mapping_count]);
+    while (file_count > 0) shim_unlock(files[--file_count]);
+
+    /* Recovery remembers the length of a relation. */
+    if (grown) pg.smgrrelease(pg.smgropen(t->tag.rlocator, ABI_INVALID_PROC_NUMBER));
+    return absent;
+}
+
+/* ---- what records do beside their pages ---- */
+
+static struct abi_page *page_of(int buffer) { return (struct abi_page *) (*pg.BufferBlocks + (size_t) (buffer - 1) * ABI_BLCKSZ); }
+
+static void resolve_conflict(const struct target *t, uint32_t horizon, int is_catalog)
+{
+    if (*pg.standbyState >= ABI_STANDBY_SNAPSHOT_PENDING) pg.ResolveRecoveryConflictWithSnapshot(horizon, is_catalog != 0, t->tag.rlocator);
+}
+
+static void clear_map(const struct target *t, uint8_t bits)
+{
+    void *relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
+    int buffer = 0;
+    pg.visibilitymap_pin(relation, t->tag.blkno, &buffer);
+    pg.visibilitymap_clear(relation, t->tag.blkno, buffer, bits);
+    pg.ReleaseBuffer(buffer);
+    pg.FreeFakeRelcacheEntry(relation);
+}
+
+/* Newer minor releases name the map's pages in a record that clears bits, and give them its LSN. The bits are clear by now. */
+static void stamp_maps(struct abi_reader *reader)
+{
+    for (int id = 0; id <= reader->record->max_block_id; id++)
+    {
+        int buffer = 0;
+        if (!reader->record->blocks[id].in_use || reader->record->blocks[id].tag.forknum != ABI_VISIBILITYMAP_FORKNUM) continue;
+        if (pg.XLogReadBufferForRedoExtended(reader, (uint8_t) id, ABI_RBM_NORMAL, 0, &buffer) == ABI_BLK_NEEDS_REDO)
+        {
+            page_of(buffer)->xlogid = (uint32_t) (reader->EndRecPtr >> 32), page_of(buffer)->xrecoff = (uint32_t) reader->EndRecPtr;
+            pg.MarkBufferDirty(buffer);
+        }
+        if (buffer) pg.UnlockReleaseBuffer(buffer);
+    }
+}
+
+/* The map's half of heap_xlog_visible. */
+static void set_map(struct abi_reader *reader, const struct target *t, const struct abi_heap_visible *visible)
+{
+    int buffer = 0;
+    if (pg.XLogReadBufferForRedoExtended(reader, 0, ABI_RBM_ZERO_ON_ERROR, 0, &buffer) == ABI_BLK_NEEDS_REDO)
+    {
+        void *relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
+        if (page_of(buffer)->pd_upper == 0) pg.PageInit(page_of(buffer), ABI_BLCKSZ, 0);
+        pg.LockBuffer(buffer, ABI_BUFFER_LOCK_UNLOCK);
+        pg.visibilitymap_set(relation, t->tag.blkno, 0, reader->EndRecPtr, buffer, visible->snapshotConflictHorizon,
+                             visible->flags & ABI_VISIBILITYMAP_VALID_BITS);
+        pg.ReleaseBuffer(buffer);
+        pg.FreeFakeRelcacheEntry(relation);
+    }
+    else if (buffer) pg.UnlockReleaseBuffer(buffer);
+}
+
+/* An update has its new page first and its old page last. */
+static void do_side_effects(struct abi_reader *reader, int kind, const struct target *t, int count)
+{
+    const void *data = reader->record->main_data;
+    const struct abi_heap_insert *insert = data;
+    const struct abi_heap_multi_insert *multi_insert = data;
+    const struct abi_heap_delete *delete = data, *lock = data;
+    const struct abi_heap_update *update = data;
+    const struct abi_heap_prune *prune = data;
+    const struct abi_btree_delete *btree_delete = data;
+    uint32_t horizon;
+    switch (kind)
+    {
+    case HEAP(INSERT):
+        if (insert->flags & ABI_XLH_INSERT_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        break;
+    case HEAP2(MULTI_INSERT):
+        if (multi_insert->flags & ABI_XLH_INSERT_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        break;
+    case HEAP(DELETE):
+        if (delete->flags & ABI_XLH_DELETE_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        break;
+    case HEAP(UPDATE): case HEAP(HOT_UPDATE):
+        if (update->flags & ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED) clear_map(&t[count - 1], ABI_VISIBILITYMAP_VALID_BITS);
+        if (update->flags & ABI_XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED) clear_map(t, ABI_VISIBILITYMAP_VALID_BITS);
+        break;
+    case HEAP(LOCK): case HEAP2(LOCK_UPDATED):
+        if (lock->flags & ABI_XLH_LOCK_ALL_FROZEN_CLEARED) clear_map(t, ABI_VISIBILITYMAP_ALL_FROZEN);
+        break;
+    case HEAP2(PRUNE_ON_ACCESS): case HEAP2(PRUNE_VACUUM_SCAN): case HEAP2(PRUNE_VACUUM_CLEANUP):
+        if (!(prune->flags & ABI_XLHP_HAS_CONFLICT_HORIZON)) break;
+        memcpy(&horizon, prune->horizon, sizeof horizon);
+        resolve_conflict(t, horizon, prune->flags & ABI_XLHP_IS_CATALOG_REL);
+        break;
+    case BTREE(DELETE):
+        resolve_conflict(t, btree_delete->snapshotConflictHorizon, btree_delete->isCatalogRel);
+        break;
+    }
+    stamp_maps(reader);
+}
+
+/* ---- records; each function returns false when PostgreSQL's redo must do all of the record ---- */
+
+/* All pages or none: queries must see a split, or the removal of a page, as one step. A record that reads no page is replayed. */
+static int skip_whole(struct abi_reader *reader, int kind, struct target *t, int count)
+{
+    int reads = 0;
+    for (int i = 0; i < count; i++) reads |= !t[i].is_new;
+    for (int i = 0; reads && i < count; i++) if (!seems_absent(&t[i])) return 0;
+    if (!reads) return 0;
+    do_side_effects(reader, kind, t, count);
+    return try_mark(t, count, reader->EndRecPtr);
+}
+
+/* Has PostgreSQL replay one page of the record as a record of another kind. */
+static void replay_as(struct abi_reader *reader, int id, uint8_t info, void *data, uint32_t length)
+{
+    struct abi_record *whole = reader->record, part;
+    memcpy(&part, whole, offsetof(struct abi_record, blocks));
+    part.blocks[0] = whole->blocks[id];
+    part.max_block_id = 0, part.xl_info = info, part.main_data = data, part.main_data_len = length;
+    reader->record = &part;
+    real_redo[part.xl_rmid](reader);
+    reader->record = whole;
+}
+
+/* To its old page an update is a deletion, after which the tuple points to its successor. */
+static void replay_old_page(struct abi_reader *reader, const struct abi_heap_update *update, uint32_t new_block)
+{
+    uint8_t flags = update->flags & ABI_XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED ? ABI_XLH_DELETE_ALL_VISIBLE_CLEARED : 0;
+    struct abi_heap_delete delete = { update->old_xmax, update->old_offnum, update->old_infobits_set, flags };
+    struct abi_page *page;
+    int buffer = 0;
+    replay_as(reader, 1, ABI_XLOG_HEAP_DELETE, &delete, sizeof delete);
+    pg.XLogReadBufferForRedoExtended(reader, 1, ABI_RBM_NORMAL, 0, &buffer);
+    if (!buffer) return;
+
+    /* Before the consistent point the page may be newer than the record. */
+    page = page_of(buffer);
+    if (((uint64_t) page->xlogid << 32 | page->xrecoff) == reader->EndRecPtr)
+    {
+        struct abi_tuple *tuple = (struct abi_tuple *) ((char *) page + page->pd_linp[update->old_offnum - 1].lp_off);
+        tuple->bi_hi = (uint16_t) (new_block >> 16), tuple->bi_lo = (uint16_t) new_block, tuple->ip_posid = update->new_offnum;
+        pg.MarkBufferDirty(buffer);
+    }
+    pg.UnlockReleaseBuffer(buffer);
+}
+
+/*
+ * An update across pages, a page at a time. Its transaction runs in every snapshot, so neither half changes what a query sees. The new page
+ * is first, so that the old tuple leads to something. To that page it is an insertion, unless the new tuple inherits a lock.
+ */
+static int skip_update(struct abi_reader *reader, struct target *t)
+{
+    const struct abi_heap_update *update = (const void *) reader->record->main_data;
+    int skips_new, skips_old;
+    if (update->new_xmax != 0) return skip_whole(reader, HEAP(UPDATE), t, 2);
+    skips_new = !t[0].is_new && seems_absent(&t[0]);
+    skips_old = seems_absent(&t[1]);
+    if (!skips_new && !skips_old) return 0;
+    do_side_effects(reader, HEAP(UPDATE), t, 2);
+    if (!skips_new || !try_mark(&t[0], 1, reader->EndRecPtr))
+    {
+        uint8_t flags = update->flags & ABI_XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED ? ABI_XLH_INSERT_ALL_VISIBLE_CLEARED : 0;
+        struct abi_heap_insert insert = { update->new_offnum, flags };
+        replay_as(reader, 0, ABI_XLOG_HEAP_INSERT | (reader->record->xl_info & ABI_XLOG_HEAP_INIT_PAGE), &insert, sizeof insert);
+    }
+    if (!skips_old || !try_mark(&t[1], 1, reader->EndRecPtr)) replay_old_page(reader, update, t[0].tag.blkno);
+    return 1;
+}
+
+/* A downlink goes into a parent that is held. The child only loses a flag, which PostgreSQL too clears first and by itself. */
+static int skip_child(struct abi_reader *reader, struct target *t)
+{
+    if (!seems_absent(&t[1]) || !try_mark(&t[1], 1, reader->EndRecPtr)) return 0;
+    replay_as(reader, 0, ABI_XLOG_BTREE_INSERT_LEAF, reader->record->main_data, reader->record->main_data_len);
+    return 1;
+}
+
+/* The flag comes without a new page LSN, so the page may be evicted before the read point has passed it: it is marked even when held. */
+static int skip_visible(struct abi_reader *reader, struct target *t, int has_image)
+{
+    const struct abi_heap_visible *visible = (const void *) reader->record->main_data;
+    resolve_conflict(t, visible->snapshotConflictHorizon, visible->flags & ABI_VISIBILITYMAP_XLOG_CATALOG_REL);
+    marks_set(t->tag.rlocator.relNumber, t->tag.blkno, reader->EndRecPtr);
+    if (has_image || !seems_absent(t) || !try_mark(t, 1, reader->EndRecPtr)) return 0;
+    set_map(reader, t, visible);
+    return 1;
+}
+
+/* The agent has the same list (SkippedRecords.cs). In-place updates are not in it: they are to catalogs, and carry invalidations. */
+static int skip(struct abi_reader *reader, int kind, struct target *t, int count, int has_image)
+{
+    if (kind == HEAP2(VISIBLE)) return skip_visible(reader, t, has_image);
+    if (has_image) return 0;
+    if (kind == HEAP(UPDATE) && count == 2) return skip_update(reader, t);
+    switch (kind)
+    {
+    case BTREE(INSERT_UPPER):
+        return skip_whole(reader, kind, t, count) || (count == 2 && skip_child(reader, t));
+    case HEAP(INSERT): case HEAP(DELETE): case HEAP(UPDATE): case HEAP(HOT_UPDATE): case HEAP(CONFIRM): case HEAP(LOCK):
+    case HEAP2(PRUNE_ON_ACCESS): case HEAP2(PRUNE_VACUUM_SCAN): case HEAP2(PRUNE_VACUUM_CLEANUP):
+    case HEAP2(MULTI_INSERT): case HEAP2(LOCK_UPDATED):
+    case BTREE(INSERT_LEAF): case BTREE(INSERT_META): case BTREE(INSERT_POST): case BTREE(SPLIT_L): case BTREE(SPLIT_R):
+    case BTREE(NEWROOT): case BTREE(DEDUP): case BTREE(DELETE): case BTREE(VACUUM):
+    case BTREE(MARK_PAGE_HALFDEAD): case BTREE(UNLINK_PAGE): case BTREE(UNLINK_PAGE_META):
+        return skip_whole(reader, kind, t, count);
+    default:
+        return 0;
+    }
+}
+
+static int try_skip(struct abi_reader *reader)
+{
+    const struct abi_record *record = reader->record;
+    int op = record->xl_info & (record->xl_rmid == ABI_RM_BTREE_ID ? 0xF0 : ABI_XLOG_HEAP_OPMASK), count = 0, has_image = 0, skipped;
+    struct target t[ABI_MAX_BLOCKS];
+    if (record->max_block_id >= ABI_MAX_BLOCKS) return 0;
+    for (int id = 0; id <= record->max_block_id; id++)
+    {
+        const struct abi_block *block = &record->blocks[id];
+        if (!block->in_use) continue;
+        has_image |= block->has_image;
+        if (block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM) continue;
+        if (block->tag.forknum != ABI_MAIN_FORKNUM) return 0;
+        t[count].tag = block->tag, t[count].is_new = (block->flags & ABI_BKPBLOCK_WILL_INIT) != 0, t[count].fd = -1;
+        t[count].hash = pg.BufTableHashCode(&t[count].tag);
+        count++;
+    }
+    skipped = count > 0 && skip(reader, KIND(record->xl_rmid, op), t, count, has_image);
+    for (int i = 0; i < count; i++) if (t[i].fd >= 0) syscall(SYS_close, t[i].fd);
+    return skipped;
+}
+
+/* Before the first record: shared memory exists now. A build that is laid out otherwise gets its own redo back. */
+static int is_known_build(struct abi_reader *reader)
+{
+    if (mapping_locks) return 1;
+    if ((mapping_locks = find_mapping_locks()) && reader->record && reader->record->next_lsn == reader->EndRecPtr) return 1;
+    for (int rmid = ABI_RM_HEAP2_ID; rmid <= ABI_RM_BTREE_ID; rmid++) pg.RmgrTable[rmid].rm_redo = real_redo[rmid];
+    __atomic_store_n(&marks->skips, 0, __ATOMIC_SEQ_CST);
+    dprintf(2, "pgshim: this build of PostgreSQL is unknown; the replica replays every record\n");
+    return 0;
+}
+
+static void redo(struct abi_reader *reader, int rmid)
+{
+    if (is_known_build(reader) && try_skip(reader)) __atomic_add_fetch(&marks->skipped, 1, __ATOMIC_RELAXED);
+    else real_redo[rmid](reader);
+}
+
+static void redo_heap2(struct abi_reader *reader) { redo(reader, ABI_RM_HEAP2_ID); }
+static void redo_heap(struct abi_reader *reader) { redo(reader, ABI_RM_HEAP_ID); }
+static void redo_btree(struct abi_reader *reader) { redo(reader, ABI_RM_BTREE_ID); }
+
+#define FIND(name) (*(void **) &pg.name = dlsym(RTLD_DEFAULT, #name))
+
+static int is_named(int rmid, const char *name) { return pg.RmgrTable[rmid].rm_name && !strcmp(pg.RmgrTable[rmid].rm_name, name); }
+
+void skip_start(void)
+{
+    if (marks->major < ABI_OLDEST_MAJOR || marks->major > ABI_NEWEST_MAJOR) return;
+    if (!(FIND(RmgrTable) && FIND(MainLWLockArray) && FIND(BufferBlocks) && FIND(standbyState) && FIND(GetLWLockIdentifier)
+          && FIND(LWLockAcquire) && FIND(LWLockRelease) && FIND(BufTableHashCode) && FIND(BufTableLookup) && FIND(GetDatabasePath)
+          && FIND(pfree) && FIND(smgropen) && FIND(smgrrelease) && FIND(ResolveRecoveryConflictWithSnapshot)
+          && FIND(CreateFakeRelcacheEntry) && FIND(FreeFakeRelcacheEntry) && FIND(visibilitymap_pin) && FIND(visibilitymap_clear)
+          && FIND(visibilitymap_set) && FIND(XLogReadBufferForRedoExtended) && FIND(PageInit) && FIND(LockBuffer)
+          && FIND(MarkBufferDirty) && FIND(ReleaseBuffer) && FIND(UnlockReleaseBuffer))) return;
+    if (!is_named(ABI_RM_HEAP2_ID, "Heap2") || !is_named(ABI_RM_HEAP_ID, "Heap") || !is_named(ABI_RM_BTREE_ID, "Btree")) return;
+    for (int rmid = ABI_RM_HEAP2_ID; rmid <= ABI_RM_BTREE_ID; rmid++) real_redo[rmid] = pg.RmgrTable[rmid].rm_redo;
+    pg.RmgrTable[ABI_RM_HEAP2_ID].rm_redo = redo_heap2;
+    pg.RmgrTable[ABI_RM_HEAP_ID].rm_redo = redo_heap;
+    pg.RmgrTable[ABI_RM_BTREE_ID].rm_redo = redo_btree;
+
+    /* Only once: another postgres program that is started later must not undo what is_known_build() has found. */
+    if (!__atomic_exchange_n(&marks->was_wrapped, 1, __ATOMIC_SEQ_CST)) __atomic_store_n(&marks->skips, 1, __ATOMIC_SEQ_CST);
+}
