@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Redoubt.Simulation.Tests;
 
 /// <summary>Searches all states of <c>tests/models/membership.pml</c> with Spin.</summary>
@@ -24,25 +22,5 @@ public sealed class MembershipModelTests
     public async Task Without_one_of_the_rules_some_state_does(string switches) =>
         Assert.Contains("assertion violated", await SearchAsync(switches), StringComparison.Ordinal);
 
-    private static async Task<string> SearchAsync(string switches)
-    {
-        string[] path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
-        Assert.SkipUnless(path.Any(folder => File.Exists(Path.Combine(folder, "spin"))), "Spin is not installed (apt install spin)");
-        var work = Directory.CreateTempSubdirectory("redoubt-spin-");
-        try
-        {
-            File.Copy(Path.Combine(AppContext.BaseDirectory, "membership.pml"), Path.Combine(work.FullName, "membership.pml"));
-            string script = $"spin {switches} -a membership.pml && cc -O1 -DSAFETY -w -o pan pan.c && ./pan -E -n";
-            var start = new ProcessStartInfo("sh", ["-c", script]) { WorkingDirectory = work.FullName, RedirectStandardOutput = true };
-            using var search = Process.Start(start)!;
-            string output = await search.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-            Assert.DoesNotContain("search depth too small", output, StringComparison.Ordinal);
-            Assert.DoesNotContain("out of memory", output, StringComparison.Ordinal);
-            return output;
-        }
-        finally
-        {
-            work.Delete(recursive: true);
-        }
-    }
+    private static Task<string> SearchAsync(string switches) => Spin.SearchAsync("membership.pml", switches, "-E");
 }

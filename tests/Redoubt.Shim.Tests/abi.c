@@ -1,0 +1,112 @@
+/* Compiles only if services/pgshim/postgres_abi.h agrees with PostgreSQL's headers. Without those headers there is nothing to compare. */
+#if __has_include("postgres.h")
+#include "postgres.h"
+
+#include "access/heapam_xlog.h"
+#include "access/htup_details.h"
+#include "access/nbtxlog.h"
+#include "access/visibilitymap.h"
+#include "access/xlog_internal.h"
+#include "access/xlogutils.h"
+#include "storage/buf_internals.h"
+#include "storage/standby.h"
+#include "utils/wait_event.h"
+
+#include "postgres_abi.h"
+
+#define CHECK(condition) _Static_assert(condition, #condition)
+#define VALUE(name) CHECK(ABI_##name == name)
+#define SIZE(ours, theirs) CHECK(sizeof (struct ours) == sizeof (theirs))
+#define FIELD_AS(ours, our_field, theirs, field) \
+    CHECK(offsetof(struct ours, our_field) == offsetof(theirs, field) \
+          && sizeof ((struct ours *) 0)->our_field == sizeof ((theirs *) 0)->field)
+#define FIELD(ours, theirs, field) FIELD_AS(ours, field, theirs, field)
+#define IS(name, type) CHECK(__builtin_types_compatible_p(__typeof__(name), type))
+
+CHECK(PG_MAJORVERSION_NUM == EXPECTED_MAJOR && EXPECTED_MAJOR >= ABI_OLDEST_MAJOR && EXPECTED_MAJOR <= ABI_NEWEST_MAJOR);
+VALUE(BLCKSZ); VALUE(RELSEG_SIZE); VALUE(MAIN_FORKNUM); VALUE(VISIBILITYMAP_FORKNUM); VALUE(INVALID_PROC_NUMBER);
+
+SIZE(abi_locator, RelFileLocator);
+FIELD(abi_locator, RelFileLocator, spcOid); FIELD(abi_locator, RelFileLocator, dbOid); FIELD(abi_locator, RelFileLocator, relNumber);
+SIZE(abi_tag, BufferTag);
+FIELD_AS(abi_tag, rlocator.spcOid, BufferTag, spcOid); FIELD_AS(abi_tag, rlocator.dbOid, BufferTag, dbOid);
+FIELD_AS(abi_tag, rlocator.relNumber, BufferTag, relNumber);
+FIELD_AS(abi_tag, forknum, BufferTag, forkNum); FIELD_AS(abi_tag, blkno, BufferTag, blockNum);
+
+SIZE(abi_block, DecodedBkpBlock); VALUE(BKPBLOCK_WILL_INIT);
+FIELD(abi_block, DecodedBkpBlock, in_use); FIELD(abi_block, DecodedBkpBlock, flags); FIELD(abi_block, DecodedBkpBlock, has_image);
+FIELD_AS(abi_block, tag.rlocator, DecodedBkpBlock, rlocator); FIELD_AS(abi_block, tag.forknum, DecodedBkpBlock, forknum);
+FIELD_AS(abi_block, tag.blkno, DecodedBkpBlock, blkno);
+FIELD(abi_record, DecodedXLogRecord, next_lsn); FIELD(abi_record, DecodedXLogRecord, max_block_id);
+FIELD(abi_record, DecodedXLogRecord, main_data); FIELD(abi_record, DecodedXLogRecord, main_data_len);
+FIELD_AS(abi_record, xl_info, DecodedXLogRecord, header.xl_info); FIELD_AS(abi_record, xl_rmid, DecodedXLogRecord, header.xl_rmid);
+FIELD(abi_record, DecodedXLogRecord, blocks[0]);
+FIELD(abi_reader, XLogReaderState, EndRecPtr); FIELD(abi_reader, XLogReaderState, record);
+
+SIZE(abi_rmgr, RmgrData); FIELD(abi_rmgr, RmgrData, rm_name); FIELD(abi_rmgr, RmgrData, rm_redo);
+VALUE(RM_HEAP2_ID); VALUE(RM_HEAP_ID); VALUE(RM_BTREE_ID);
+SIZE(abi_lock, LWLockPadded); FIELD_AS(abi_lock, tranche, LWLockPadded, lock.tranche);
+VALUE(LW_SHARED); VALUE(NUM_BUFFER_PARTITIONS); VALUE(PG_WAIT_LWLOCK);
+CHECK(BUFFER_MAPPING_LWLOCK_OFFSET == NUM_INDIVIDUAL_LWLOCKS && LWTRANCHE_BUFFER_MAPPING != NUM_INDIVIDUAL_LWLOCKS);
+VALUE(STANDBY_SNAPSHOT_PENDING); VALUE(BLK_NEEDS_REDO); VALUE(RBM_NORMAL); VALUE(RBM_ZERO_ON_ERROR); VALUE(BUFFER_LOCK_UNLOCK);
+CHECK(InvalidBuffer == 0 && InvalidTransactionId == 0);
+
+SIZE(abi_item, ItemIdData); FIELD(abi_page, PageHeaderData, pd_upper); FIELD(abi_page, PageHeaderData, pd_linp[0]);
+FIELD_AS(abi_page, xlogid, PageHeaderData, pd_lsn.xlogid); FIELD_AS(abi_page, xrecoff, PageHeaderData, pd_lsn.xrecoff);
+FIELD_AS(abi_tuple, bi_hi, HeapTupleHeaderData, t_ctid.ip_blkid.bi_hi);
+FIELD_AS(abi_tuple, bi_lo, HeapTupleHeaderData, t_ctid.ip_blkid.bi_lo);
+FIELD_AS(abi_tuple, ip_posid, HeapTupleHeaderData, t_ctid.ip_posid);
+VALUE(VISIBILITYMAP_ALL_FROZEN); VALUE(VISIBILITYMAP_VALID_BITS); VALUE(VISIBILITYMAP_XLOG_CATALOG_REL);
+
+VALUE(XLOG_HEAP_OPMASK); VALUE(XLOG_HEAP_INIT_PAGE); VALUE(XLOG_HEAP_INSERT); VALUE(XLOG_HEAP_DELETE); VALUE(XLOG_HEAP_UPDATE);
+VALUE(XLOG_HEAP_HOT_UPDATE); VALUE(XLOG_HEAP_CONFIRM); VALUE(XLOG_HEAP_LOCK);
+VALUE(XLOG_HEAP2_PRUNE_ON_ACCESS); VALUE(XLOG_HEAP2_PRUNE_VACUUM_SCAN); VALUE(XLOG_HEAP2_PRUNE_VACUUM_CLEANUP);
+VALUE(XLOG_HEAP2_VISIBLE); VALUE(XLOG_HEAP2_MULTI_INSERT); VALUE(XLOG_HEAP2_LOCK_UPDATED);
+VALUE(XLH_INSERT_ALL_VISIBLE_CLEARED); VALUE(XLH_DELETE_ALL_VISIBLE_CLEARED); VALUE(XLH_LOCK_ALL_FROZEN_CLEARED);
+VALUE(XLH_UPDATE_OLD_ALL_VISIBLE_CLEARED); VALUE(XLH_UPDATE_NEW_ALL_VISIBLE_CLEARED);
+VALUE(XLHP_IS_CATALOG_REL); VALUE(XLHP_HAS_CONFLICT_HORIZON);
+SIZE(abi_heap_insert, xl_heap_insert); FIELD(abi_heap_insert, xl_heap_insert, offnum); FIELD(abi_heap_insert, xl_heap_insert, flags);
+FIELD(abi_heap_multi_insert, xl_heap_multi_insert, flags);
+SIZE(abi_heap_delete, xl_heap_delete); FIELD(abi_heap_delete, xl_heap_delete, xmax); FIELD(abi_heap_delete, xl_heap_delete, offnum);
+FIELD(abi_heap_delete, xl_heap_delete, infobits_set); FIELD(abi_heap_delete, xl_heap_delete, flags);
+FIELD(abi_heap_delete, xl_heap_lock, flags); FIELD(abi_heap_delete, xl_heap_lock_updated, flags);
+SIZE(abi_heap_update, xl_heap_update); FIELD(abi_heap_update, xl_heap_update, old_xmax); FIELD(abi_heap_update, xl_heap_update, old_offnum);
+FIELD(abi_heap_update, xl_heap_update, old_infobits_set); FIELD(abi_heap_update, xl_heap_update, flags);
+FIELD(abi_heap_update, xl_heap_update, new_xmax); FIELD(abi_heap_update, xl_heap_update, new_offnum);
+FIELD(abi_heap_prune, xl_heap_prune, flags); CHECK(offsetof(struct abi_heap_prune, horizon) == SizeOfHeapPrune);
+FIELD(abi_heap_visible, xl_heap_visible, snapshotConflictHorizon); FIELD(abi_heap_visible, xl_heap_visible, flags);
+
+VALUE(XLOG_BTREE_INSERT_LEAF); VALUE(XLOG_BTREE_INSERT_UPPER); VALUE(XLOG_BTREE_INSERT_META); VALUE(XLOG_BTREE_INSERT_POST);
+VALUE(XLOG_BTREE_SPLIT_L); VALUE(XLOG_BTREE_SPLIT_R); VALUE(XLOG_BTREE_DEDUP); VALUE(XLOG_BTREE_DELETE); VALUE(XLOG_BTREE_VACUUM);
+VALUE(XLOG_BTREE_UNLINK_PAGE); VALUE(XLOG_BTREE_UNLINK_PAGE_META); VALUE(XLOG_BTREE_NEWROOT); VALUE(XLOG_BTREE_MARK_PAGE_HALFDEAD);
+FIELD(abi_btree_delete, xl_btree_delete, snapshotConflictHorizon); FIELD(abi_btree_delete, xl_btree_delete, isCatalogRel);
+
+/* What skip.c looks up, as it declares it. Of visibilitymap_set only 18 returns something, which it ignores. */
+#if PG_MAJORVERSION_NUM == 17
+typedef void set_result;
+#else
+typedef uint8 set_result;
+#endif
+IS(MainLWLockArray, LWLockPadded *); IS(BufferBlocks, char *); CHECK(sizeof standbyState == sizeof (int));
+IS(GetLWLockIdentifier, const char *(uint32, uint16));
+IS(LWLockAcquire, bool (LWLock *, LWLockMode)); IS(LWLockRelease, void (LWLock *));
+IS(BufTableHashCode, uint32 (BufferTag *)); IS(BufTableLookup, int (BufferTag *, uint32));
+IS(GetDatabasePath, char *(uint32, uint32)); IS(pfree, void (void *));
+IS(smgropen, SMgrRelation (RelFileLocator, int)); IS(smgrrelease, void (SMgrRelation));
+IS(ResolveRecoveryConflictWithSnapshot, void (uint32, bool, RelFileLocator));
+IS(CreateFakeRelcacheEntry, Relation (RelFileLocator)); IS(FreeFakeRelcacheEntry, void (Relation));
+IS(visibilitymap_pin, void (Relation, uint32, int *)); IS(visibilitymap_clear, bool (Relation, uint32, int, uint8));
+IS(visibilitymap_set, set_result (Relation, uint32, int, uint64, int, uint32, uint8));
+IS(XLogReadBufferForRedoExtended, XLogRedoAction (XLogReaderState *, uint8, ReadBufferMode, bool, int *));
+IS(PageInit, void (Page, size_t, size_t)); IS(LockBuffer, void (int, int));
+IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
+
+/* Bit fields have no offset that a constant expression could name. */
+int main(void)
+{
+    union { ItemIdData theirs; struct abi_item ours; } item = { .theirs = { .lp_off = 0x5432, .lp_flags = 1, .lp_len = 0x1234 } };
+    return item.ours.lp_off != 0x5432;
+}
+#else
+typedef int nothing_to_compare;
+#endif
