@@ -9,6 +9,9 @@
  *   2. Under the files' locks and the buffer mapping's, the pages are looked at again and get the record's end as their mark.
  *      A backend enters a page into the mapping before it reads: either the record is replayed, or the backend finds the mark.
  *
+ * Once a mark is set, any page may be read at it. Redo would find such a page done, and leave it neither dirty nor marked, so that it could
+ * come back older. Whatever a record replays after it has set a mark is therefore marked too, or pinned before, or made dirty regardless.
+ *
  * Everything else goes to PostgreSQL's redo, which fetches what it lacks. No reader ever waits for the replay.
  */
 #define _GNU_SOURCE
@@ -46,6 +49,7 @@ static struct
     struct abi_lock **MainLWLockArray;
     char **BufferBlocks;
     int *standbyState;
+    _Bool *reachedConsistency;
     const char *(*GetLWLockIdentifier)(uint32_t class_id, uint16_t tranche);
     _Bool (*LWLockAcquire)(struct abi_lock *, int mode);
     void (*LWLockRelease)(struct abi_lock *);
@@ -71,6 +75,7 @@ static struct
 
 static void (*real_redo[ABI_RM_BTREE_ID + 1])(struct abi_reader *);
 static struct abi_lock *mapping_locks;
+static int pinned_map;          /* a buffer that stays pinned until the record is dealt with */
 
 /* A page of a main fork that the record changes. */
 struct target
@@ -151,6 +156,18 @@ static int add_lock(void **set, int *count, void *lock)
     return 1;
 }
 
+/* Another page of the record may have made the file longer already. XFS keeps space allocated beyond the end, which would not be a hole. */
+static void grow_by_holes(int fd, off_t end)
+{
+    struct stat st;
+    if (syscall(SYS_fstat, fd, &st) != 0) shim_die("cannot extend", "a relation");
+    if (end <= st.st_size) return;
+    if (syscall(SYS_ftruncate, fd, end) != 0
+        || (syscall(SYS_fallocate, fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, st.st_size, end - st.st_size) != 0
+            && errno != EOPNOTSUPP))
+        shim_die("cannot extend", "a relation");
+}
+
 /*
  * Marks the pages if all of them are absent; seems_absent() has opened their files. Nobody else holds two of these locks at once, or waits
  * for one while holding another, so the order is free. The files' locks come first: queries need the mapping's far more often.
@@ -171,11 +188,7 @@ static int try_mark(struct target *t, int count, uint64_t lsn)
     {
         off_t end = offset_of(&t[i]) + ABI_BLCKSZ;
         for (uint32_t block = first_missing(&t[i]); block <= t[i].tag.blkno; block++) marks_set(t[i].tag.rlocator.relNumber, block, lsn);
-        if (end <= t[i].st.st_size) continue;
-        /* Another of the pages may have made the file longer than this. */
-        if (syscall(SYS_fstat, t[i].fd, &t[i].st) != 0 || (end > t[i].st.st_size && syscall(SYS_ftruncate, t[i].fd, end) != 0))
-            shim_die("cannot extend", "a relation");
-        grown = 1;
+        if (end > t[i].st.st_size) grow_by_holes(t[i].fd, end), grown = 1;
     }
     while (mapping_count > 0) pg.LWLockRelease(mappings[--mapping_count]);
     while (file_count > 0) shim_unlock(files[--file_count]);
@@ -314,7 +327,7 @@ static void replay_old_page(struct abi_reader *reader, const struct abi_heap_upd
     pg.XLogReadBufferForRedoExtended(reader, 1, ABI_RBM_NORMAL, 0, &buffer);
     if (!buffer) return;
 
-    /* Before the consistent point the page may be newer than the record. */
+    /* Also if the page was read at the new page's mark: it must become dirty. Before the consistent point it may be newer still. */
     page = page_of(buffer);
     if (((uint64_t) page->xlogid << 32 | page->xrecoff) == reader->EndRecPtr)
     {
@@ -348,30 +361,37 @@ static int skip_update(struct abi_reader *reader, struct target *t)
     return 1;
 }
 
-/* A downlink goes into a parent that is held. The child only loses a flag, which PostgreSQL too clears first and by itself. */
+/*
+ * A downlink goes into a parent that is held. The child only loses a flag that queries ignore.
+ * Its mark comes last; if it is held by then, PostgreSQL's redo finds the parent done.
+ */
 static int skip_child(struct abi_reader *reader, struct target *t)
 {
-    if (!seems_absent(&t[1]) || !try_mark(&t[1], 1, reader->EndRecPtr)) return 0;
+    if (!seems_absent(&t[1])) return 0;
     replay_as(reader, 0, ABI_XLOG_BTREE_INSERT_LEAF, reader->record->main_data, reader->record->main_data_len);
-    return 1;
+    return try_mark(&t[1], 1, reader->EndRecPtr);
 }
 
 /* The flag comes without a new page LSN, so the page may be evicted before the read point has passed it: it is marked even when held. */
-static int skip_visible(struct abi_reader *reader, struct target *t, int has_image)
+static int skip_visible(struct abi_reader *reader, struct target *t, int must_replay)
 {
     const struct abi_heap_visible *visible = (const void *) reader->record->main_data;
+    void *relation;
     resolve_conflict(t, visible->snapshotConflictHorizon, visible->flags & ABI_VISIBILITYMAP_XLOG_CATALOG_REL);
+    relation = pg.CreateFakeRelcacheEntry(t->tag.rlocator);
+    pg.visibilitymap_pin(relation, t->tag.blkno, &pinned_map);
+    pg.FreeFakeRelcacheEntry(relation);
     marks_set(t->tag.rlocator.relNumber, t->tag.blkno, reader->EndRecPtr);
-    if (has_image || !seems_absent(t) || !try_mark(t, 1, reader->EndRecPtr)) return 0;
+    if (must_replay || !seems_absent(t) || !try_mark(t, 1, reader->EndRecPtr)) return 0;
     set_map(reader, t, visible);
     return 1;
 }
 
 /* The agent has the same list (SkippedRecords.cs). In-place updates are not in it: they are to catalogs, and carry invalidations. */
-static int skip(struct abi_reader *reader, int kind, struct target *t, int count, int has_image)
+static int skip(struct abi_reader *reader, int kind, struct target *t, int count, int must_replay)
 {
-    if (kind == HEAP2(VISIBLE)) return skip_visible(reader, t, has_image);
-    if (has_image) return 0;
+    if (kind == HEAP2(VISIBLE)) return skip_visible(reader, t, must_replay);
+    if (must_replay) return 0;
     if (kind == HEAP(UPDATE) && count == 2) return skip_update(reader, t);
     switch (kind)
     {
@@ -392,21 +412,27 @@ static int skip(struct abi_reader *reader, int kind, struct target *t, int count
 static int try_skip(struct abi_reader *reader)
 {
     const struct abi_record *record = reader->record;
-    int op = record->xl_info & (record->xl_rmid == ABI_RM_BTREE_ID ? 0xF0 : ABI_XLOG_HEAP_OPMASK), count = 0, has_image = 0, skipped;
+    int op = record->xl_info & (record->xl_rmid == ABI_RM_BTREE_ID ? 0xF0 : ABI_XLOG_HEAP_OPMASK);
+    int kind = KIND(record->xl_rmid, op), count = 0, must_replay = 0, skipped;
     struct target t[ABI_MAX_BLOCKS];
     if (record->max_block_id >= ABI_MAX_BLOCKS) return 0;
     for (int id = 0; id <= record->max_block_id; id++)
     {
         const struct abi_block *block = &record->blocks[id];
         if (!block->in_use) continue;
-        has_image |= block->has_image;
-        if (block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM) continue;
+        must_replay |= block->has_image;
+        if (block->tag.forknum == ABI_VISIBILITYMAP_FORKNUM)
+        {
+            /* Before the consistent point the map may be newer than the record, and then redo leaves its bits alone. */
+            must_replay |= !*pg.reachedConsistency && kind != HEAP2(VISIBLE);
+            continue;
+        }
         if (block->tag.forknum != ABI_MAIN_FORKNUM) return 0;
         t[count].tag = block->tag, t[count].is_new = (block->flags & ABI_BKPBLOCK_WILL_INIT) != 0, t[count].fd = -1;
         t[count].hash = pg.BufTableHashCode(&t[count].tag);
         count++;
     }
-    skipped = count > 0 && skip(reader, KIND(record->xl_rmid, op), t, count, has_image);
+    skipped = count > 0 && skip(reader, kind, t, count, must_replay);
     for (int i = 0; i < count; i++) if (t[i].fd >= 0) syscall(SYS_close, t[i].fd);
     return skipped;
 }
@@ -426,6 +452,7 @@ static void redo(struct abi_reader *reader, int rmid)
 {
     if (is_known_build(reader) && try_skip(reader)) __atomic_add_fetch(&marks->skipped, 1, __ATOMIC_RELAXED);
     else real_redo[rmid](reader);
+    if (pinned_map) pg.ReleaseBuffer(pinned_map), pinned_map = 0;
 }
 
 static void redo_heap2(struct abi_reader *reader) { redo(reader, ABI_RM_HEAP2_ID); }
@@ -441,7 +468,8 @@ void skip_start(void)
     if (marks->major < ABI_OLDEST_MAJOR || marks->major > ABI_NEWEST_MAJOR) return;
     if (!(FIND(RmgrTable) && FIND(MainLWLockArray) && FIND(BufferBlocks) && FIND(standbyState) && FIND(GetLWLockIdentifier)
           && FIND(LWLockAcquire) && FIND(LWLockRelease) && FIND(BufTableHashCode) && FIND(BufTableLookup) && FIND(GetDatabasePath)
-          && FIND(pfree) && FIND(smgropen) && FIND(smgrrelease) && FIND(ResolveRecoveryConflictWithSnapshot)
+          && FIND(reachedConsistency) && FIND(pfree) && FIND(smgropen) && FIND(smgrrelease)
+          && FIND(ResolveRecoveryConflictWithSnapshot)
           && FIND(CreateFakeRelcacheEntry) && FIND(FreeFakeRelcacheEntry) && FIND(visibilitymap_pin) && FIND(visibilitymap_clear)
           && FIND(visibilitymap_set) && FIND(XLogReadBufferForRedoExtended) && FIND(PageInit) && FIND(LockBuffer)
           && FIND(MarkBufferDirty) && FIND(ReleaseBuffer) && FIND(UnlockReleaseBuffer))) return;

@@ -7,6 +7,7 @@
 #include "access/nbtxlog.h"
 #include "access/visibilitymap.h"
 #include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "storage/buf_internals.h"
 #include "storage/standby.h"
@@ -88,7 +89,7 @@ typedef void set_result;
 typedef uint8 set_result;
 #endif
 IS(MainLWLockArray, LWLockPadded *); IS(BufferBlocks, char *); CHECK(sizeof standbyState == sizeof (int));
-IS(GetLWLockIdentifier, const char *(uint32, uint16));
+IS(reachedConsistency, bool); IS(GetLWLockIdentifier, const char *(uint32, uint16));
 IS(LWLockAcquire, bool (LWLock *, LWLockMode)); IS(LWLockRelease, void (LWLock *));
 IS(BufTableHashCode, uint32 (BufferTag *)); IS(BufTableLookup, int (BufferTag *, uint32));
 IS(GetDatabasePath, char *(uint32, uint32)); IS(pfree, void (void *));

@@ -5,13 +5,14 @@ public sealed class SkipModelTests
 {
     [Theory, Full]
     [InlineData("")]
-    [InlineData("-DFILLER")]
+    [InlineData("-DHALVES")]
     public async Task No_query_sees_a_wrong_page_or_waits_for_the_replay(string switches) =>
         Assert.Contains("errors: 0", await Spin.SearchAsync("skip.pml", switches), StringComparison.Ordinal);
 
     [Theory, Soak]
+    [InlineData("-DFILLER")]
     [InlineData("-DUNBUFFERED")]
-    [InlineData("-DHALVES")]
+    [InlineData("-DDOWNLINK")]
     [InlineData("-DHALVES -DFILLER")]
     public Task Nor_does_one_in_the_other_cases(string switches) => No_query_sees_a_wrong_page_or_waits_for_the_replay(switches);
 
@@ -21,6 +22,7 @@ public sealed class SkipModelTests
     [InlineData("-DBREAK_MAPPING_LOCK")]
     [InlineData("-DBREAK_VISIBLE")]
     [InlineData("-DBREAK_WHOLE")]
+    [InlineData("-DBREAK_DIRTY -DHALVES")]
     [InlineData("-DBREAK_FILE_LOCK -DFILLER")]
     [InlineData("-DBREAK_FILLER -DFILLER")]
     [InlineData("-DBREAK_STORE -DUNBUFFERED")]

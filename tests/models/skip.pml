@@ -1,8 +1,9 @@
-/* A replica skips records whose pages it does not hold (docs/decisions/0135): two pages of one file that share a mark.
+/* A replica skips records whose pages it does not hold (docs/decisions/0135): two pages of one file.
 
    Record 1 changes page 0. Record 2 makes it all-visible, which leaves its LSN as it is. Record 3 changes both pages: at once, as a
-   B-tree split does, or one after the other, as a heap update does (-DHALVES). Record 4 changes page 1.
+   B-tree split does, or one after the other, as a heap update (-DHALVES) or a downlink (-DDOWNLINK) does. Record 4 changes page 1.
    A page's version is the last record in it. Storage has every version, and answers without waiting for the replica.
+   A page is read at its own mark, or at the other's if that is later: they may share a mark, or a request.
 
    Beside the replay run a query, PostgreSQL's writer of buffers, and the agent's evictor and read point. The query reads twice; or once,
    beside the agent's HoleFiller (-DFILLER) or a reader without a buffer (-DUNBUFFERED). The replay may pause for ever between records,
@@ -18,10 +19,11 @@
 #define NONE 9      /* in no buffer */
 #define READING 8   /* in the buffer mapping, and being read */
 #ifdef BREAK_READ_POINT
-#define READ_AT point
+#define READ_AT(p) point
 #else
-#define READ_AT (mark > point -> mark : point)
+#define READ_AT(p) (mark[p] > point -> mark[p] : point)
 #endif
+#define FETCH(p, got) if :: got = VERSION(p, READ_AT(p)) :: atomic { mark[1 - p] > mark[p] -> got = VERSION(p, READ_AT(1 - p)) } fi
 #if defined(FILLER) || defined(UNBUFFERED)
 #define READS 1
 #else
@@ -33,7 +35,7 @@ byte file[2] = HOLE;
 byte buffer[2] = NONE;
 bit dirty[2];
 byte pins[2];
-byte mark;
+byte mark[2];
 byte punched;       /* evictions so far; there is one at most */
 byte point;         /* the read point */
 byte replayed;
@@ -46,14 +48,14 @@ inline lock_file() { atomic { !file_lock -> file_lock = 1 } }
 /* pgshim's read. The page may also not be kept, for want of space. */
 inline read(p, got, checks_mark)
 {
-    atomic { got = file[p]; was_punched = punched; was_marked = mark }
+    atomic { got = file[p]; was_punched = punched; was_marked = mark[p] }
     if
     :: got == HOLE ->
-        got = VERSION(p, READ_AT);
+        FETCH(p, got);
         lock_file();
         if
         :: file[p] != HOLE -> got = file[p]
-        :: file[p] == HOLE && punched == was_punched && (mark == was_marked || !checks_mark) -> file[p] = got
+        :: file[p] == HOLE && punched == was_punched && (mark[p] == was_marked || !checks_mark) -> file[p] = got
         :: file[p] == HOLE
         fi;
         file_lock = 0
@@ -72,12 +74,12 @@ inline pin(p)
     fi
 }
 
-/* Redo finds the page as the record before left it, or already has this one. */
-inline apply(p)
+/* Redo finds the page as the record before left it, or already has this one and leaves it alone. */
+inline apply(p, always_dirty)
 {
     assert(buffer[p] == VERSION(p, replayed) || buffer[p] == current);
+    dirty[p] = dirty[p] || always_dirty || buffer[p] != current;
     buffer[p] = current;
-    dirty[p] = 1;
     pins[p]--
 }
 
@@ -93,17 +95,19 @@ inline try_skip(first, last)
 #ifndef BREAK_LOOKUP
     skipped = skipped && buffer[first] == NONE && buffer[last] == NONE;
 #endif
-    if :: skipped -> mark = current :: else fi;
+    if :: skipped -> mark[first] = current; mark[last] = current :: else fi;
     mapping_lock = 0;
 #ifndef BREAK_FILE_LOCK
     file_lock = 0
 #endif
 }
 
-inline one_page(p)
+inline replay_page(p, always_dirty) { pin(p); atomic { apply(p, always_dirty) } }
+
+inline one_page(p, always_dirty)
 {
     try_skip(p, p);
-    if :: !skipped -> pin(p); atomic { apply(p) } :: else fi
+    if :: !skipped -> replay_page(p, always_dirty) :: else fi
 }
 
 active proctype replay()
@@ -114,21 +118,27 @@ active proctype replay()
     :: current < RECORDS ->
         current++;
         if
-        :: current == 1 -> one_page(0)
+        :: current == 1 -> one_page(0, false)
         :: current == VISIBLE ->
 #ifndef BREAK_VISIBLE
-            mark = current;
+            mark[0] = current;
 #endif
-            one_page(0)
+            one_page(0, false)
         :: current == BOTH ->
-#if defined(HALVES) || defined(BREAK_WHOLE)
-            one_page(1);
-            one_page(0)
+#if defined(BREAK_DIRTY)
+            one_page(1, false);
+            one_page(0, false)
+#elif defined(HALVES) || defined(BREAK_WHOLE)
+            one_page(1, false);
+            one_page(0, true)
+#elif defined(DOWNLINK)
+            replay_page(0, false);
+            one_page(1, false)
 #else
             try_skip(0, 1);
-            if :: !skipped -> pin(0); pin(1); atomic { apply(0); apply(1) } :: else fi
+            if :: !skipped -> pin(0); pin(1); atomic { apply(0, false); apply(1, false) } :: else fi
 #endif
-        :: current == 4 -> one_page(1)
+        :: current == 4 -> one_page(1, false)
         fi;
         atomic { replayed = current; skipped = 0 }
     :: break
@@ -146,7 +156,7 @@ active proctype query()
         atomic
         {
             assert(buffer[p] >= VERSION(p, least) && buffer[p] <= current);
-#ifndef HALVES
+#if !defined(HALVES) && !defined(DOWNLINK)
             least = (buffer[p] > least -> buffer[p] : least);
 #endif
             pins[p]--;
@@ -174,14 +184,14 @@ active proctype unbuffered()
 active proctype filler()
 {
     byte p, page, was_punched, was_marked;
-    atomic { ANY(p); was_punched = punched; was_marked = mark }
-    page = VERSION(p, READ_AT);
+    atomic { ANY(p); was_punched = punched; was_marked = mark[p] }
+    FETCH(p, page);
     lock_file();
     if
 #ifdef BREAK_FILLER
     :: file[p] == HOLE && punched == was_punched -> file[p] = page
 #else
-    :: file[p] == HOLE && punched == was_punched && mark == was_marked -> file[p] = page
+    :: file[p] == HOLE && punched == was_punched && mark[p] == was_marked -> file[p] = page
 #endif
     :: else
     fi;

@@ -16,9 +16,9 @@ internal sealed class ReplicaProbe(TestCluster cluster, string name)
     /// <summary>Adds a replica that fetches only what PostgreSQL reads or replays.</summary>
     public static async Task<ReplicaProbe> AddAsync(TestCluster cluster, string name, bool skips = true)
     {
-        var environment = (Dictionary<string, string>)cluster.Supervisor.Definitions.Single(d => d.Name == "compute").Environment;
-        (environment["REDOUBT_CACHE_SIZE_MB"], environment["REDOUBT_CACHE_WARMING"]) = ("0", "0");
-        environment["REDOUBT_REPLICA_SKIP"] = skips ? "1" : "0";
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_SIZE_MB", "0");
+        cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
+        cluster.Supervisor.SetComputeVariable("REDOUBT_REPLICA_SKIP", skips ? "1" : "0");
         await cluster.Supervisor.AddReplicaAsync();
         return new ReplicaProbe(cluster, name);
     }
