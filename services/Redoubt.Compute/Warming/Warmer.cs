@@ -13,7 +13,7 @@ namespace Redoubt.Compute.Warming;
 /// <param name="logger">Told of the result.</param>
 internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetrics metrics, ILogger logger)
 {
-    private const int Threads = 2;
+    private const int Threads = 4;
     private const int BatchPages = 4 * ExtentKey.Pages;
 
     /// <summary>How long a batch gives way to clients' misses. They never end under load: warming is what ends them.</summary>
