@@ -89,6 +89,7 @@ public class GroupsTests
     {
         ["REDOUBT_HORIZON_AGE_MS"] = Text(horizonAgeMs),
         ["REDOUBT_PAGE_TIMEOUT_MS"] = "10000",
+        ["REDOUBT_CACHE_WARMING"] = "0", // pages must come from storage when they are read
         ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "autovacuum = 'off'\n"),
     });
 

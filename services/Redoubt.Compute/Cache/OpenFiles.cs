@@ -16,6 +16,11 @@ internal sealed class OpenFiles(CacheFiles cache) : IDisposable
     /// <summary>The file of a page, with its present length; null if there is none.</summary>
     public OpenFile? Of(in PageKey key)
     {
+        if ((key.Rel.SpcOid == RelPath.GlobalSpace) != (key.Rel.DbOid == 0))
+        {
+            return null; // No relation has such a key, and its path may be another relation's.
+        }
+
         var name = (key.Rel, Segment: key.Block / RelPath.SegmentBlocks);
         long now = Environment.TickCount64;
         if (_files.TryGetValue(name, out var file))

@@ -36,6 +36,9 @@ internal sealed class PrimaryLife(
     private static readonly TimeSpan PatienceWithoutQuorum = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CheckpointPatience = TimeSpan.FromSeconds(3);
+
+    /// <summary>The list is saved while PostgreSQL stops. Any longer wait is a switchover's downtime.</summary>
+    private static readonly TimeSpan WorkingSetWait = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepDiscarded = TimeSpan.FromMinutes(10);
 
     /// <summary>The log that PostgreSQL starts with.</summary>
@@ -611,7 +614,7 @@ internal sealed class PrimaryLife(
             Lsn begins = _cache!.Leave(_logBegins);
             await new StatisticsAtStop(options, _writer!, _directory, logger).KeepAsync(PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
-            await savingWorkingSet.ConfigureAwait(false); // a successor would fence it
+            await Task.WhenAny(savingWorkingSet, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false); // a successor would fence it
             status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end
             await _writer!.AnnounceVdlAsync(AnnounceTimeout).ConfigureAwait(false);
         }

@@ -26,13 +26,17 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
     private const int LukewarmRest = 9;
     private const int LongestRestMs = 1_000;
 
+    /// <summary>A batch that storage does not serve in so many attempts, three seconds, is left to the clients' own reads.</summary>
+    private const int MostAttempts = 6;
+    private const int FirstRetryMs = 100;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private Queue<HotExtent> _queue = [];
     private long _remaining;
     private long _warmed;
+    private long _unavailable;
 
     /// <summary>Ends when all is cached, the cache is full or <paramref name="stop"/> says so. It throws nothing.</summary>
     public async Task RunAsync(WorkingSet list, CancellationToken stop)
@@ -56,7 +60,7 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
             await Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Factory.StartNew(
                 () => Work(stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default))).ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
-            logger.Warmed(_warmed, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds, _remaining);
+            logger.Warmed(_warmed, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds, _remaining, _unavailable);
         }
         catch (Exception e)
         {
@@ -102,9 +106,10 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
         }
     }
 
+    /// <returns>False when warming has to end.</returns>
     private bool TryFill(HoleFiller filler, ReadOnlySpan<PageKey> pages, CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested && cache.HasSpareRoom)
+        for (int attempt = 1; !stop.IsCancellationRequested && cache.HasSpareRoom; attempt++)
         {
             try
             {
@@ -113,9 +118,14 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
                 metrics.Warmed.Inc(put);
                 return true;
             }
+            catch (PageUnavailableException) when (attempt < MostAttempts)
+            {
+                stop.WaitHandle.WaitOne(FirstRetryMs << (attempt - 1));
+            }
             catch (PageUnavailableException)
             {
-                stop.WaitHandle.WaitOne(RetryPause);
+                Interlocked.Add(ref _unavailable, pages.Length);
+                return true;
             }
         }
 

@@ -3,8 +3,9 @@ namespace Redoubt.Compute.Warming;
 /// <summary>The log messages of cache warming.</summary>
 internal static partial class WarmingLog
 {
-    [LoggerMessage(5070, LogLevel.Information, "Cache warming cached {Pages} pages in {Ms} ms; {Skipped} listed pages did not fit")]
-    public static partial void Warmed(this ILogger logger, long pages, long ms, long skipped);
+    [LoggerMessage(
+        5070, LogLevel.Information, "Cache warming cached {Pages} pages in {Ms} ms; {Left} did not fit, {Unavailable} were unavailable")]
+    public static partial void Warmed(this ILogger logger, long pages, long ms, long left, long unavailable);
 
     [LoggerMessage(5071, LogLevel.Warning, "A stored working set list is ignored: {Reason}")]
     public static partial void WorkingSetIgnored(this ILogger logger, string reason);

@@ -30,7 +30,9 @@ public sealed class CacheWarmingTests
         var first = await StartAsync(volume, "first");
         var hot = await CreateAsync(first, "hot", Pages);
         await first.ExecuteAsync(RandomReads("hot", Pages, 2 * Pages));
-        Assert.Equal(0, await first.StopAsync()); // saves the list, however short the run was
+        ulong system = await SystemIdentifierAsync(first);
+        await RealVolume.UntilAsync(() => hot.ListedPages(Stored(volume, system)) > Pages * 3 / 4, "the working set to be saved");
+        Assert.Equal(0, await first.StopAsync());
 
         var small = await StartAsync(volume, "small", ("REDOUBT_DISK_SIZE_FILE", volume.WriteFile("size", "128")));
         await WarmedAsync(small);
@@ -48,7 +50,7 @@ public sealed class CacheWarmingTests
         await replica.ExecuteAsync(RandomReads("hot", Pages / 10, Pages));
         await WarmedAsync(replica);
         Assert.InRange(hot.CachedPages(replica), Pages * 9 / 10, long.MaxValue);
-        Assert.Equal(0, await replica.StopAsync());
+        Assert.Equal(0, await replica.StopAsync()); // saves the list, however short the run was
         replica = await StartAsync(volume, "next", ("REDOUBT_ROLE", "replica"));
         await WarmedAsync(replica);
         Assert.InRange(hot.CachedPages(replica), Pages / 11, Pages / 9);
@@ -76,8 +78,7 @@ public sealed class CacheWarmingTests
         // Its pages are made in shared buffers, and are never read from their file.
         var buffered = await CreateAsync(agent, "buffered", 0);
         await agent.ExecuteAsync($"insert into buffered {Rows(SmallPages)}");
-        ulong system = (ulong)long.Parse(
-            await agent.QueryAsync("select system_identifier from pg_control_system()"), CultureInfo.InvariantCulture);
+        ulong system = await SystemIdentifierAsync(agent);
         await RealVolume.UntilAsync(
             () => Stored(volume, system) is var list && buffered.ListedPages(list) > SmallPages / 4
                 && hot.ListedPages(list) > HotPages * 3 / 4 && cut.ListedPages(list) > 0 && gone.ListedPages(list) > 0,
@@ -142,6 +143,9 @@ public sealed class CacheWarmingTests
         await agent.ExecuteAsync($"create table {name} with (fillfactor = 10) as {Rows(pages)}; alter table {name} add primary key (i)");
         return new Table(await agent.QueryAsync($"select pg_relation_filepath('{name}')"));
     }
+
+    private static async Task<ulong> SystemIdentifierAsync(RealAgent agent) =>
+        (ulong)long.Parse(await agent.QueryAsync("select system_identifier from pg_control_system()"), CultureInfo.InvariantCulture);
 
     private static WorkingSet Stored(RealVolume volume, ulong system) =>
         Path.Combine(volume.StorageFolder(0), "working-set.primary") is var path && File.Exists(path)
