@@ -930,7 +930,7 @@ struct buffer_descriptor { uint32_t spc, db, rel, fork, block, id, state; char r
 #define BM_VALID (1u << 24)
 #define BUF_USAGE_COUNT(state) ((state) >> 18 & 15)
 
-enum process_role { ROLE_OTHER, ROLE_READS_FOR_CLIENTS, ROLE_BACKGROUND_WRITER };
+enum process_role { ROLE_OTHER, ROLE_BACKGROUND_WRITER, ROLE_READS_FOR_CLIENTS, ROLE_IO_WORKER };
 
 static struct usage_ring *usage;
 static struct { uint32_t next, steps; } scans[MAX_FDS];
@@ -965,8 +965,8 @@ static enum process_role process_role(void)
     if (type != *backend_type)
     {
         const char *name = backend_type_name(type = *backend_type);
-        role = !strcmp(name, "background writer") ? ROLE_BACKGROUND_WRITER
-            : !strcmp(name, "client backend") || !strcmp(name, "background worker") || !strcmp(name, "io worker") ? ROLE_READS_FOR_CLIENTS : ROLE_OTHER;
+        role = !strcmp(name, "background writer") ? ROLE_BACKGROUND_WRITER : !strcmp(name, "io worker") ? ROLE_IO_WORKER
+            : !strcmp(name, "client backend") || !strcmp(name, "background worker") ? ROLE_READS_FOR_CLIENTS : ROLE_OTHER;
     }
     return role;
 }
@@ -1003,11 +1003,12 @@ static void report_read(int fd, off_t off, size_t length)
 {
     struct page_tag first;
     uint32_t block = (uint32_t) (off / PAGE), pages = length / PAGE < USAGE_MOST_PAGES ? (uint32_t) (length / PAGE) : USAGE_MOST_PAGES;
-    if (pages == 0 || process_role() != ROLE_READS_FOR_CLIENTS || in_maintenance() || is_scratch(fd) || !parse_main_fork(paths[fd], &first)) return;
+    if (pages == 0 || process_role() < ROLE_READS_FOR_CLIENTS || in_maintenance() || is_scratch(fd) || !parse_main_fork(paths[fd], &first)) return;
     scans[fd].steps = block - scans[fd].next < SCAN_STEP ? scans[fd].steps + 1 : 0;
     scans[fd].next = block + pages;
     first.block += block;
-    report_usage(pages > 1 || scans[fd].steps >= SCAN_STEPS ? USAGE_SCAN : USAGE_RANDOM, first, pages);
+    /* An I/O worker reads for scans only, and for several at once, so that its blocks have no order. */
+    report_usage(pages > 1 || scans[fd].steps >= SCAN_STEPS || process_role() == ROLE_IO_WORKER ? USAGE_SCAN : USAGE_RANDOM, first, pages);
 }
 
 /* Reports the next part of shared buffers, without their locks: a torn tag costs a needless fetch. Scans and bulk loads leave a usage count of 1. */
