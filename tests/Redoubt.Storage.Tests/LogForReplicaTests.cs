@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Segments;
 
@@ -7,6 +8,26 @@ namespace Redoubt.Storage.Tests;
 public sealed class LogForReplicaTests
 {
     private const ulong Begin = SegmentCore.FirstRecordLsn;
+
+    [Fact]
+    public void A_copy_applies_what_a_replica_knows_to_be_durable_but_not_if_that_is_of_a_newer_epoch()
+    {
+        using var test = new TestLedger();
+        var writer = test.OpenWriter(1);
+        test.Append(writer, test.Frame(1, 0, Begin + 100, Begin + 200, Begin + 300));
+        test.Ledger.Hear(writer, Begin + 100, Begin + 100, 0);
+
+        // The next writer may have cut this copy's log off and written something else there.
+        Assert.Equal(Begin + 100, ApplyLimitAfter(epoch: 2, Begin + 300));
+        Assert.Equal(Begin + 200, ApplyLimitAfter(epoch: 1, Begin + 200));
+
+        ulong ApplyLimitAfter(ulong epoch, ulong end)
+        {
+            test.Ledger.Attend(new AttendRequest { Replica = "replica", DurableEpoch = epoch, DurableEnd = end });
+            test.Ledger.RunsToApply(long.MaxValue, out ulong limit);
+            return limit;
+        }
+    }
 
     [Fact]
     public void A_replica_gets_every_durable_entry_once_and_none_that_could_be_cut_off()

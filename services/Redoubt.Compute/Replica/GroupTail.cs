@@ -109,8 +109,8 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
                 return;
             }
 
-            _segment!.Read(payload, Take);
-            volume.Delivered(_segment, _last);
+            ulong epoch = _segment!.Read(payload, Take);
+            volume.Delivered(_segment, _last, epoch);
             _failures = 0;
         }
 

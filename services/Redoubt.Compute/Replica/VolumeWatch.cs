@@ -30,12 +30,14 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     private readonly ComputeOptions _options;
     private readonly Copy[][] _copies;
     private readonly GroupPosition[] _points;
+    private readonly ulong[] _highestMarks;
     private readonly Queue<GroupPosition>[] _pending;
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource<string> _tooLate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _looking = Task.CompletedTask;
     private ulong _replayed;
+    private ulong _deliveredEpoch;
 
     public VolumeWatch(ComputeOptions options, IReadOnlyList<StorageProcess> processes)
     {
@@ -43,6 +45,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         _copies = [.. Enumerable.Range(0, options.Shape.Groups).Select(g =>
             processes.Select(p => new Copy(new GrpcSegment(p, options.Volume, g, options.Shape, options.PgVersion, options.Name))).ToArray())];
         _points = new GroupPosition[_copies.Length];
+        _highestMarks = new ulong[_copies.Length];
         _pending = [.. _copies.Select(_ => new Queue<GroupPosition>())];
     }
 
@@ -130,12 +133,22 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     public GroupPosition ReadPoint(int group, ReadOnlySpan<byte> keys)
     {
         ulong mark = Marks?.Highest(keys) ?? 0;
-        var point = ReadPoint(group);
-        return mark > point.At ? new GroupPosition(mark, mark) : point;
+        lock (_gate)
+        {
+            _highestMarks[group] = Math.Max(_highestMarks[group], mark);
+            return mark > _points[group].At ? new GroupPosition(mark, mark) : _points[group];
+        }
     }
 
-    /// <summary>A copy has sent its group's durable log up to there. Marks are soon beyond what the copies last said of themselves.</summary>
-    public void Delivered(GrpcSegment segment, ulong end) => _copies[segment.Group][segment.Copy].Delivered = end;
+    /// <summary>A copy has sent its group's durable log up to there, the newest of it written in that epoch. Marks are soon beyond what the copies last said of themselves.</summary>
+    public void Delivered(GrpcSegment segment, ulong end, ulong epoch)
+    {
+        lock (_gate)
+        {
+            _copies[segment.Group][segment.Copy].Delivered = end;
+            _deliveredEpoch = Math.Max(_deliveredEpoch, epoch);
+        }
+    }
 
     /// <inheritdoc/>
     public List<ReadTarget> Candidates(int group, GroupPosition readPoint)
@@ -173,10 +186,12 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <param name="wantsSnapshot">Has it log a <see cref="StandbySnapshot"/>.</param>
     public async Task LookAsync(CancellationToken cancellationToken, bool wantsCheckpoint = false, bool wantsSnapshot = false)
     {
-        ulong readPoint;
+        ulong readPoint, epoch;
+        ulong[] marks;
         lock (_gate)
         {
             readPoint = _points.Min(p => p.At);
+            (marks, epoch) = ([.. _highestMarks], Math.Max(Epoch, _deliveredEpoch));
         }
 
         AttendRequest RequestTo(GrpcSegment segment) => new()
@@ -184,6 +199,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             Segment = segment.Id,
             Replica = _options.Name,
             ReadPoint = readPoint,
+            DurableEnd = marks[segment.Group],
+            DurableEpoch = epoch,
             Xmin = Xmin,
             Moment = _options.AsOf?.Lsn?.Value ?? 0,
             WantsCheckpoint = wantsCheckpoint && segment.Group == 0,

@@ -159,10 +159,12 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     }
 
     /// <summary>Takes the frames that a copy sent apart.</summary>
+    /// <returns>The newest epoch among them.</returns>
     /// <exception cref="SegmentUnavailableException">They are damaged: another copy has to be asked.</exception>
-    internal void Read(ReadOnlySpan<byte> bytes, EntryAction each)
+    internal ulong Read(ReadOnlySpan<byte> bytes, EntryAction each)
     {
         var rest = bytes;
+        ulong epoch = 0;
         try
         {
             while (rest.Length > 0)
@@ -173,8 +175,11 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
                     each(entry);
                 }
 
+                epoch = Math.Max(epoch, frame.Epoch);
                 rest = rest[frame.Bytes.Length..];
             }
+
+            return epoch;
         }
         catch (LogFrameException e)
         {

@@ -42,6 +42,12 @@ internal sealed partial class SegmentLedger
     /// <summary>A replica tells from where on it reads, and hears how the segment is.</summary>
     public AttendReply Attend(AttendRequest request)
     {
+        // The only copy that had heard this from the writer may have gone with it, and the replica's reads wait for that log.
+        if (request.DurableEnd != 0 && Locked(() => HearFromReplicaLocked(request)))
+        {
+            _kick();
+        }
+
         lock (_gate)
         {
             // Pins of bases and restores go when their work is done.
@@ -64,6 +70,13 @@ internal sealed partial class SegmentLedger
 
             return new AttendReply { State = StateLocked(), Horizon = showsSnapshot ? Math.Min(OldestReadPoint, request.Moment) : OldestReadPoint };
         }
+    }
+
+    private bool HearFromReplicaLocked(AttendRequest request)
+    {
+        ulong before = _core.Vdl;
+        _core.HearVdl(request.DurableEpoch, request.DurableEnd, request.DurableEnd);
+        return _core.Vdl > before;
     }
 
     /// <summary>Has the writer make a checkpoint, if there is one.</summary>
