@@ -31,13 +31,14 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, E
     /// <param name="first">The first.</param>
     /// <param name="count">How many, at most <see cref="PageStream.MaxPages"/>.</param>
     /// <param name="destination">Gets them, 8192 bytes each.</param>
+    /// <returns>A bit for each page that was taken from what a crash has left, and is no longer there.</returns>
     /// <exception cref="PageUnavailableException">Storage did not answer in time.</exception>
-    public void Get(PageKey first, int count, Memory<byte> destination)
+    public ulong Get(PageKey first, int count, Memory<byte> destination)
     {
         if (freeSpace is null && first.Fork == Fork.FreeSpaceMap)
         {
             Standby.Serve(first, destination.Span);
-            return;
+            return 0;
         }
 
         Span<PageKey> keys = stackalloc PageKey[count];
@@ -46,24 +47,28 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, E
             keys[i] = first with { Block = first.Block + (uint)i };
         }
 
-        Get(keys, destination.Span, waits: true);
+        ulong left = Get(keys, destination.Span, waits: true);
         for (int i = 0; i < count && first.Fork == Fork.FreeSpaceMap; i++)
         {
             freeSpace!.CompleteAsync(keys[i], destination.Slice(i * PageRedo.PageSize, PageRedo.PageSize), CancellationToken.None).GetAwaiter().GetResult();
         }
+
+        return left;
     }
 
     /// <summary>Gets pages of any files except free-space maps, at most <see cref="PageStream.MaxPages"/>.</summary>
     /// <param name="keys">Which.</param>
     /// <param name="pages">Gets them, 8192 bytes each.</param>
     /// <param name="waits">False: each segment is asked once.</param>
+    /// <returns>A bit for each page that was taken from what a crash has left, and is no longer there.</returns>
     /// <exception cref="PageUnavailableException">Storage did not serve them.</exception>
-    public void Get(ReadOnlySpan<PageKey> keys, Span<byte> pages, bool waits)
+    public ulong Get(ReadOnlySpan<PageKey> keys, Span<byte> pages, bool waits)
     {
+        ulong left;
         Interlocked.Add(ref _waiting, keys.Length);
         try
         {
-            Fetch(keys, pages, waits);
+            left = Fetch(keys, pages, waits);
         }
         finally
         {
@@ -77,23 +82,27 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, E
                 evicted.Complete(keys[i], PageOf(pages, i));
             }
         }
+
+        return left;
     }
 
     /// <summary>Gets pages that nobody has asked for yet. They lack what <see cref="EvictedPages.Complete"/> adds.</summary>
     /// <exception cref="PageUnavailableException">No segment served them when each was asked once.</exception>
-    public void Prefetch(ReadOnlySpan<PageKey> keys, Span<byte> pages) => metrics.Prefetched.Inc(Fetch(keys, pages, waits: false));
+    public void Prefetch(ReadOnlySpan<PageKey> keys, Span<byte> pages) =>
+        metrics.Prefetched.Inc(keys.Length - BitOperations.PopCount(Fetch(keys, pages, waits: false)));
 
     private static Span<byte> PageOf(Span<byte> pages, int i) => pages.Slice(i * PageRedo.PageSize, PageRedo.PageSize);
 
-    /// <returns>How many came from storage.</returns>
-    private int Fetch(ReadOnlySpan<PageKey> keys, Span<byte> pages, bool waits)
+    /// <returns>A bit for each page that did not come from storage.</returns>
+    private ulong Fetch(ReadOnlySpan<PageKey> keys, Span<byte> pages, bool waits)
     {
-        ulong missing = 0;
+        ulong missing = 0, left = 0;
         for (int i = 0; i < keys.Length; i++)
         {
             if (Left?.TryTake(keys[i], PageOf(pages, i)) == true)
             {
                 metrics.Left.Inc();
+                left |= 1UL << i;
             }
             else
             {
@@ -101,7 +110,6 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, E
             }
         }
 
-        int fetched = BitOperations.PopCount(missing);
         while (missing != 0)
         {
             var (group, mine) = TakeGroup(keys, ref missing);
@@ -122,7 +130,7 @@ public sealed class PageFetcher(PageSource source, FreeSpaceSource? freeSpace, E
             ArrayPool<byte>.Shared.Return(scattered);
         }
 
-        return fetched;
+        return left;
     }
 
     /// <summary>Takes those out of <paramref name="wanted"/> that the first of them shares its group with.</summary>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Pages.Serving;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 using static Redoubt.Compute.Tests.Paging.PagePath;
@@ -66,6 +67,26 @@ public sealed class MissesTests
         Assert.Equal([false, true, true, false], reads.Select(read => AssertServed(read.Process, read.Request.First, read.Request.Count)));
         misses.Answer([reads[3].Request]);
         Assert.True(AssertServed(reads[3].Process, Key(20), 1));
+    }
+
+    [Fact]
+    public void A_page_that_a_crash_has_left_stays_in_a_full_cache()
+    {
+        using var path = new PagePath();
+        string crashed = Path.Combine(path.Folder, "crashed"), notes = Path.Combine(path.Folder, "changed");
+        byte[] page = [.. new byte[24], .. Enumerable.Repeat((byte)7, Size - 24)];
+        Directory.CreateDirectory(Path.Combine(crashed, "base/5"));
+        File.WriteAllBytes(Path.Combine(crashed, "base/5/16384"), [.. page, .. page]);
+        NativeFile.CreateZeroed(notes, ChangedPages.LengthFor(128 << 20), Me);
+        using var changed = new ChangedPages(notes, epoch: 1);
+        var facts = new LogFacts(ControlState.Blank(PgVersion.Pg17), [(Key(0).Rel, Fork.Main)]);
+        using var left = path.Fetcher.Left = new LeftPages(
+            [new LeftFolder(crashed, End: 1_000, Written: 1_000, new InterruptedWrites([]))], PgVersion.Pg17, changed, facts);
+        var misses = NewMisses(path, new Admission(1 << 30, () => false));
+        var reads = new[] { path.Read(Key(10), 2), path.Read(Key(1)), path.Read(Key(20)), path.Read(Key(0)) };
+        misses.Answer([.. reads[..3].Select(read => read.Request)]);
+        misses.Answer([reads[3].Request]);
+        Assert.Equal([true, true, false, true], reads.Select(read => Receive(read.Process).Keeps));
     }
 
     [Fact]

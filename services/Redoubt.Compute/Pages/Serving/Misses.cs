@@ -107,6 +107,7 @@ internal sealed class Misses(
     {
         Span<PageKey> keys = stackalloc PageKey[pages];
         int next = 0;
+        ulong left;
         foreach (var request in batch)
         {
             for (uint i = 0; i < request.Count; i++)
@@ -117,7 +118,7 @@ internal sealed class Misses(
 
         try
         {
-            fetcher.Get(keys, buffer.Slice(Header, pages * Size), waits: false);
+            left = fetcher.Get(keys, buffer.Slice(Header, pages * Size), waits: false);
         }
         catch (PageUnavailableException)
         {
@@ -129,7 +130,8 @@ internal sealed class Misses(
         foreach (var request in batch)
         {
             // Each reply's header overwrites the end of the reply before it, which has been sent.
-            request.Connection.SendPages(buffer[..(Header + (request.Count * Size))], Keeps(request));
+            request.Connection.SendPages(buffer[..(Header + (request.Count * Size))], Keeps(request, left));
+            left >>= request.Count;
             buffer = buffer[(request.Count * Size)..];
             Observe(request);
         }
@@ -141,11 +143,12 @@ internal sealed class Misses(
     {
         var pages = buffer.AsMemory(Header, request.Count * Size);
         uint status = 0;
+        ulong left = 0;
         try
         {
             if (request.Count > 0 && request.OtherPath is null)
             {
-                fetcher.Get(request.First, request.Count, pages);
+                left = fetcher.Get(request.First, request.Count, pages);
                 metrics.Pages.Inc(request.Count);
             }
             else if (request.Count == 0 || spilled?.TryGet(request.OtherPath!, request.First.Block, request.Count, pages.Span) != true)
@@ -162,7 +165,7 @@ internal sealed class Misses(
 
         if (status == 0)
         {
-            request.Connection.SendPages(buffer.AsSpan(0, Header + pages.Length), Keeps(request));
+            request.Connection.SendPages(buffer.AsSpan(0, Header + pages.Length), Keeps(request, left));
         }
         else
         {
@@ -172,8 +175,9 @@ internal sealed class Misses(
         Observe(request);
     }
 
-    private bool Keeps(in ShimRequest request) =>
-        request is not { Count: 1, OtherPath: null } || admission?.Admits(request.First) != false;
+    /// <summary>A page that a crash has left was cached already: it moves, and takes no more room.</summary>
+    private bool Keeps(in ShimRequest request, ulong left) =>
+        request is not { Count: 1, OtherPath: null } || (left & 1) != 0 || admission?.Admits(request.First) != false;
 
     private void Observe(in ShimRequest request) => metrics.Seconds.Observe(Stopwatch.GetElapsedTime(request.ReceivedAt).TotalSeconds);
 }
