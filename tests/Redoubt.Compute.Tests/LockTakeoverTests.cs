@@ -64,7 +64,8 @@ public sealed class LockTakeoverTests : IDisposable
             ["REDOUBT_SHIM_SOCKET"] = "nobody",
             ["REDOUBT_SHIM_LOCKS"] = Locks,
         };
-        var written = await Tool.RunAsync("dd", ["if=/dev/zero", "of=base/5/16384", "bs=8192", "count=1", "status=none"], _folder, variables);
+        var written = await Tool.RunAsync(
+            "dd", ["if=/dev/zero", "of=base/5/16384", "bs=8192", "count=1", "status=none"], _folder, variables);
         Assert.Equal("", written.Error);
     }
 }

@@ -3,8 +3,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// For each page of a store, an LSN at or above its last applied change. Pages share slots, which only makes a page look changed. One thread
-/// writes, before it tells anybody that the change is applied.
+/// For each page of a store, an LSN at or above its last applied change. Pages share slots, which only makes a page look changed. One
+/// thread writes, before it tells anybody that the change is applied.
 /// </summary>
 internal sealed class ChangeStamps
 {

@@ -3,8 +3,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Pages;
 
 /// <summary>
-/// Pages that computes have read lately, packed as they are sent, for all stores of a process. They fill a ring of slabs, and the oldest slab
-/// is emptied when the ring is full. Thread-safe.
+/// Pages that computes have read lately, packed as they are sent, for all stores of a process. They fill a ring of slabs, and the oldest
+/// slab is emptied when the ring is full. Thread-safe.
 /// </summary>
 /// <remarks>
 /// Applying WAL takes no lock here. A page is served again only if <see cref="PageStore.Stamps"/> shows no change since it was read, and no

@@ -81,7 +81,8 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
         }
 
         var stored = _reader.StoredPacked;
-        if (stored.IsEmpty && RocksNative.LZ4_compress_fast(_page, packed, _page.Length, packed.Length - 1, Acceleration) is > 0 and int size)
+        if (stored.IsEmpty
+            && RocksNative.LZ4_compress_fast(_page, packed, _page.Length, packed.Length - 1, Acceleration) is > 0 and int size)
         {
             return size;
         }

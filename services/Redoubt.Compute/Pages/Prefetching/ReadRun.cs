@@ -2,7 +2,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Pages.Prefetching;
 
-/// <summary>How a process of PostgreSQL reads: VACUUM, pg_prewarm and sorts take a relation's pages one after the other, and nobody says so.</summary>
+/// <summary>Finds ascending misses of one process: PostgreSQL does not announce a sequential read.</summary>
 internal sealed class ReadRun
 {
     /// <summary>So many pages may lie between two that are asked for: they are in PostgreSQL's buffers, or local.</summary>

@@ -74,7 +74,8 @@ internal sealed class Scans
         foreach (var scan in _scans)
         {
             long distance = (long)first.Block - scan.Position;
-            if (scan.Rel == first.Rel && Math.Abs(distance) <= Reach && first.Block >= scan.Start && first.Block <= (long)scan.Frontier + Unit)
+            if (scan.Rel == first.Rel && Math.Abs(distance) <= Reach
+                && first.Block >= scan.Start && first.Block <= (long)scan.Frontier + Unit)
             {
                 return scan;
             }
