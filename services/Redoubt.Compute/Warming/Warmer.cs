@@ -81,7 +81,7 @@ internal sealed class Warmer(LocalCache cache, PageFetcher fetcher, WarmingMetri
     {
         using var filler = cache.NewFiller(fetcher);
         var batch = new PageKey[BatchPages];
-        while (Take(batch) is (> 0 and var count, var isLukewarm))
+        while (Take(batch) is ( > 0 and var count, var isLukewarm))
         {
             for (int waited = 0; waited < YieldMs && fetcher.Waiting > 0; waited++)
             {
