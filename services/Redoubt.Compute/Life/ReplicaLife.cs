@@ -321,7 +321,7 @@ internal sealed class ReplicaLife(
         if (_files.SkipMarks is { } path)
         {
             var marks = _volume.Marks = new SkipMarks(path, account, options.PgVersion, _router);
-            _skipped = new SkippedRecords(marks);
+            _skipped = new SkippedRecords(marks, table => _facts!.Holds(table, ulong.MaxValue));
             _evicted.IsNeedless = () => marks.IsSkipping;
         }
 

@@ -15,7 +15,7 @@ public sealed class PageMetrics(IMetricFactory metrics)
 
     public Counter Prefetched { get; } = metrics.CreateCounter("redoubt_pages_prefetched_total", "Pages prefetched from storage.");
 
-    public Counter Bytes { get; } = metrics.CreateCounter("redoubt_page_bytes_received_total", "Bytes of pages received from storage.");
+    public Counter Bytes { get; } = metrics.CreateCounter("redoubt_page_bytes_received_total", "Bytes of pages received from storage, after decompression.");
 
     public Counter Hedges { get; } = metrics.CreateCounter("redoubt_page_hedges_total", "Page requests sent to a second segment because the first was slow.");
 

@@ -6,13 +6,17 @@ namespace Redoubt.Compute.Replica;
 
 /// <summary>The records that pgshim skips where their pages are not cached (skip.c), as the agent sees them pass. Thread-safe.</summary>
 /// <param name="marks">Says whether pgshim skips at all.</param>
-internal sealed class SkippedRecords(SkipMarks marks)
+/// <param name="exists">False for a relation that has been dropped.</param>
+internal sealed class SkippedRecords(SkipMarks marks, Func<RelFileLocator, bool> exists)
 {
     // access/heapam_xlog.h
     private const int HeapOpMask = 0x70;
     private const int HeapInplace = 0x70;
 
+    private const int LeastPruned = 1024;
+
     private readonly ConcurrentDictionary<RelFileLocator, bool> _tables = [];
+    private int _untilPruning = LeastPruned;
 
     /// <summary>True if no page should be fetched for a record. The few that are replayed all the same fetch their own.</summary>
     public bool Admit(in WalRecord record, in RecordParts parts)
@@ -25,6 +29,7 @@ internal sealed class SkippedRecords(SkipMarks marks)
 
         if (isHeap && !_tables.ContainsKey(parts.Blocks[0].Rel))
         {
+            PruneNowAndThen();
             _tables[parts.Blocks[0].Rel] = true;
         }
 
@@ -73,6 +78,20 @@ internal sealed class SkippedRecords(SkipMarks marks)
         return true;
 
         string PathOf(RelFileLocator rel, Fork fork, uint segment) => Path.Combine(root, RelPath.RelationFile(version, rel, fork, segment));
+    }
+
+    /// <summary>Forgets dropped tables each time their number has doubled.</summary>
+    private void PruneNowAndThen()
+    {
+        if (Interlocked.Decrement(ref _untilPruning) == 0)
+        {
+            foreach (var table in _tables.Keys.Where(table => !exists(table)))
+            {
+                _tables.TryRemove(table, out _);
+            }
+
+            Volatile.Write(ref _untilPruning, Math.Max(LeastPruned, _tables.Count));
+        }
     }
 
     private static bool TryMakeHoles(string path, long length, OsAccount owner)
