@@ -24,12 +24,14 @@ public class ServerLogTests
         await Parallel.ForEachAsync(statements, Cancel, async (statement, _) => await Assert.ThrowsAsync<NpgsqlException>(() => agent.QueryAsync(statement)));
         await agent.QueryAsync("do $$\nbegin\n  raise warning E'first\\nsecond';\nend $$");
         await agent.QueryAsync("copy (select 1) to program 'cat >/dev/null; echo by a program >&2'");
+        int first = (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32();
         using (var kill = Process.Start("kill", ["-KILL", await agent.QueryAsync("select pid from pg_stat_activity where backend_type = 'checkpointer'")]))
         {
             await kill.WaitForExitAsync(Cancel);
         }
 
         await agent.WhenAsync("its last words", s => s.GetProperty("lastWords").GetString()!.Contains("LOG: checkpointer process (PID ", StringComparison.Ordinal));
+        await agent.WhenAsync("another PostgreSQL", s => s.GetProperty("postgresPid").GetInt32() is > 0 and var pid && pid != first);
         await agent.WhenReadyAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(0, await agent.StopAsync());
 

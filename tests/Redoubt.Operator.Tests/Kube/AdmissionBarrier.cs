@@ -35,6 +35,7 @@ internal static class AdmissionBarrier
         if (isQuota && created?.Object("spec", "hard") is { } hard)
         {
             Until(() => registry.Get(type, created.Namespace(), created.Name()).Object("status", "used")?.Count == hard.Count, "usage");
+            ForgetEarlierPods(registry, registry.Get(type, created.Namespace(), created.Name()));
         }
 
         // An odd number of bytes is printed as it is written.
@@ -60,6 +61,23 @@ internal static class AdmissionBarrier
         for (var clock = Stopwatch.StartNew(); !condition(); Thread.Sleep(20))
         {
             Assert.True(clock.Elapsed < Deadline, $"Admission has not learnt of {what} within {Deadline}");
+        }
+    }
+
+    /// <summary>
+    /// A quota's first count may include an earlier test's pods, from the controller's cache. Their deletion does not reach a quota that
+    /// has no status yet, so that count would stand until the next resync.
+    /// </summary>
+    private static void ForgetEarlierPods(Registry registry, JsonObject quota)
+    {
+        var status = quota.Object("status")!;
+        var used = status.Object("used")!;
+        string[] ofPods = ["pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
+        string[] stale = [.. ofPods.Where(name => used[name] is { } count && count.ToString() != "0")];
+        if (stale.Length > 0 && registry.List(BuiltInTypes.Pods, quota.Namespace()) is [])
+        {
+            Array.ForEach(stale, name => used[name] = "0");
+            registry.SetStatusForTest(BuiltInTypes.ResourceQuotas, quota, status);
         }
     }
 }
