@@ -92,6 +92,9 @@ public sealed record ComputeEnvironment
     /// <summary>The primary's lease, in milliseconds.</summary>
     public int? LeaseMs { get; init; }
 
+    /// <summary>File with the <see cref="Gateway.GatewaySettings"/>.</summary>
+    public string? GatewayFile { get; init; }
+
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
     public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }
 
@@ -135,5 +138,6 @@ public sealed record ComputeEnvironment
         { Variables.DiskSizeFile, DiskSizeFile },
         { Variables.VolumeMarkerFile, VolumeMarkerFile },
         { Variables.LeaseMs, LeaseMs },
+        { Variables.GatewayFile, GatewayFile },
     }.Concat(InitDb ?? []);
 }

@@ -70,4 +70,10 @@ public static class Variables
     public const string InitDbLocale = "REDOUBT_INITDB_LOCALE";
     public const string InitDbProvider = "REDOUBT_INITDB_PROVIDER";
     public const string InitDbProviderLocale = "REDOUBT_INITDB_PROVIDER_LOCALE";
+    public const string GatewayFile = "REDOUBT_GATEWAY_FILE";
+
+    // Gateway
+    public const string LinkListen = "REDOUBT_LINK_LISTEN";
+    public const string GatewayPeers = "REDOUBT_GATEWAY_PEERS";
+    public const string GatewayDomains = "REDOUBT_GATEWAY_DOMAINS";
 }

@@ -9,6 +9,9 @@ public static class ClusterPhases
     /// <summary>The cluster serves and all copies are complete.</summary>
     public const string Ready = "Ready";
 
+    /// <summary>The idle primary is stopped; a client of the gateway wakes it.</summary>
+    public const string Sleeping = "Sleeping";
+
     /// <summary>The cluster serves, but a copy or a replica is missing or behind.</summary>
     public const string Degraded = "Degraded";
 

@@ -41,6 +41,12 @@ public sealed record ComputeReport
     /// <summary>The archive that a standby cluster follows; null in other clusters.</summary>
     public FollowReport? Follow { get; init; }
 
+    /// <summary>Primary only: how long it has slept, in milliseconds; null while it is awake.</summary>
+    public long? SleepingMs { get; init; }
+
+    /// <summary>Primary only: what keeps it from sleeping; null when nothing does, or it never sleeps.</summary>
+    public string? KeptAwakeBy { get; init; }
+
     /// <summary>Process id of the postmaster; 0 while there is none.</summary>
     public int PostgresPid { get; init; }
 

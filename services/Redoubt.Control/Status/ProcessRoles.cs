@@ -11,4 +11,7 @@ public static class ProcessRoles
 
     /// <summary>A storage process.</summary>
     public const string Storage = "storage";
+
+    /// <summary>A gateway.</summary>
+    public const string Gateway = "gateway";
 }

@@ -21,6 +21,9 @@ public static class ProcessStates
     /// <summary>The process serves.</summary>
     public const string Ready = "ready";
 
+    /// <summary>The primary's agent has stopped an idle PostgreSQL, and starts it when a client needs it.</summary>
+    public const string Sleeping = "sleeping";
+
     /// <summary>The primary has lost its lease: too few copies confirm its epoch.</summary>
     public const string Isolated = "isolated";
 

@@ -12,6 +12,9 @@ public static partial class StatusJson
     /// <summary>A compute's document; null members are left out.</summary>
     public static JsonTypeInfo<ComputeReport> Compute => ComputeContext.Default.ComputeReport;
 
+    /// <summary>A gateway's document; null members are left out.</summary>
+    public static JsonTypeInfo<GatewayReport> Gateway => ComputeContext.Default.GatewayReport;
+
     [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
     [JsonSerializable(typeof(StorageReport))]
     private sealed partial class StorageContext : JsonSerializerContext;
@@ -19,5 +22,6 @@ public static partial class StatusJson
     [JsonSourceGenerationOptions(
         PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonSerializable(typeof(ComputeReport))]
+    [JsonSerializable(typeof(GatewayReport))]
     private sealed partial class ComputeContext : JsonSerializerContext;
 }

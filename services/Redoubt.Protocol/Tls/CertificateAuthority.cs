@@ -67,6 +67,18 @@ public sealed class CertificateAuthority : IDisposable
         return Issue(name, names, serves ? [ClientUsage, ServerUsage] : [ClientUsage], now, lifetime);
     }
 
+    /// <summary>Makes the certificate of a process that is only connected to, such as a gateway. Storage does not admit it as a caller.</summary>
+    /// <param name="name">Its common name.</param>
+    /// <param name="volume">The volume that it belongs to.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="lifetime">From now on, but not longer than the authority's.</param>
+    public IssuedCertificate IssueServerOnly(string name, string volume, DateTimeOffset now, TimeSpan lifetime)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddUri(VolumeUri.Of(volume));
+        return Issue(name, names, [ServerUsage], now, lifetime);
+    }
+
     /// <summary>Makes the certificate of a server that its clients know by name. It is good for no process of a volume.</summary>
     /// <param name="hosts">DNS names and IP addresses; the first is the common name.</param>
     /// <param name="now">The time.</param>

@@ -1,0 +1,18 @@
+namespace Redoubt.Control.Gateway;
+
+/// <summary>Agent to gateway: the first message of a link, and again after every change. It ends a drain.</summary>
+/// <param name="Name">Name of the process.</param>
+/// <param name="Epoch">Its last epoch, 0 before the first. Among the computes of a route, the highest epoch is the primary.</param>
+/// <param name="State">One of <see cref="Status.ProcessStates"/>. Only a <c>ready</c> compute gets connections.</param>
+/// <param name="Port">PostgreSQL's port, on the address that the link comes from.</param>
+public sealed record ComputeState(string Name, long Epoch, string State, int Port) : LinkMessage
+{
+    /// <summary>The name that clients select this compute by; null for the cluster itself.</summary>
+    public string? Route { get; init; }
+
+    /// <summary>Why it is not ready, for a client that has waited in vain.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>How many backends PostgreSQL has for roles without reserved connections; 0 while unknown.</summary>
+    public int Connections { get; init; }
+}

@@ -1,0 +1,24 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Gateway;
+
+/// <summary>What a compute knows of its gateways, as a JSON file that may change while it runs. A missing file means none.</summary>
+/// <param name="Gateways"><c>host:port</c> of their link ports; a name may have several addresses.</param>
+/// <param name="SleepAfterMs">How long the primary is idle before it sleeps; null: only on request.</param>
+public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, long? SleepAfterMs)
+{
+    /// <summary>Reads the file's text.</summary>
+    /// <exception cref="JsonException">It is no such document.</exception>
+    public static GatewaySettings Parse(string text) =>
+        JsonSerializer.Deserialize(text, SettingsJson.Default.GatewaySettings) is { Gateways: not null } settings
+            ? settings
+            : throw new JsonException("the document has no member \"gateways\"");
+
+    /// <summary>The file's text.</summary>
+    public string ToJson() => JsonSerializer.Serialize(this, SettingsJson.Default.GatewaySettings);
+
+    [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+    [JsonSerializable(typeof(GatewaySettings))]
+    private sealed partial class SettingsJson : JsonSerializerContext;
+}

@@ -1,0 +1,23 @@
+namespace Redoubt.Control.Status;
+
+/// <summary>The <c>/status</c> document of a gateway.</summary>
+public sealed record GatewayReport
+{
+    /// <summary>Name of the process.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>One of <see cref="ProcessStates"/>: starting, ready or stopping.</summary>
+    public string? State { get; init; }
+
+    /// <summary>What is wrong; empty when all is well.</summary>
+    public string? Message { get; init; }
+
+    /// <summary>Clients that have logged in.</summary>
+    public int Sessions { get; init; }
+
+    /// <summary>Name of the cluster's primary; null while no agent is linked.</summary>
+    public string? Primary { get; init; }
+
+    /// <summary>The routes for which a client waits and no agent is linked; the cluster itself is the empty name.</summary>
+    public IReadOnlyList<string>? Wanted { get; init; }
+}
