@@ -4,12 +4,14 @@ using System.Text;
 namespace Redoubt.Control.Replicas;
 
 /// <summary>
-/// An order of the operator to a replica's agent: <c>POST /orders/ACTION?turn=N</c> on the status port, with a signature of the
+/// An order of the operator to an agent: <c>POST /orders/ACTION?turn=N</c> on the status port, with a signature of the
 /// cluster's CA in <see cref="SignatureHeader"/>. Only the operator has that key. The signature covers the agent's nonce, so it is
 /// worthless for any other process.
 /// </summary>
-/// <param name="Action"><see cref="Prepare"/> or <see cref="Promote"/>.</param>
-/// <param name="Turn">The number that the replica has among the cluster's primaries; 0 with <see cref="Prepare"/>.</param>
+/// <param name="Action">
+/// <see cref="Prepare"/> or <see cref="Promote"/> for a replica, <see cref="Sleep"/> or <see cref="Wake"/> for a primary.
+/// </param>
+/// <param name="Turn">The number that the replica has among the cluster's primaries; 0 with every action but <see cref="Promote"/>.</param>
 public sealed record AgentOrder(string Action, long Turn = 0)
 {
     /// <summary>Write dirty pages now, so that a promotion that follows is short.</summary>
@@ -17,6 +19,12 @@ public sealed record AgentOrder(string Action, long Turn = 0)
 
     /// <summary>Become the primary.</summary>
     public const string Promote = "promote";
+
+    /// <summary>Sleep now, without waiting for the idle time. The request lapses after 10 s; the status says what prevents it.</summary>
+    public const string Sleep = "sleep";
+
+    /// <summary>Start PostgreSQL if the primary sleeps.</summary>
+    public const string Wake = "wake";
 
     /// <summary>The HTTP header with the signature, in Base64.</summary>
     public const string SignatureHeader = "Redoubt-Signature";
