@@ -65,6 +65,8 @@ spec:
               message: spec.bootstrap names an archive and a snapshot; write restore or snapshot, not both
             - rule: '!has(self.spec.retention) || has(self.spec.objectStore)'
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
+            - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || !has(self.spec.sleepAfter)'
+              message: a standby cluster (spec.bootstrap.restore.follow) replays its archive all the time and cannot sleep; remove spec.sleepAfter until spec.promote is set
             - rule: self.spec.bootstrap == oldSelf.spec.bootstrap || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
               message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with pg_dump
           properties:
@@ -617,6 +619,51 @@ spec:
                   x-kubernetes-validations:
                     - rule: self in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]
                       message: spec.replicas is not a number from 0 to 15; write for example 2
+                gateway:
+                  description: Gateways, served by the Service <name>-gateway. Their sessions survive a switchover, a restart, an upgrade and a sleep of the primary. An empty object turns them on, and the Secrets' connection strings then lead to them.
+                  type: object
+                  properties:
+                    instances:
+                      description: Number of gateway pods.
+                      type: integer
+                      format: int32
+                      default: 2
+                      x-kubernetes-validations:
+                        - rule: self in [1, 2, 3, 4, 5, 6, 7, 8, 9]
+                          message: spec.gateway.instances is not a number from 1 to 9; write for example 2, or remove spec.gateway to run without gateways
+                    resources:
+                      description: CPU and memory of each gateway container. A change replaces the gateways one at a time, which ends their sessions.
+                      type: object
+                      properties:
+                        requests:
+                          description: Resource requests of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        limits:
+                          description: Resource limits of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    releasePodAfter:
+                      description: How long the primary sleeps before its pod is deleted, such as 30m, or never. A client then waits for a new pod, and unlogged tables are emptied. A cluster with replicas keeps the pod.
+                      type: string
+                      default: 1h
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([1-9][0-9]{0,4}(s|m|min|h|d)|never)$')
+                          message: spec.gateway.releasePodAfter is not a whole number of seconds, minutes, hours or days; write for example 30m or 1h, or never
+                sleepAfter:
+                  description: How long the primary is idle before PostgreSQL stops, such as 5m. A client of the gateway wakes it. Implies spec.gateway. By default, the primary sleeps only on request.
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[1-9][0-9]{0,4}(s|m|min|h|d)$')
+                      message: spec.sleepAfter is not a whole number of seconds, minutes, hours or days; write for example 30s or 5m
                 storage:
                   description: The storage pods, which hold the WAL and the pages.
                   type: object
@@ -1630,6 +1677,28 @@ spec:
                 service:
                   description: Service for read-write connections.
                   type: string
+                gateway:
+                  description: State of the gateways. Absent if the cluster has none.
+                  type: object
+                  properties:
+                    endpoint: {description: Host and port for clients., type: string}
+                    readyInstances: {description: Gateways that accept connections., type: integer, format: int32}
+                    outdatedInstances:
+                      description: Gateways that run with an earlier image or pod spec. A new value of the annotation redoubt.dev/restart-gateways replaces them.
+                      type: integer
+                      format: int32
+                sleep:
+                  description: Whether the primary sleeps. Absent if the cluster has no gateway.
+                  type: object
+                  properties:
+                    since: {description: When the primary fell asleep. Absent while it is awake., type: string, format: date-time}
+                    keptAwakeBy: {description: What keeps the primary from sleeping., type: string}
+                    podKeptBy: {description: What keeps the pod of a sleeping primary from being deleted., type: string}
+                    releasedPod: {description: Pod that is deleted because the primary sleeps. No other is started until a client needs it., type: string}
+                    releasedWith: {description: Hash of the spec's generation and the passwords when the pod was deleted. A change wakes the primary., type: string}
+                    wakingSince: {description: When the operator began to start a pod for the sleeping primary., type: string, format: date-time}
+                    sleepRequest: {description: Last value of the annotation redoubt.dev/sleep that was handled., type: string}
+                    wakeRequest: {description: Last value of the annotation redoubt.dev/wake that was handled., type: string}
                 replicas:
                   description: Current number of replicas.
                   type: integer

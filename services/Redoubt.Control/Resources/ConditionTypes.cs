@@ -30,6 +30,9 @@ public static class ConditionTypes
     /// <summary>A collation's version has changed, and indexes need a rebuild. It is there only while they do.</summary>
     public const string CollationMismatch = "CollationMismatch";
 
+    /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
+    public const string GatewayReady = "GatewayReady";
+
     /// <summary>Those that every cluster has.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, StorageHealthy, WriteQuorum, ParametersValid, Progressing, Degraded];
 }

@@ -14,6 +14,12 @@ public sealed class DatabaseClusterSpec
 
     /// <summary>PostgreSQLs beside the primary that answer reads; one of them takes over when the primary is gone.</summary>
     [JsonPropertyName("replicas")] public int Replicas { get; set; }
+
+    /// <summary>The gateways as they are written; <see cref="GatewayInForce"/> also knows what <see cref="SleepAfter"/> implies.</summary>
+    [JsonPropertyName("gateway")] public GatewaySpec? Gateway { get; set; }
+
+    /// <summary>How long the primary is idle before it sleeps, for example <c>5m</c>; null: it sleeps only on request.</summary>
+    [JsonPropertyName("sleepAfter")] public string? SleepAfter { get; set; }
     [JsonPropertyName("storage")] public StorageSpec Storage { get; set; } = new();
     [JsonPropertyName("bootstrap")] public BootstrapSpec Bootstrap { get; set; } = new();
 
@@ -50,4 +56,10 @@ public sealed class DatabaseClusterSpec
 
     /// <summary><see cref="Retention"/> in hours; null without one.</summary>
     public int? RetentionHours() => Retention is null ? null : (int)Duration.Parse(Retention).Length.TotalHours;
+
+    /// <summary>The gateways that the cluster has; null: none.</summary>
+    public GatewaySpec? GatewayInForce() => Gateway ?? (SleepAfter is null ? null : new GatewaySpec());
+
+    /// <summary><see cref="SleepAfter"/> as a time; null without one.</summary>
+    public TimeSpan? SleepDelay() => SleepAfter is null ? null : Duration.Parse(SleepAfter).Length;
 }

@@ -73,6 +73,12 @@ public sealed class DatabaseClusterStatus
     [JsonPropertyName("storageGeneration")] public int? StorageGeneration { get; set; }
     [JsonPropertyName("service")] public string? Service { get; set; }
 
+    /// <summary>Null: the cluster has no gateway.</summary>
+    [JsonPropertyName("gateway")] public GatewayStatus? Gateway { get; set; }
+
+    /// <inheritdoc cref="Gateway"/>
+    [JsonPropertyName("sleep")] public SleepStatus? Sleep { get; set; }
+
     /// <summary>Replicas that there are, for the scale subresource, with the labels that select their pods.</summary>
     [JsonPropertyName("replicas")] public int? Replicas { get; set; }
     [JsonPropertyName("selector")] public string? Selector { get; set; }

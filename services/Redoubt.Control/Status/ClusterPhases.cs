@@ -27,6 +27,9 @@ public static class ClusterPhases
     /// <summary>Kubernetes only: storage pods are being created.</summary>
     public const string Creating = "Creating";
 
+    /// <summary>Kubernetes only: a pod is started for a sleeping primary, and the gateways hold its clients.</summary>
+    public const string Waking = "Waking";
+
     /// <summary>Kubernetes only: a new primary takes over.</summary>
     public const string Recovering = "Recovering";
 

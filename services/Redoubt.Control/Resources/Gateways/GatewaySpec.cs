@@ -1,0 +1,23 @@
+using System.Text.Json.Serialization;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>The gateways of a cluster.</summary>
+public sealed class GatewaySpec
+{
+    /// <summary>Value of <see cref="ReleasePodAfter"/> that keeps the pod.</summary>
+    public const string Never = "never";
+
+    /// <summary>Number of pods.</summary>
+    [JsonPropertyName("instances")] public int Instances { get; set; } = 2;
+
+    /// <summary>Of each container.</summary>
+    [JsonPropertyName("resources")] public ContainerResources? Resources { get; set; }
+
+    /// <summary>How long the primary sleeps before its pod is deleted, or <see cref="Never"/>.</summary>
+    [JsonPropertyName("releasePodAfter")] public string ReleasePodAfter { get; set; } = "1h";
+
+    /// <summary><see cref="ReleasePodAfter"/> as a time; null: never.</summary>
+    public TimeSpan? ReleaseDelay() => ReleasePodAfter == Never ? null : Duration.Parse(ReleasePodAfter).Length;
+}

@@ -1,0 +1,16 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>The state of a cluster's gateways.</summary>
+public sealed record GatewayStatus
+{
+    /// <summary><c>host:port</c> for clients.</summary>
+    [JsonPropertyName("endpoint")] public string? Endpoint { get; init; }
+
+    /// <summary>Gateways that accept connections.</summary>
+    [JsonPropertyName("readyInstances")] public int ReadyInstances { get; init; }
+
+    /// <summary>Gateways that run with an earlier image or pod spec.</summary>
+    [JsonPropertyName("outdatedInstances")] public int OutdatedInstances { get; init; }
+}

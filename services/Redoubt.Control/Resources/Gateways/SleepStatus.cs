@@ -1,0 +1,37 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>Whether the primary sleeps, and what an operator must remember about it.</summary>
+public sealed record SleepStatus
+{
+    /// <summary>On a cluster, by its users: each new value asks the primary to sleep, once.</summary>
+    public const string SleepAnnotation = "redoubt.dev/sleep";
+
+    /// <summary>On a cluster, by its users: each new value wakes the primary, once.</summary>
+    public const string WakeAnnotation = "redoubt.dev/wake";
+
+    /// <summary>UTC: when it fell asleep; null while it is awake.</summary>
+    [JsonPropertyName("since")] public DateTime? Since { get; init; }
+
+    /// <summary>What keeps it from sleeping.</summary>
+    [JsonPropertyName("keptAwakeBy")] public string? KeptAwakeBy { get; init; }
+
+    /// <summary>What keeps the pod of a sleeping primary from being deleted.</summary>
+    [JsonPropertyName("podKeptBy")] public string? PodKeptBy { get; init; }
+
+    /// <summary>The pod that is deleted because the primary sleeps. It is recorded before the deletion.</summary>
+    [JsonPropertyName("releasedPod")] public string? ReleasedPod { get; init; }
+
+    /// <summary>Hash of the spec's generation and the passwords at that time.</summary>
+    [JsonPropertyName("releasedWith")] public string? ReleasedWith { get; init; }
+
+    /// <summary>UTC: when the operator began to start a pod in place of the released one.</summary>
+    [JsonPropertyName("wakingSince")] public DateTime? WakingSince { get; init; }
+
+    /// <summary>The last value of <see cref="SleepAnnotation"/> that was handled.</summary>
+    [JsonPropertyName("sleepRequest")] public string? SleepRequest { get; init; }
+
+    /// <summary>The last value of <see cref="WakeAnnotation"/> that was handled.</summary>
+    [JsonPropertyName("wakeRequest")] public string? WakeRequest { get; init; }
+}
