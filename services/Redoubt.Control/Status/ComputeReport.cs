@@ -47,6 +47,9 @@ public sealed record ComputeReport
     /// <summary>Primary only: what keeps it from sleeping; null when nothing does, or it never sleeps.</summary>
     public string? KeptAwakeBy { get; init; }
 
+    /// <summary>True once a primary that stops for good has drained its gateways: a successor may fence it. Otherwise null.</summary>
+    public bool? Drained { get; init; }
+
     /// <summary>Process id of the postmaster; 0 while there is none.</summary>
     public int PostgresPid { get; init; }
 
