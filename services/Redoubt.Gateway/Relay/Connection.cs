@@ -7,6 +7,8 @@ namespace Redoubt.Gateway.Relay;
 /// <param name="Tls">The TLS stream directly on <paramref name="Transport"/>; null without TLS.</param>
 internal sealed record Connection(WireStream Transport, SslStream? Tls) : IDisposable
 {
+    public SslStream? Tls { get; set; } = Tls;
+
     /// <summary>The stream that carries PostgreSQL's protocol.</summary>
     public Stream Stream => Tls is null ? Transport : Tls;
 

@@ -1,11 +1,12 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Redoubt.Protocol.Sockets;
 
-namespace Redoubt.Compute.Http;
+namespace Redoubt.Hosting;
 
-/// <summary>The port of <see cref="StatusEndpoints"/> and metrics: anybody may ask, so nobody may take much.</summary>
+/// <summary>The port of status and metrics: anybody may ask, so nobody may take much.</summary>
 public static class StatusPort
 {
     private const int MaxConnections = 64;

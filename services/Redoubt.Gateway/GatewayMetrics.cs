@@ -1,0 +1,58 @@
+using Prometheus;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Gateway;
+
+/// <summary>All metrics of the gateway.</summary>
+public sealed class GatewayMetrics
+{
+    public GatewayMetrics()
+    {
+        var factory = Metrics.WithCustomRegistry(Registry);
+        var seconds = new HistogramConfiguration { Buckets = [0.01, 0.05, 0.1, 0.2, 0.3, 0.5, 1, 2.5, 5, 10, 30, 60] };
+        factory.CreateGauge("redoubt_gateway_build_info", "Always 1; the label is Redoubt's version.", "version")
+            .WithLabels(ProductVersion.Current).Set(1);
+        Sessions = factory.CreateGauge("redoubt_gateway_sessions", "Clients that have logged in.");
+        Waiting = factory.CreateGauge("redoubt_gateway_waiting_clients", "Clients waiting for a ready primary.");
+        Links = factory.CreateGauge("redoubt_gateway_links", "Agents linked to this gateway.");
+        Logins = factory.CreateCounter(
+            "redoubt_gateway_logins_total",
+            "Logins by result: ok, denied, unavailable, too_many, invalid, error, timeout or abandoned.",
+            "result");
+        Cancels = factory.CreateCounter(
+            "redoubt_gateway_cancel_requests_total", "Cancel requests by result: matched, forwarded or unknown.", "result");
+        Moves = factory.CreateCounter("redoubt_gateway_moves_total", "Moves of sessions to another backend, by result.", "result");
+        Wakes = factory.CreateCounter("redoubt_gateway_wakes_total", "Times that a client of this gateway woke a sleeping database.");
+        WakeSeconds = factory.CreateHistogram(
+            "redoubt_gateway_wake_duration_seconds", "Time from a wake request to a ready primary.", seconds);
+        HeldSeconds = factory.CreateHistogram(
+            "redoubt_gateway_held_duration_seconds", "Time that a login or a statement waited for a ready primary.", seconds);
+        CertificateExpiry = factory.CreateGauge(
+            "redoubt_gateway_certificate_expires_timestamp_seconds",
+            "Expiry of the certificate for clients (server) and for agents (link), in Unix time.",
+            "certificate");
+    }
+
+    /// <summary>These metrics and no others.</summary>
+    public CollectorRegistry Registry { get; } = Metrics.NewCustomRegistry();
+
+    internal Gauge Sessions { get; }
+
+    internal Gauge Waiting { get; }
+
+    internal Gauge Links { get; }
+
+    internal Counter Logins { get; }
+
+    internal Counter Cancels { get; }
+
+    internal Counter Moves { get; }
+
+    internal Counter Wakes { get; }
+
+    internal Histogram WakeSeconds { get; }
+
+    internal Histogram HeldSeconds { get; }
+
+    internal Gauge CertificateExpiry { get; }
+}

@@ -1,0 +1,123 @@
+using System.Globalization;
+using System.Net;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Values;
+using Redoubt.Gateway.Startup;
+using Redoubt.Processes;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Gateway;
+
+/// <summary>The gateway's settings (docs/reference/configuration.md).</summary>
+internal sealed record GatewayOptions
+{
+    private const int MaxMs = 24 * 60 * 60 * 1000;
+
+    public string Name { get; init; } = "gateway";
+
+    public required string Volume { get; init; }
+
+    public required IPEndPoint Listen { get; init; }
+
+    public required IPEndPoint LinkListen { get; init; }
+
+    public required IPEndPoint HttpListen { get; init; }
+
+    /// <summary>For links to agents; null: they use no TLS.</summary>
+    public TlsIdentity? Tls { get; init; }
+
+    /// <summary>What clients see; null: TLS is not offered.</summary>
+    public ServerCertificateFiles? ServerTls { get; init; }
+
+    /// <summary>The client ports of all gateways of the cluster.</summary>
+    public IReadOnlyList<DnsEndPoint> Peers { get; init; } = [];
+
+    /// <summary>Domains whose subdomains name routes.</summary>
+    public IReadOnlyList<string> Domains { get; init; } = [];
+
+    public bool JsonLogs { get; init; }
+
+    /// <summary>Sessions, and authenticated clients that wait for a backend.</summary>
+    public int MaxClients { get; init; } = 20_000;
+
+    /// <summary>Connections without a startup packet; separately, connections that have sent one and are not authenticated.</summary>
+    public int MaxLogins { get; init; } = 4096;
+
+    /// <summary>The default is <c>MAX_STARTUP_PACKET_LENGTH</c>, libpq/pqcomm.h.</summary>
+    public int MaxStartupBytes { get; init; } = 10_000;
+
+    /// <summary>The default is <c>PG_MAX_AUTH_TOKEN_LENGTH</c>, libpq/auth.h.</summary>
+    public int MaxAuthenticationBytes { get; init; } = 65_535;
+
+    /// <summary>For the startup packet, for each answer of a client, and for each login to PostgreSQL.</summary>
+    public TimeSpan LoginTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long a client waits for a ready primary.</summary>
+    public TimeSpan WaitTimeout { get; init; } = TimeSpan.FromSeconds(120);
+
+    /// <summary>How long a new gateway waits for an agent before it reports ready without one.</summary>
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long logins are still accepted after SIGTERM.</summary>
+    public TimeSpan StopDelay { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long open transactions may take after that.</summary>
+    public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
+    public static GatewayOptions Read(Settings settings)
+    {
+        var defaults = new GatewayOptions
+        {
+            Volume = settings.Required(Variables.Volume),
+            Listen = settings.EndPoint(Variables.Listen),
+            LinkListen = settings.EndPoint(Variables.LinkListen),
+            HttpListen = settings.EndPoint(Variables.HttpListen),
+        };
+        try
+        {
+            return defaults with
+            {
+                Name = settings.Optional(Variables.Name) ?? Environment.MachineName,
+                Tls = TlsSetting.Read(settings.Optional(Variables.TlsDir), settings.Optional(Variables.Tls), defaults.Volume, []),
+                ServerTls = settings.Optional(Variables.ServerTlsDir) is { } folder ? new ServerCertificateFiles(folder) : null,
+                Peers = [.. List(Variables.GatewayPeers).Select(ParsePeer)],
+                Domains = [.. List(Variables.GatewayDomains).Select(ParseDomain)],
+                JsonLogs = settings.JsonLogs,
+                MaxClients = settings.Number("REDOUBT_GATEWAY_MAX_CLIENTS", 1, 1_000_000, defaults.MaxClients),
+                MaxLogins = settings.Number("REDOUBT_GATEWAY_MAX_LOGINS", 1, 1_000_000, defaults.MaxLogins),
+                MaxStartupBytes = settings.Number("REDOUBT_GATEWAY_MAX_STARTUP_BYTES", 512, defaults.MaxStartupBytes, defaults.MaxStartupBytes),
+                MaxAuthenticationBytes = settings.Number(
+                    "REDOUBT_GATEWAY_MAX_AUTH_BYTES", 512, defaults.MaxAuthenticationBytes, defaults.MaxAuthenticationBytes),
+                LoginTimeout = Time("REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS", 1, defaults.LoginTimeout),
+                WaitTimeout = Time("REDOUBT_GATEWAY_WAIT_TIMEOUT_MS", 1, defaults.WaitTimeout),
+                StopDelay = Time("REDOUBT_GATEWAY_STOP_DELAY_MS", 0, defaults.StopDelay),
+                StopTimeout = Time("REDOUBT_GATEWAY_STOP_TIMEOUT_MS", 0, defaults.StopTimeout),
+            };
+        }
+        catch (TlsFilesException e)
+        {
+            throw new ConfigurationException(e.Message);
+        }
+
+        string[] List(string key) =>
+            settings.Optional(key)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+        TimeSpan Time(string key, int least, TimeSpan fallback) =>
+            TimeSpan.FromMilliseconds(settings.Number(key, least, MaxMs, (int)fallback.TotalMilliseconds));
+    }
+
+    private static DnsEndPoint ParsePeer(string text)
+    {
+        int colon = text.LastIndexOf(':');
+        string host = text[..Math.Max(colon, 0)].Trim('[', ']');
+        return Uri.CheckHostName(host) != UriHostNameType.Unknown
+            && ushort.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0
+            ? new DnsEndPoint(host, port)
+            : throw new ConfigurationException($"{Variables.GatewayPeers} has {UserText.Quote(text)}; write host:port, such as gateways:5432.");
+    }
+
+    private static string ParseDomain(string text) => Uri.CheckHostName(text) == UriHostNameType.Dns
+        ? text.TrimEnd('.')
+        : throw new ConfigurationException($"{Variables.GatewayDomains} has {UserText.Quote(text)}; write DNS names, such as db.example.com.");
+}

@@ -1,0 +1,53 @@
+using System.Net;
+using System.Net.Sockets;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>Delivers cancel requests. One may reach any gateway of the cluster, so an unknown key goes to the others, once.</summary>
+internal sealed class CancelRouter(GatewayOptions options, ISessions sessions, GatewayMetrics metrics)
+{
+    private const int MaxForwards = 64;
+    private int _forwards;
+
+    /// <summary>Completes when the request has been delivered: a client takes the end of its connection as the sign of that.</summary>
+    public async Task CancelAsync(Opening request, bool tls, CancellationToken cancellation)
+    {
+        var key = CancelKey.Parse(request.Body.Span);
+        bool matched = key is not null && await sessions.CancelAsync(key);
+        bool forwarded = key is not null && !matched && request.Code == RequestCodes.Cancel && await ForwardAsync(key, tls, cancellation);
+        metrics.Cancels.WithLabels(matched ? "matched" : forwarded ? "forwarded" : "unknown").Inc();
+    }
+
+    private static async Task ForwardAsync(CancelKey key, DnsEndPoint peer, bool tls, CancellationToken cancellation)
+    {
+        try
+        {
+            var addresses = await Dns.GetHostAddressesAsync(peer.Host, cancellation);
+            await Task.WhenAll(addresses.Select(address => key.SendAsync(new IPEndPoint(address, peer.Port), RequestCodes.ForwardedCancel, tls)));
+        }
+        catch (SocketException)
+        {
+            // A headless Service without ready pods has no address.
+        }
+    }
+
+    private async Task<bool> ForwardAsync(CancelKey key, bool tls, CancellationToken cancellation)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _forwards) > MaxForwards || options.Peers.Count == 0)
+            {
+                return false;
+            }
+
+            await Task.WhenAll(options.Peers.Select(peer => ForwardAsync(key, peer, tls, cancellation)));
+            return true;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _forwards);
+        }
+    }
+}

@@ -1,0 +1,219 @@
+using System.Net;
+using System.Net.Sockets;
+using Redoubt.Control.Values;
+using Redoubt.Gateway.Hba;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+using Redoubt.Protocol.Sockets;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>Takes a client from its first byte to ReadyForQuery, and hands it to the sessions.</summary>
+/// <remarks>
+/// Anybody can open connections, so those without a startup packet and those that are not authenticated have a limit each, at which the
+/// oldest is closed. Silent sockets thus displace only each other.
+/// </remarks>
+internal sealed class ClientServer(GatewayOptions options, RouteTable routes, ISessions sessions, GatewayMetrics metrics, ILogger logger)
+{
+    private static readonly byte[] ReadyForQuery = new MessageBuilder('Z').Byte('I').ToArray();
+    private static readonly TimeSpan ErrorTimeout = TimeSpan.FromSeconds(1);
+    private readonly ConnectionPlaces _opening = new(options.MaxLogins);
+    private readonly ConnectionPlaces _authenticating = new(options.MaxLogins);
+    private readonly CancelRouter _cancels = new(options, sessions, metrics);
+    private readonly LogLimit _logLimit = new();
+    private int _admitted;
+    private int _logins;
+
+    /// <summary>Clients between their startup packet and their session.</summary>
+    public int Logins => Volatile.Read(ref _logins);
+
+    /// <param name="socket">Just accepted.</param>
+    /// <param name="stopping">Ends logins. Cancel requests are still served.</param>
+    public async Task ServeAsync(Socket socket, CancellationToken stopping)
+    {
+        var address = Listener.AddressOf(socket.RemoteEndPoint);
+        Connections.KeepAlive(socket);
+        var client = new Connection(new WireStream(socket), null);
+        bool adopted = false;
+        try
+        {
+            if (await OpenAsync(client) is { } opening)
+            {
+                adopted = await TryLogInAsync(client, address, opening, stopping);
+            }
+        }
+        catch (RefusedException e)
+        {
+            await RefuseAsync(client, address, e);
+        }
+        catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
+        {
+            // A port scan or a health check: nothing to log or count.
+        }
+        finally
+        {
+            if (!adopted)
+            {
+                client.Dispose();
+            }
+        }
+    }
+
+    /// <summary>The place's callback may run after its connection has ended.</summary>
+    private static IDisposable Enter(ConnectionPlaces places, CancellationTokenSource displaced) => places.Enter(
+        () =>
+        {
+            try
+            {
+                _ = displaced.CancelAsync();
+            }
+            catch (ObjectDisposedException)
+            {
+                // It has just ended by itself.
+            }
+        },
+        out _);
+
+    /// <returns>The startup packet; null when the connection has nothing more to do.</returns>
+    private async Task<Opening?> OpenAsync(Connection client)
+    {
+        using var timeout = new CancellationTokenSource(options.LoginTimeout);
+        using var place = Enter(_opening, timeout);
+        var opening = await Opening.ReadAsync(client, options, timeout.Token);
+        if (opening?.Code is not (RequestCodes.Cancel or RequestCodes.ForwardedCancel))
+        {
+            return opening;
+        }
+
+        await _cancels.CancelAsync(opening, client.Tls is not null, timeout.Token);
+        if (client.Tls is { } tls)
+        {
+            // libpq reports a failed cancel request when TLS ends without close_notify.
+            await tls.ShutdownAsync();
+        }
+
+        return null;
+    }
+
+    private async Task<bool> TryLogInAsync(Connection client, IPAddress address, Opening opening, CancellationToken stopping)
+    {
+        using var login = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        using var place = Enter(_authenticating, login);
+        bool counted = false;
+        Interlocked.Increment(ref _logins);
+        try
+        {
+            login.Token.ThrowIfCancellationRequested();
+            var connector = await CreateConnectorAsync(client, address, opening, login.Token);
+            var prompt = new ClientPrompt(client, opening.Binding, options, login.Token);
+            var backend = await connector.LogInAsync(prompt, Admit, login.Token);
+            try
+            {
+                Admit();
+                var key = await GreetAsync(client, prompt, backend, connector.Startup.Protocol, login);
+                metrics.Logins.WithLabels("ok").Inc();
+                sessions.Adopt(new LoggedInClient(client, key, connector), backend);
+                return true;
+            }
+            catch
+            {
+                backend.Dispose();
+                throw;
+            }
+            finally
+            {
+                connector.Route.EndLogin();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            throw stopping.IsCancellationRequested
+                ? new RefusedException(SqlStates.CannotConnectNow, "the gateway is shutting down; connect again")
+                : new RefusedException(SqlStates.TooManyConnections, "too many logins are under way at the gateway; connect again");
+        }
+        catch (Exception e) when (e is ClientLostException || Connections.IsBroken(e))
+        {
+            metrics.Logins.WithLabels(e is ClientLostException { TimedOut: true } ? "timeout" : "abandoned").Inc();
+            return false;
+        }
+        finally
+        {
+            Interlocked.Add(ref _admitted, counted ? -1 : 0);
+            Interlocked.Decrement(ref _logins);
+        }
+
+        void Admit()
+        {
+            if (!counted)
+            {
+                counted = true;
+                place.Dispose();
+                if (Interlocked.Increment(ref _admitted) + sessions.Count > options.MaxClients)
+                {
+                    throw new RefusedException(SqlStates.TooManyConnections, "sorry, too many clients already at the gateway");
+                }
+            }
+        }
+    }
+
+    private async Task<BackendConnector> CreateConnectorAsync(
+        Connection client, IPAddress address, Opening opening, CancellationToken cancellation)
+    {
+        var startup = StartupPacket.Parse(opening.Code, opening.Body.Span);
+        if (startup.Negotiation is { } negotiation)
+        {
+            await client.WriteAsync(negotiation, cancellation);
+        }
+
+        string name = BranchOption.SelectRoute(opening.ServerName, options.Domains, startup.Branch);
+        var route = routes.Find(name) ?? throw new RefusedException(
+            SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host name and {BranchOption.Name}");
+        var request = new HbaRequest(address, client.Tls is not null, startup.Replication == ReplicationMode.Physical ? null : startup.Database);
+        return new BackendConnector(route, startup, request, sessions, options);
+    }
+
+    private async Task<CancelKey> GreetAsync(
+        Connection client, ClientPrompt prompt, Backend backend, int protocol, CancellationTokenSource login)
+    {
+        var key = CancelKey.Create(backend.ProcessId, protocol);
+        byte[] greeting =
+        [
+            .. prompt.SaslFinal, .. ClientPrompt.Request(AuthenticationCodes.Ok, []),
+            .. backend.Greeting.SelectMany(message => message.Bytes), .. key.ToBackendKeyData(), .. ReadyForQuery,
+        ];
+        login.CancelAfter(options.LoginTimeout);
+        await client.WriteAsync(greeting, login.Token);
+        return key;
+    }
+
+    private async Task RefuseAsync(Connection client, IPAddress address, RefusedException refusal)
+    {
+        string result = refusal.SqlState switch
+        {
+            SqlStates.InvalidAuthorization or SqlStates.InvalidPassword => "denied",
+            SqlStates.CannotConnectNow => "unavailable",
+            SqlStates.TooManyConnections => "too_many",
+            SqlStates.ProtocolViolation or SqlStates.FeatureNotSupported or SqlStates.InvalidParameterValue => "invalid",
+            _ => "error",
+        };
+        metrics.Logins.WithLabels(result).Inc();
+        if (result != "invalid" && _logLimit.Allows())
+        {
+            string reason = string.Concat(refusal.Message.Select(c => char.IsControl(c) ? '?' : c));
+            logger.LoginRefused(address, refusal.SqlState, reason);
+        }
+
+        using var timeout = new CancellationTokenSource(ErrorTimeout);
+        try
+        {
+            await client.WriteAsync(refusal.Response, timeout.Token);
+        }
+        catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
+        {
+            // The client has not waited for it.
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using System.Net;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Sessions;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>A running gateway: the ports for clients and agents, its routes and its sessions.</summary>
+internal sealed class GatewayServer : IAsyncDisposable
+{
+    private readonly GatewayOptions _options;
+    private readonly ILogger _logger;
+    private readonly Listener _clientPort;
+    private readonly Listener _linkPort;
+    private readonly ClientServer _clients;
+    private readonly LinkServer _links;
+    private readonly CancellationTokenSource _refusing = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly long _started = Stopwatch.GetTimestamp();
+    private volatile bool _isStopping;
+
+    /// <summary>Starts to listen.</summary>
+    /// <exception cref="IOException">A port is not available.</exception>
+    public GatewayServer(GatewayOptions options, GatewayMetrics metrics, ILogger logger)
+    {
+        (_options, _logger) = (options, logger);
+        _clientPort = new Listener(options.Listen, Variables.Listen, logger);
+        try
+        {
+            _linkPort = new Listener(options.LinkListen, Variables.LinkListen, logger);
+        }
+        catch (IOException)
+        {
+            _clientPort.Dispose();
+            throw;
+        }
+
+        Routes = new RouteTable(metrics);
+        Sessions = new SessionHost(options, metrics, logger);
+        _clients = new ClientServer(options, Routes, Sessions, metrics, logger);
+        _links = new LinkServer(options, Routes, Sessions, metrics, logger);
+        options.Tls?.Tell = logger.CertificateRefused;
+        options.ServerTls?.Report = logger.CertificateRefused;
+        metrics.Registry.AddBeforeCollectCallback(() => Collect(metrics));
+        var (refusing, closing) = (_refusing.Token, _closing.Token);
+        _ = _clientPort.RunAsync(socket => _clients.ServeAsync(socket, refusing));
+        _ = _linkPort.RunAsync(socket => _links.ServeAsync(socket, closing));
+        logger.Listening(ClientAddress, LinkAddress);
+    }
+
+    public IPEndPoint ClientAddress => _clientPort.Address;
+
+    public IPEndPoint LinkAddress => _linkPort.Address;
+
+    public RouteTable Routes { get; }
+
+    public ISessions Sessions { get; }
+
+    /// <summary>Without any agent it becomes ready too, since only a client can ask for a released pod.</summary>
+    public string State => _isStopping ? ProcessStates.Stopping
+        : _links.HasLinked || Stopwatch.GetElapsedTime(_started) >= _options.StartTimeout ? ProcessStates.Ready
+        : ProcessStates.Starting;
+
+    public GatewayReport Report() => new()
+    {
+        Name = _options.Name,
+        State = State,
+        Message = State == ProcessStates.Starting ? "no agent has linked yet" : _options.ServerTls?.Problem ?? _options.Tls?.Problem ?? "",
+        Sessions = Sessions.Count,
+        Primary = Routes.Cluster.Primary?.State.Name,
+        Wanted = Routes.Wanted,
+    };
+
+    /// <summary>Reports not ready, accepts logins until load balancers have noticed, and then ends the sessions.</summary>
+    public async Task StopAsync()
+    {
+        _isStopping = true;
+        _logger.Stopping(Sessions.Count);
+        await Task.Delay(_options.StopDelay);
+        await EndLoginsAsync();
+        await Sessions.StopAsync(_options.StopTimeout);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _clientPort.Dispose();
+        _linkPort.Dispose();
+        await EndLoginsAsync();
+        await _closing.CancelAsync();
+        await Sessions.DisposeAsync();
+    }
+
+    private async Task EndLoginsAsync()
+    {
+        await _refusing.CancelAsync();
+        for (var waited = Stopwatch.StartNew(); _clients.Logins > 0 && waited.Elapsed < TimeSpan.FromSeconds(1);)
+        {
+            await Task.Delay(5);
+        }
+    }
+
+    private void Collect(GatewayMetrics metrics)
+    {
+        metrics.Sessions.Set(Sessions.Count);
+        metrics.Waiting.Set(Routes.All.Sum(route => route.Waiting));
+        if (_options.ServerTls is { } server)
+        {
+            metrics.CertificateExpiry.WithLabels("server").Set(server.Current.NotAfter.ToUnixTimeSeconds());
+        }
+
+        if (_options.Tls is { } link)
+        {
+            metrics.CertificateExpiry.WithLabels("link").Set(link.Current.NotAfter.ToUnixTimeSeconds());
+        }
+    }
+}

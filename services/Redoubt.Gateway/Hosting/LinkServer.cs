@@ -1,0 +1,196 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Wire;
+using Redoubt.Protocol.Sockets;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary>Serves the links of agents: it passes their states to the routes, and their requests to the sessions.</summary>
+internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISessions sessions, GatewayMetrics metrics, ILogger logger)
+{
+    private const int MaxHandshakes = 64;
+    private const int MaxLoginWaitMs = 1000;
+    private readonly ConnectionPlaces _handshakes = new(MaxHandshakes);
+    private readonly LogLimit _logLimit = new();
+
+    /// <summary>Whether an agent has ever linked.</summary>
+    public bool HasLinked { get; private set; }
+
+    public async Task ServeAsync(Socket socket, CancellationToken closing)
+    {
+        var address = Listener.AddressOf(socket.RemoteEndPoint);
+        TcpLiveness.Apply(socket);
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        stream = options.Tls is null ? stream : new SslStream(stream);
+        using var link = new GatewayLink(stream);
+        var agent = new AgentLink(link, address);
+        if (await AcceptAsync(stream, link, agent, closing) is not { } first)
+        {
+            return;
+        }
+
+        var route = routes.GetOrAdd(first.Route ?? "");
+        string reason = "the agent has closed it";
+        metrics.Links.Inc();
+        try
+        {
+            await ReceiveAsync(link, agent, route, first, closing);
+        }
+        catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
+        {
+            reason = closing.IsCancellationRequested ? "the gateway stops" : e.Message;
+        }
+        finally
+        {
+            metrics.Links.Dec();
+            route.Remove(agent);
+            sessions.PrimaryChanged(route);
+        }
+
+        logger.LinkEnded(first.Name, reason);
+    }
+
+    /// <summary>Makes the handshake and reads the first state; null when the peer is no agent of this volume.</summary>
+    private async Task<ComputeState?> AcceptAsync(Stream stream, GatewayLink link, AgentLink agent, CancellationToken closing)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closing);
+        timeout.CancelAfter(options.LoginTimeout);
+        using var place = _handshakes.Enter(stream.Dispose, out _);
+        try
+        {
+            if (stream is SslStream tls)
+            {
+                await options.Tls!.Current.AuthenticateAsServerAsync(tls, timeout.Token);
+            }
+
+            var first = await link.ReceiveAsync(timeout.Token);
+            if (first is Logins logins)
+            {
+                agent.Logins = logins;
+                first = await link.ReceiveAsync(timeout.Token);
+            }
+
+            return first as ComputeState;
+        }
+        catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException or ObjectDisposedException)
+        {
+            if (e is AuthenticationException && _logLimit.Allows())
+            {
+                logger.LinkRefused(agent.Address, e.Message);
+            }
+
+            return null;
+        }
+    }
+
+    private async Task ReceiveAsync(GatewayLink link, AgentLink agent, Route route, ComputeState first, CancellationToken closing)
+    {
+        var drains = new CancellationTokenSource();
+        try
+        {
+            for (LinkMessage? message = first; message is not null; message = await link.ReceiveAsync(closing))
+            {
+                switch (message)
+                {
+                    case ComputeState state:
+                        if (state.State == ProcessStates.Ready)
+                        {
+                            await drains.CancelAsync();
+                            drains = new CancellationTokenSource();
+                        }
+
+                        Apply(agent, route, state);
+                        break;
+                    case Logins:
+                        route.Apply(agent, message);
+                        break;
+                    case LoginAnswer answer:
+                        agent.Receive(answer);
+                        break;
+                    case ActivityQuery query:
+                        _ = AnswerAsync(agent, GetActivityAsync(agent, route, query));
+                        break;
+                    case DrainRequest request:
+                        route.Apply(agent, request);
+                        _ = AnswerAsync(agent, DrainAsync(agent, route, request, drains.Token));
+                        break;
+                }
+            }
+        }
+        finally
+        {
+            await drains.CancelAsync();
+        }
+    }
+
+    private void Apply(AgentLink agent, Route route, ComputeState state)
+    {
+        if (state is not { Name: not null, State: not null, Epoch: >= 0, Port: >= 0 and <= IPEndPoint.MaxPort })
+        {
+            throw new IOException("the agent sent an invalid state");
+        }
+
+        if ((state.State, state.Epoch) != (agent.State?.State, agent.State?.Epoch))
+        {
+            logger.AgentChanged(state.Name, agent.Address, state.State, state.Epoch);
+        }
+
+        route.Apply(agent, state);
+        HasLinked = true;
+        sessions.PrimaryChanged(route);
+    }
+
+    private async Task AnswerAsync(AgentLink agent, Task<LinkMessage> answer)
+    {
+        try
+        {
+            agent.Post(await answer);
+        }
+        catch (OperationCanceledException)
+        {
+            // The agent has given the request up.
+        }
+        catch (Exception e)
+        {
+            logger.Unexpected(e);
+        }
+    }
+
+    private async Task<LinkMessage> GetActivityAsync(AgentLink agent, Route route, ActivityQuery query)
+    {
+        if (route.Primary?.Link != agent)
+        {
+            return new ActivityAnswer(query.Id, [], Busy: 0, IdleMs: 0);
+        }
+
+        int arriving = route.LoggingIn + route.Waiting;
+        var activity = await sessions.GetActivityAsync(route, query);
+        return activity with { Busy = activity.Busy + arriving };
+    }
+
+    private async Task<LinkMessage> DrainAsync(AgentLink agent, Route route, DrainRequest request, CancellationToken cancellation)
+    {
+        if (route.Primary?.Link != agent)
+        {
+            return new DrainAnswer(request.Id, Remaining: 0);
+        }
+
+        // A login that has its backend becomes a session first, and is drained with the others.
+        var waited = Stopwatch.StartNew();
+        while (route.LoggingIn > 0 && waited.ElapsedMilliseconds < Math.Min(MaxLoginWaitMs, request.DeadlineMs / 2))
+        {
+            await Task.Delay(1, cancellation);
+        }
+
+        int late = route.LoggingIn;
+        var rest = request with { DeadlineMs = Math.Max(0, request.DeadlineMs - (int)waited.ElapsedMilliseconds) };
+        int remaining = await sessions.DrainAsync(route, rest, cancellation);
+        return new DrainAnswer(request.Id, Math.Max(remaining, route.Waiting) + late);
+    }
+}

@@ -1,0 +1,40 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway;
+
+/// <summary>The clients that have logged in. Any thread may call any member; none may block.</summary>
+internal interface ISessions : IAsyncDisposable
+{
+    /// <summary>How many there are.</summary>
+    int Count { get; }
+
+    /// <summary>Takes over a client, which has received ReadyForQuery, and its first backend. It owns both connections from now on.</summary>
+    void Adopt(LoggedInClient client, Backend backend);
+
+    /// <summary>Called after every change of a route's primary, of its state, and after the loss of its link.</summary>
+    void PrimaryChanged(Route route);
+
+    /// <summary>Answers the primary of a route. The caller adds the logins under way.</summary>
+    Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query);
+
+    /// <summary>Drains the sessions of a route, which is not ready any more.</summary>
+    /// <param name="route">The route.</param>
+    /// <param name="request">What its primary asks for.</param>
+    /// <param name="cancellation">Signalled when the primary gives the drain up or its link is lost.</param>
+    /// <returns>How many sessions keep their backend or wait for one.</returns>
+    Task<int> DrainAsync(Route route, DrainRequest request, CancellationToken cancellation);
+
+    /// <summary>Cancels the statement of the session that has a key.</summary>
+    /// <returns>False when no session has it.</returns>
+    Task<bool> CancelAsync(CancelKey key);
+
+    /// <summary>Closes the backend of the longest-idle session that can move, because PostgreSQL has no connection left.</summary>
+    /// <returns>False when there is no such session.</returns>
+    Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation);
+
+    /// <summary>Ends every session with 57P01: an idle one at once, any other after its transaction or the timeout.</summary>
+    Task StopAsync(TimeSpan timeout);
+}

@@ -1,0 +1,171 @@
+using System.Diagnostics;
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Hba;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Login;
+
+/// <summary>Opens the backends of one session: the first at its login, and another after each move. One call at a time.</summary>
+internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRequest request, ISessions sessions, GatewayOptions options)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
+
+    /// <summary>How long a new client waits for a session to become idle when PostgreSQL has no connection left.</summary>
+    private static readonly TimeSpan RoomTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Credentials _credentials = new(route, request, options.Volume);
+
+    public Route Route => route;
+
+    public StartupPacket Startup => startup;
+
+    /// <summary>False when the client's password was relayed, so that no other backend can be opened.</summary>
+    public bool CanReconnect => !_credentials.WasRelayed;
+
+    /// <summary>
+    /// Opens another backend. It waits for a ready primary, wakes a sleeping one, checks the client's rule and verifier again, makes room
+    /// at 53300, and retries while PostgreSQL is unreachable, all within <see cref="GatewayOptions.WaitTimeout"/>.
+    /// </summary>
+    /// <exception cref="RefusedException">The session gets no backend; this is the only failure besides cancellation.</exception>
+    public Task<Backend> OpenAsync(CancellationToken cancellation) => OpenAsync(prompt: null, known: null, cancellation);
+
+    /// <summary>Authenticates a new client, without waking a database whose logins are known, and opens its first backend.</summary>
+    /// <param name="prompt">Asks the client.</param>
+    /// <param name="authenticated">Called when the gateway's own checks have passed.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <returns>The backend. The caller must call <see cref="Route.EndLogin"/>.</returns>
+    /// <exception cref="RefusedException">The client is not admitted.</exception>
+    public async Task<Backend> LogInAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
+    {
+        var (login, source) = route.FindSleepingLogin(startup.User) is { } sleeping ? (sleeping, null) : await AskAsync(cancellation);
+        var decision = await _credentials.AdmitAsync(login, prompt, cancellation);
+        if (source is null && !login.CanLogIn)
+        {
+            // PostgreSQL is not woken to refuse it.
+            if (decision.Method != LoginMethod.Relayed)
+            {
+                throw new RefusedException(
+                    SqlStates.InvalidAuthorization, $"role \"{startup.User}\" does not exist or is not permitted to log in");
+            }
+
+            await prompt.AskAsync(ClientPrompt.Request(AuthenticationCodes.Password, []));
+            throw Credentials.WrongPassword(startup.User);
+        }
+
+        if (decision.Method != LoginMethod.Relayed)
+        {
+            authenticated();
+        }
+
+        return await OpenAsync(prompt, source is null ? null : (login, source), cancellation);
+    }
+
+    private static RefusedException Unavailable(string reason) =>
+        new(SqlStates.CannotConnectNow, $"the database is not accepting connections: {reason}");
+
+    private async Task<(RoleLogin Login, Primary? Source)> AskAsync(CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        while (waited.Elapsed < options.WaitTimeout)
+        {
+            var primary = await route.WaitAsync(options.WaitTimeout - waited.Elapsed, cancellation);
+            using var attempt = BeginAttempt(primary, cancellation);
+            try
+            {
+                if (await primary.Link.AskAsync(startup.User, attempt.Token) is { } login)
+                {
+                    return (login, primary);
+                }
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                continue;
+            }
+
+            await Task.Delay(RetryDelay, cancellation);
+        }
+
+        throw Unavailable("its agent cannot look up roles");
+    }
+
+    private async Task<Backend> OpenAsync(ClientPrompt? prompt, (RoleLogin Login, Primary Source)? known, CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        TimeSpan? fullSince = null;
+        for (int attempts = 1; ; attempts++, known = null)
+        {
+            var primary = await route.WaitAsync(options.WaitTimeout - waited.Elapsed, cancellation);
+            RefusedException failure;
+            try
+            {
+                return await AttemptAsync(primary, prompt, ReferenceEquals(known?.Source, primary) ? known?.Login : null, cancellation);
+            }
+            catch (RefusedException e) when (e.SqlState is SqlStates.CannotConnectNow or SqlStates.AdminShutdown or SqlStates.CrashShutdown)
+            {
+                failure = e;
+            }
+            catch (RefusedException e) when (e.SqlState == SqlStates.TooManyConnections && CanReconnect)
+            {
+                failure = e;
+
+                // The limits of a role, of a database and of WAL senders are not lifted by closing somebody else's backend.
+                bool serverIsFull = e.Routine is not ("InitializeSessionUserId" or "CheckMyDatabase") && startup.Replication == ReplicationMode.None;
+                if (serverIsFull && waited.Elapsed < options.WaitTimeout && await sessions.MakeRoomAsync(route, cancellation))
+                {
+                    fullSince = null;
+                    continue;
+                }
+
+                fullSince ??= waited.Elapsed;
+                if (prompt is not null && (!serverIsFull || waited.Elapsed - fullSince > RoomTimeout))
+                {
+                    throw;
+                }
+            }
+            catch (Exception e) when (Connections.IsBroken(e) || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+            {
+                failure = Unavailable($"{primary.State.Name} does not answer{(e is OperationCanceledException ? "" : $" ({e.Message})")}");
+            }
+
+            if (!CanReconnect || waited.Elapsed >= options.WaitTimeout)
+            {
+                throw failure;
+            }
+
+            if (route.IsReady && ReferenceEquals(route.Primary, primary))
+            {
+                await Task.Delay(RetryDelay * Math.Min(attempts, 10), cancellation);
+            }
+        }
+    }
+
+    private async Task<Backend> AttemptAsync(Primary primary, ClientPrompt? prompt, RoleLogin? login, CancellationToken cancellation)
+    {
+        if (prompt is not null && !route.TryBeginLogin(primary))
+        {
+            throw Unavailable($"{primary.State.Name} is about to stop");
+        }
+
+        try
+        {
+            using var attempt = BeginAttempt(primary, cancellation);
+            login ??= await primary.Link.AskAsync(startup.User, attempt.Token) ?? throw Unavailable("its agent cannot look up roles");
+            var decision = await _credentials.AdmitAsync(login, prompt, attempt.Token);
+            return await new BackendLogin(route, _credentials, login, prompt).RunAsync(primary, startup, decision, attempt.Token);
+        }
+        catch when (prompt is not null)
+        {
+            route.EndLogin();
+            throw;
+        }
+    }
+
+    private CancellationTokenSource BeginAttempt(Primary primary, CancellationToken cancellation)
+    {
+        var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellation, primary.Replaced);
+        attempt.CancelAfter(options.LoginTimeout);
+        return attempt;
+    }
+}

@@ -1,0 +1,161 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Hba;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Scram;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Login;
+
+/// <summary>One attempt to log in to PostgreSQL for a client.</summary>
+/// <param name="route">The client's database.</param>
+/// <param name="credentials">What the client has proved.</param>
+/// <param name="login">Its role.</param>
+/// <param name="prompt">Null when the client cannot be asked.</param>
+internal sealed class BackendLogin(Route route, Credentials credentials, RoleLogin login, ClientPrompt? prompt)
+{
+    private const int MaxMessageBytes = 1 << 20;
+    private const int MaxGreetingBytes = 4 << 20;
+    private readonly List<Message> _greeting = [];
+    private int _greetingBytes;
+    private bool _holdsSlot;
+
+    public static RefusedException DifferentMethods() => new(
+        SqlStates.InvalidAuthorization,
+        "pg_hba.conf authenticates the client's address and the gateway's address differently; use one rule for both");
+
+    /// <exception cref="RefusedException">PostgreSQL refuses, or has not checked what the client's own rule demands.</exception>
+    public async Task<Backend> RunAsync(Primary primary, StartupPacket startup, HbaDecision decision, CancellationToken cancellation)
+    {
+        await route.Opens.WaitAsync(cancellation);
+        _holdsSlot = true;
+        Connection? connection = null;
+        try
+        {
+            connection = await Connections.OpenAsync(primary.EndPoint, credentials.Request.Tls, cancellation);
+            if (decision.Method == LoginMethod.Relayed)
+            {
+                var own = credentials.Request with { Address = Listener.AddressOf(connection.Transport.Socket.LocalEndPoint) };
+                if (!(await HbaMatcher.MatchAsync(login.Rules, own, route.IsLocal, cancellation)).All(decision.IsCheckedBy))
+                {
+                    throw DifferentMethods();
+                }
+            }
+
+            await connection.WriteAsync(startup.ForBackend, cancellation);
+            if (!await AuthenticateAsync(connection, cancellation) && decision.Method == LoginMethod.Relayed)
+            {
+                throw DifferentMethods();
+            }
+
+            var keyData = await ReadAsync(connection, 'K', cancellation);
+            await ReadAsync(connection, 'Z', cancellation);
+            return new Backend(connection, primary, CancelKey.Parse(keyData.Body) ?? throw Unexpected(keyData), _greeting);
+        }
+        catch
+        {
+            connection?.Dispose();
+            throw;
+        }
+        finally
+        {
+            ReleaseSlot();
+        }
+    }
+
+    private static RefusedException Unexpected(Message message) =>
+        new(SqlStates.ProtocolViolation, $"PostgreSQL sent the gateway an unexpected message of type {(int)message.Type} during the login");
+
+    private static int CodeOf(Message request) =>
+        BinaryPrimitives.TryReadInt32BigEndian(request.Body, out int code) ? code : throw Unexpected(request);
+
+    /// <returns>Whether PostgreSQL has asked for a password.</returns>
+    private async Task<bool> AuthenticateAsync(Connection connection, CancellationToken cancellation)
+    {
+        var request = await ReadAsync(connection, 'R', cancellation);
+        if (CodeOf(request) == AuthenticationCodes.Ok)
+        {
+            return false;
+        }
+
+        if (prompt is { SaslFinal: [] })
+        {
+            // The client will be asked, and a slow one must not hold up the others.
+            ReleaseSlot();
+        }
+
+        switch (CodeOf(request))
+        {
+            case AuthenticationCodes.Sasl:
+                await ScramAsync(connection, Encoding.Latin1.GetString(request.Body[sizeof(int)..]).Split('\0'), cancellation);
+                break;
+            case AuthenticationCodes.Password or AuthenticationCodes.Md5:
+                await connection.WriteAsync((await credentials.RelayAsync(request, prompt)).Bytes, cancellation);
+                break;
+            default:
+                throw DifferentMethods();
+        }
+
+        await ReadAuthenticationAsync(connection, AuthenticationCodes.Ok, cancellation);
+        return true;
+    }
+
+    private async Task ScramAsync(Connection connection, string[] mechanisms, CancellationToken cancellation)
+    {
+        if (!mechanisms.Contains(ScramVerifier.Mechanism))
+        {
+            throw DifferentMethods();
+        }
+
+        byte[]? binding = connection.Tls?.RemoteCertificate is X509Certificate2 certificate ? ChannelBinding.Of(certificate) : null;
+        var scram = new ScramClient(await credentials.GetKeysAsync(login, prompt), mechanisms, binding);
+        byte[] first = scram.First;
+        await connection.WriteAsync(new MessageBuilder('p').Text(scram.Mechanism).Int32(first.Length).Bytes(first).ToArray(), cancellation);
+        byte[] final = scram.Continue(await ReadAuthenticationAsync(connection, AuthenticationCodes.SaslContinue, cancellation));
+        await connection.WriteAsync(new MessageBuilder('p').Bytes(final).ToArray(), cancellation);
+        scram.Finish(await ReadAuthenticationAsync(connection, AuthenticationCodes.SaslFinal, cancellation));
+    }
+
+    private async Task<byte[]> ReadAuthenticationAsync(Connection connection, int code, CancellationToken cancellation)
+    {
+        var message = await ReadAsync(connection, 'R', cancellation);
+        return CodeOf(message) == code ? message.Body[sizeof(int)..].ToArray() : throw Unexpected(message);
+    }
+
+    /// <summary>Reads up to the next message of a type, and collects parameters and notices on the way.</summary>
+    private async Task<Message> ReadAsync(Connection connection, char type, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var message = await connection.ReadMessageAsync(MaxMessageBytes, cancellation);
+            switch (message.Type)
+            {
+                case var found when found == type:
+                    return message;
+                case 'E':
+                    throw new RefusedException(message);
+                case 'S' or 'N' when (_greetingBytes += message.Bytes.Length) <= MaxGreetingBytes:
+                    _greeting.Add(message);
+                    break;
+                case 'v':
+                    // PostgreSQL 17 speaks 3.0. That differs from 3.2 only in the cancel key, and the client gets the gateway's own.
+                    break;
+                default:
+                    throw Unexpected(message);
+            }
+        }
+    }
+
+    private void ReleaseSlot()
+    {
+        if (_holdsSlot)
+        {
+            _holdsSlot = false;
+            route.Opens.Release();
+        }
+    }
+}

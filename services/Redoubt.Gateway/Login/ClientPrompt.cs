@@ -1,0 +1,85 @@
+using System.Buffers.Binary;
+using System.Text;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Scram;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Login;
+
+/// <summary>Asks a client that is logging in for its credentials.</summary>
+/// <param name="client">Its connection.</param>
+/// <param name="binding">The channel binding data of that connection.</param>
+/// <param name="options">Limits.</param>
+/// <param name="cancellation">Ends the login.</param>
+internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOptions options, CancellationToken cancellation)
+{
+    /// <summary>The message AuthenticationSASLFinal, which is sent together with AuthenticationOk; empty without SCRAM.</summary>
+    public byte[] SaslFinal { get; private set; } = [];
+
+    /// <summary>Runs a SCRAM exchange; null when the password is wrong.</summary>
+    /// <exception cref="RefusedException">The client violates the protocol.</exception>
+    public async Task<ScramKeys?> ScramAsync(ScramVerifier verifier)
+    {
+        var server = new ScramServer(verifier, binding, ScramVerifier.CreateNonce());
+        var offer = new MessageBuilder('R').Int32(AuthenticationCodes.Sasl);
+        foreach (string name in server.Mechanisms)
+        {
+            offer.Text(name);
+        }
+
+        var (mechanism, first) = ParseInitialResponse((await AskAsync(offer.Byte('\0').ToArray())).Body);
+        first ??= (await AskAsync(Request(AuthenticationCodes.SaslContinue, []))).Body.ToArray();
+        var final = await AskAsync(Request(AuthenticationCodes.SaslContinue, server.Begin(mechanism, first)));
+        if (server.Finish(final.Body) is not var (keys, serverFinal))
+        {
+            return null;
+        }
+
+        SaslFinal = Request(AuthenticationCodes.SaslFinal, serverFinal);
+        return keys;
+    }
+
+    /// <summary>Sends an authentication request and returns the client's answer.</summary>
+    /// <exception cref="RefusedException">The client answers with something else.</exception>
+    /// <exception cref="ClientLostException">It does not answer.</exception>
+    public async Task<Message> AskAsync(byte[] request)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(options.LoginTimeout);
+        try
+        {
+            await client.WriteAsync(request, timeout.Token);
+            var answer = await client.ReadMessageAsync(options.MaxAuthenticationBytes, timeout.Token);
+            return answer.Type switch
+            {
+                'p' => answer,
+                'X' => throw new ClientLostException(timedOut: false),
+                _ => throw new RefusedException(SqlStates.ProtocolViolation, $"expected password response, got message type {(int)answer.Type}"),
+            };
+        }
+        catch (Exception e) when (Connections.IsBroken(e) || (e is OperationCanceledException && !cancellation.IsCancellationRequested))
+        {
+            throw new ClientLostException(timedOut: e is OperationCanceledException);
+        }
+    }
+
+    /// <summary>An Authentication message.</summary>
+    public static byte[] Request(int code, ReadOnlySpan<byte> data) => new MessageBuilder('R').Int32(code).Bytes(data).ToArray();
+
+    /// <summary>Reads the body of SASLInitialResponse, whose data is optional.</summary>
+    /// <exception cref="RefusedException">It is malformed.</exception>
+    public static (string Mechanism, byte[]? Data) ParseInitialResponse(ReadOnlySpan<byte> body)
+    {
+        int end = body.IndexOf((byte)0);
+        if (end >= 0 && BinaryPrimitives.TryReadInt32BigEndian(body[(end + 1)..], out int length))
+        {
+            var data = body[(end + 1 + sizeof(int))..];
+            if (length == data.Length || (length == -1 && data.IsEmpty))
+            {
+                return (Encoding.Latin1.GetString(body[..end]), length < 0 ? null : data.ToArray());
+            }
+        }
+
+        throw new RefusedException(SqlStates.ProtocolViolation, "malformed SASL initial response");
+    }
+}

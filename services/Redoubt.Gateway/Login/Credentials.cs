@@ -1,0 +1,71 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Hba;
+using Redoubt.Gateway.Routing;
+using Redoubt.Gateway.Scram;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Login;
+
+/// <summary>What a client has proved. Its login and each of its moves are judged by this and by the rules and the verifier of that time.</summary>
+/// <param name="route">Its database.</param>
+/// <param name="request">Its connection.</param>
+/// <param name="mockSeed">See <see cref="ScramVerifier.Mock"/>.</param>
+internal sealed class Credentials(Route route, HbaRequest request, string mockSeed)
+{
+    private ScramKeys? _keys;
+
+    public HbaRequest Request => request;
+
+    /// <summary>Whether PostgreSQL has asked for the password itself. The gateway does not keep it, so no other backend can follow.</summary>
+    public bool WasRelayed { get; private set; }
+
+    public static RefusedException WrongPassword(string role) =>
+        new(SqlStates.InvalidPassword, $"password authentication failed for user \"{role}\"");
+
+    /// <summary>Applies pg_hba.conf to the client's own address, and runs or re-checks SCRAM if its rule demands that.</summary>
+    /// <param name="login">The role.</param>
+    /// <param name="prompt">Null after the login, when the client cannot be asked any more.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="RefusedException">The client is not admitted.</exception>
+    public async Task<HbaDecision> AdmitAsync(RoleLogin login, ClientPrompt? prompt, CancellationToken cancellation)
+    {
+        var decision = HbaDecision.Of(await HbaMatcher.MatchAsync(login.Rules, request, route.IsLocal, cancellation), login, request);
+        if (decision.Method == LoginMethod.Scram)
+        {
+            await GetKeysAsync(login, prompt);
+        }
+        else if (decision.Method == LoginMethod.Relayed && (prompt is null || _keys is not null))
+        {
+            throw WrongPassword(login.Name);
+        }
+
+        return decision;
+    }
+
+    /// <summary>The client's keys, if they fit the role's present verifier. A client that has none yet is asked.</summary>
+    /// <exception cref="RefusedException">The password is wrong, has changed or has expired.</exception>
+    public async Task<ScramKeys> GetKeysAsync(RoleLogin login, ClientPrompt? prompt)
+    {
+        var verifier = login.ValidUntil < DateTimeOffset.UtcNow ? null : ScramVerifier.Parse(login.Verifier);
+        if (_keys is null && prompt is not null)
+        {
+            _keys = await prompt.ScramAsync(verifier ?? ScramVerifier.Mock(login.Name, mockSeed));
+        }
+
+        return _keys is not null && verifier?.Accepts(_keys.ClientKey) == true ? _keys : throw WrongPassword(login.Name);
+    }
+
+    /// <summary>Passes PostgreSQL's request for a cleartext or MD5 password to the client, and returns its answer.</summary>
+    /// <exception cref="RefusedException">The client cannot be asked for that.</exception>
+    public Task<Message> RelayAsync(Message passwordRequest, ClientPrompt? prompt)
+    {
+        // A client that has used SCRAM is never downgraded.
+        if (prompt is null || _keys is not null)
+        {
+            throw BackendLogin.DifferentMethods();
+        }
+
+        WasRelayed = true;
+        return prompt.AskAsync(passwordRequest.Bytes);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Connections;
+using Prometheus;
+using Redoubt.Control.Environments;
+using Redoubt.Gateway.Hosting;
+using Redoubt.Hosting;
+using Redoubt.Processes;
+
+namespace Redoubt.Gateway;
+
+/// <summary>The gateway: one address for clients that outlives computes (docs/internals/gateway.md).</summary>
+internal static class Program
+{
+    private const string Name = "redoubt-gateway";
+
+    private static async Task<int> Main(string[] args)
+    {
+        LastResort.Install(Name);
+        Descriptors.RaiseLimit();
+        try
+        {
+            var settings = new Settings(args, Environment.GetEnvironmentVariable);
+            SystemAuthorities.LeaveUnread(settings);
+            await RunAsync(GatewayOptions.Read(settings));
+            return 0;
+        }
+        catch (Exception e) when (e is ConfigurationException or IOException)
+        {
+            ClosingWords.Say(Name, e.Message);
+            return e is ConfigurationException ? 2 : 1;
+        }
+    }
+
+    private static async Task RunAsync(GatewayOptions options)
+    {
+        using var stop = new CancellationTokenSource();
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+
+        // There is nothing to reload: certificates are read again by themselves.
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel = true);
+
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, options.HttpListen));
+        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
+
+        // The host would log a port in use with its stack trace.
+        builder.Logging.AddEventLines(options.JsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        await using var app = builder.Build();
+        var metrics = new GatewayMetrics();
+        var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Gateway");
+        await using var gateway = new GatewayServer(options, metrics, logger);
+        app.MapMetrics("/metrics", metrics.Registry);
+        app.MapStatus(gateway, stop.Token);
+        try
+        {
+            await app.StartAsync();
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            throw new IOException($"Cannot listen on {Variables.HttpListen}={options.HttpListen}: {e.GetBaseException().Message}", e);
+        }
+
+        await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await gateway.StopAsync();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await app.StopAsync(timeout.Token);
+
+        void Stop(PosixSignalContext context)
+        {
+            context.Cancel = true;
+            stop.Cancel();
+        }
+    }
+}

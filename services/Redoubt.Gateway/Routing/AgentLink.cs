@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Redoubt.Control.Gateway;
+
+namespace Redoubt.Gateway.Routing;
+
+/// <summary>The gateway's end of a link to an agent.</summary>
+/// <param name="link">Not owned.</param>
+/// <param name="address">Where the link comes from.</param>
+internal sealed class AgentLink(GatewayLink link, IPAddress address)
+{
+    private readonly ConcurrentDictionary<long, TaskCompletionSource<RoleLogin?>> _queries = new();
+    private long _lastId;
+
+    public IPAddress Address => address;
+
+    /// <summary>The agent's last state. Its route's lock guards this and the next two members.</summary>
+    public ComputeState? State { get; set; }
+
+    /// <summary>The drain that it has asked for since it was last ready.</summary>
+    public DrainRequest? Drain { get; set; }
+
+    /// <summary>The logins that it has sent since it was last ready.</summary>
+    public Logins? Logins { get; set; }
+
+    /// <summary>Sends a message without waiting. The receiving side notices a broken link.</summary>
+    public void Post(LinkMessage message) => _ = Task.Run(() => TrySendAsync(message));
+
+    /// <summary>Asks how a role logs in; null when the agent cannot say.</summary>
+    public async Task<RoleLogin?> AskAsync(string role, CancellationToken cancellation)
+    {
+        long id = Interlocked.Increment(ref _lastId);
+        var answer = _queries[id] = new TaskCompletionSource<RoleLogin?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            return await TrySendAsync(new LoginQuery(id, role)).WaitAsync(cancellation) ? await answer.Task.WaitAsync(cancellation) : null;
+        }
+        finally
+        {
+            _queries.TryRemove(id, out _);
+        }
+    }
+
+    public void Receive(LoginAnswer answer) => _queries.GetValueOrDefault(answer.Id)?.TrySetResult(answer.Login);
+
+    /// <summary>Not cancellable: half a message would break the link for everybody.</summary>
+    private async Task<bool> TrySendAsync(LinkMessage message)
+    {
+        try
+        {
+            await link.SendAsync(message, CancellationToken.None);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+}

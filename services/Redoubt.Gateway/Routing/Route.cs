@@ -1,0 +1,261 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Routing;
+
+/// <summary>A database that clients can select: the agents linked for it, which of them is the primary, and who waits for one.</summary>
+/// <param name="name">Empty for the cluster itself.</param>
+/// <param name="metrics">Counts waits and wakes.</param>
+/// <param name="wanted">Called when <see cref="IsWanted"/> may have become true.</param>
+[SuppressMessage("Design", "CA1001", Justification = "A route lives as long as the process, and neither member holds a handle or a timer.")]
+internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
+{
+    private const int ConcurrentOpens = 32;
+    private readonly Lock _lock = new();
+    private readonly List<AgentLink> _links = [];
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private CancellationTokenSource _replaced = new();
+    private volatile Primary? _primary;
+    private volatile bool _isReady;
+    private volatile Logins? _logins;
+    private ComputeState? _newest;
+    private bool _wakeSent;
+    private long? _wakingSince;
+    private int _waiting;
+    private int _loggingIn;
+
+    public string Name => name;
+
+    /// <summary>The linked agent with the highest epoch ever seen, in any state; null when it is not linked.</summary>
+    public Primary? Primary => _primary;
+
+    /// <summary>Whether the primary takes connections and new transactions: it is ready, and is not draining.</summary>
+    public bool IsReady => _isReady;
+
+    /// <summary>Whether the last primary ran on the gateway's machine.</summary>
+    public bool IsLocal { get; private set; }
+
+    /// <summary>Limits concurrent logins to PostgreSQL, which starts a process for each, even to refuse it.</summary>
+    public SemaphoreSlim Opens { get; } = new(ConcurrentOpens);
+
+    /// <summary>Clients that wait for a ready primary.</summary>
+    public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>New clients that are getting their first backend.</summary>
+    public int LoggingIn => Volatile.Read(ref _loggingIn);
+
+    /// <summary>Whether a client waits and no agent is linked that could serve it.</summary>
+    public bool IsWanted
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _waiting > 0 && _primary is null && !_links.Exists(link => link.State!.Epoch == 0);
+            }
+        }
+    }
+
+    /// <summary>Whether another compute has taken over from one that was the primary, so that its backends are of no use.</summary>
+    public bool IsSuperseded(Primary former)
+    {
+        lock (_lock)
+        {
+            return _newest is { } newest && newest.Epoch > former.State.Epoch
+                && (newest.Name != former.State.Name || (_primary is { } now && !now.EndPoint.Equals(former.EndPoint)));
+        }
+    }
+
+    /// <summary>How a role logged in when the database fell asleep; null when it has been ready since, or nothing is known.</summary>
+    public RoleLogin? FindSleepingLogin(string role) => _logins is { } logins
+        ? logins.Roles.FirstOrDefault(login => login.Name == role) ?? new RoleLogin(role, CanLogIn: false, Verifier: null, logins.Others)
+        : null;
+
+    /// <summary>Waits for a ready primary. It wakes a sleeping one, and marks the route as wanted while there is none.</summary>
+    /// <exception cref="RefusedException">57P03: the timeout has passed.</exception>
+    public async ValueTask<Primary> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            if (_isReady)
+            {
+                return _primary!;
+            }
+
+            _waiting++;
+            Wake();
+        }
+
+        wanted();
+        long started = Stopwatch.GetTimestamp();
+        try
+        {
+            while (true)
+            {
+                Task changed;
+                lock (_lock)
+                {
+                    if (_isReady)
+                    {
+                        return _primary!;
+                    }
+
+                    changed = _changed.Task;
+                }
+
+                var left = timeout - Stopwatch.GetElapsedTime(started);
+                await changed.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, cancellation);
+            }
+        }
+        catch (TimeoutException)
+        {
+            throw new RefusedException(SqlStates.CannotConnectNow, $"the database is not accepting connections: {Obstacle()}");
+        }
+        finally
+        {
+            metrics.HeldSeconds.Observe(Stopwatch.GetElapsedTime(started).TotalSeconds);
+            lock (_lock)
+            {
+                _waiting--;
+            }
+        }
+    }
+
+    /// <summary>Counts a login, which a drain waits for, until <see cref="EndLogin"/>; false when the primary is ready no more.</summary>
+    public bool TryBeginLogin(Primary primary)
+    {
+        lock (_lock)
+        {
+            bool ready = _isReady && _primary!.Link == primary.Link;
+            _loggingIn += ready ? 1 : 0;
+            return ready;
+        }
+    }
+
+    public void EndLogin()
+    {
+        lock (_lock)
+        {
+            _loggingIn--;
+        }
+    }
+
+    /// <summary>Applies an agent's <see cref="ComputeState"/>, <see cref="Logins"/> or <see cref="DrainRequest"/>.</summary>
+    public void Apply(AgentLink link, LinkMessage message)
+    {
+        lock (_lock)
+        {
+            switch (message)
+            {
+                case ComputeState state:
+                    if (link.State is null)
+                    {
+                        _links.Add(link);
+                    }
+
+                    link.State = state;
+                    if (state.State == ProcessStates.Ready)
+                    {
+                        (link.Drain, link.Logins) = (null, null);
+                    }
+
+                    break;
+                case Logins logins:
+                    link.Logins = logins;
+                    break;
+                case DrainRequest drain:
+                    link.Drain = drain;
+                    break;
+            }
+
+            Elect();
+        }
+
+        wanted();
+    }
+
+    public void Remove(AgentLink link)
+    {
+        lock (_lock)
+        {
+            _links.Remove(link);
+            Elect();
+        }
+
+        wanted();
+    }
+
+    private void Elect()
+    {
+        // An agent below an epoch that was seen is fenced, even when its successor is gone. Of equals, the latest link is the live one.
+        AgentLink? elected = null;
+        foreach (var link in _links)
+        {
+            if (link.State!.Epoch >= (_newest?.Epoch ?? 0))
+            {
+                (elected, _newest) = (link, link.State);
+            }
+        }
+
+        if (elected != _primary?.Link)
+        {
+            _ = _replaced.CancelAsync();
+            _replaced = new CancellationTokenSource();
+        }
+
+        _primary = elected is null ? null : new Primary(elected, elected.State!, _replaced.Token);
+        _isReady = elected is { State.State: ProcessStates.Ready, Drain: null };
+        _logins = _isReady ? null : elected?.Logins ?? _logins;
+        IsLocal = elected is null ? IsLocal : IPAddress.IsLoopback(elected.Address);
+        if (_isReady && _wakingSince is { } since)
+        {
+            metrics.WakeSeconds.Observe(Stopwatch.GetElapsedTime(since).TotalSeconds);
+            _wakingSince = null;
+        }
+
+        _wakeSent = false;
+        Wake();
+        _changed.SetResult();
+        _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private void Wake()
+    {
+        if (_waiting == 0 || _wakeSent)
+        {
+            return;
+        }
+
+        bool sleeps = _primary is null ? _logins is not null : _primary.State.State == ProcessStates.Sleeping;
+        if (sleeps && _wakingSince is null)
+        {
+            _wakingSince = Stopwatch.GetTimestamp();
+            metrics.Wakes.Inc();
+        }
+
+        // A drain without force precedes a sleep, which the request calls off.
+        if (_primary is { } primary && (sleeps || primary is { State.State: ProcessStates.Ready, Link.Drain.Force: false }))
+        {
+            _wakeSent = true;
+            primary.Link.Post(new WakeRequest());
+        }
+    }
+
+    private string Obstacle()
+    {
+        lock (_lock)
+        {
+            return (_primary?.State ?? _links.FindLast(link => link.State!.Epoch == 0)?.State) switch
+            {
+                null => "no primary is linked to the gateway",
+                { Message.Length: > 0 } state => $"{state.Name} is {state.State}: {state.Message}",
+                { State: ProcessStates.Ready } state => $"{state.Name} is about to stop",
+                var state => $"{state.Name} is {state.State}",
+            };
+        }
+    }
+}

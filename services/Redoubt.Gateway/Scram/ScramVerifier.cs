@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Redoubt.Gateway.Scram;
+
+/// <summary>What a server stores of a password (RFC 5802, section 3), and the computations that both sides share.</summary>
+internal sealed record ScramVerifier(int Iterations, string Salt, byte[] StoredKey, byte[] ServerKey)
+{
+    public const string Mechanism = "SCRAM-SHA-256";
+    public const string MechanismWithBinding = "SCRAM-SHA-256-PLUS";
+    public const int KeyBytes = SHA256.HashSizeInBytes;
+
+    // SCRAM_SHA_256_DEFAULT_ITERATIONS, SCRAM_DEFAULT_SALT_LEN and SCRAM_RAW_NONCE_LEN, common/scram-common.h.
+    private const int DefaultIterations = 4096;
+    private const int SaltBytes = 16;
+    private const int NonceBytes = 18;
+
+    /// <summary>Reads <c>pg_authid.rolpassword</c>; null when it is no SCRAM verifier.</summary>
+    public static ScramVerifier? Parse(string? text) =>
+        text?.Split('$', ':') is [Mechanism, var count, var salt, var stored, var server]
+        && int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out int iterations)
+        && Decode(salt) is not null && Decode(stored) is { Length: KeyBytes } storedKey && Decode(server) is { Length: KeyBytes } serverKey
+            ? new ScramVerifier(iterations, salt, storedKey, serverKey)
+            : null;
+
+    /// <summary>A verifier that no password matches, and whose salt is always the same for a role, as a real one's is.</summary>
+    /// <param name="role">A name without a usable password.</param>
+    /// <param name="seed">The same at all gateways of a cluster, and unknown to clients.</param>
+    public static ScramVerifier Mock(string role, string seed) => new(
+        DefaultIterations,
+        Convert.ToBase64String(HMACSHA256.HashData(Encoding.UTF8.GetBytes(seed), Encoding.UTF8.GetBytes(role)), 0, SaltBytes),
+        RandomNumberGenerator.GetBytes(KeyBytes),
+        RandomNumberGenerator.GetBytes(KeyBytes));
+
+    public static string CreateNonce() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes));
+
+    /// <summary>Decodes base64; null when it is malformed.</summary>
+    public static byte[]? Decode(string base64)
+    {
+        byte[] bytes = new byte[base64.Length];
+        return Convert.TryFromBase64String(base64, bytes, out int length) ? bytes[..length] : null;
+    }
+
+    /// <summary>Whether a client key belongs to this verifier, in constant time.</summary>
+    public bool Accepts(byte[] clientKey) => CryptographicOperations.FixedTimeEquals(SHA256.HashData(clientKey), StoredKey);
+
+    /// <summary>XOR with the client signature: it turns a client key into a proof, and a proof into the client key.</summary>
+    public byte[] Mask(byte[] keyOrProof, string authMessage)
+    {
+        byte[] result = HMACSHA256.HashData(StoredKey, Encoding.Latin1.GetBytes(authMessage));
+        for (int i = 0; i < result.Length; i++)
+        {
+            result[i] ^= keyOrProof[i];
+        }
+
+        return result;
+    }
+
+    /// <summary>The server-final-message.</summary>
+    public byte[] Sign(string authMessage) =>
+        Encoding.Latin1.GetBytes("v=" + Convert.ToBase64String(HMACSHA256.HashData(ServerKey, Encoding.Latin1.GetBytes(authMessage))));
+}

@@ -1,0 +1,170 @@
+using System.Text;
+using System.Text.Unicode;
+using Redoubt.Control.Values;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Startup;
+
+/// <summary>A client's StartupMessage, read as <c>ProcessStartupPacket</c> does (tcop/backend_startup.c).</summary>
+/// <remarks>The encoding of parameters is unknown, so they are handled as Latin-1, which keeps every byte.</remarks>
+internal sealed class StartupPacket
+{
+    /// <summary><c>NAMEDATALEN</c> - 1, pg_config_manual.h.</summary>
+    private const int MaxNameBytes = 63;
+
+    private StartupPacket()
+    {
+    }
+
+    /// <summary>The version that the gateway speaks with the client.</summary>
+    public required int Protocol { get; init; }
+
+    public required string User { get; init; }
+
+    public required string Database { get; init; }
+
+    public required ReplicationMode Replication { get; init; }
+
+    /// <summary>The value of <c>redoubt.branch</c>; null without one.</summary>
+    public required string? Branch { get; init; }
+
+    /// <summary>The NegotiateProtocolVersion that the client must get first; null when it asked for nothing unknown.</summary>
+    public required byte[]? Negotiation { get; init; }
+
+    /// <summary>The packet for PostgreSQL. It names user, database and replication once, exactly as the gateway has judged them.</summary>
+    public required byte[] ForBackend { get; init; }
+
+    /// <param name="version">The protocol version that the client asks for.</param>
+    /// <param name="body">What follows it.</param>
+    /// <exception cref="RefusedException">It is no valid packet.</exception>
+    public static StartupPacket Parse(int version, ReadOnlySpan<byte> body)
+    {
+        RequireMajorVersion(version);
+        var (user, database, options, walSender, logical) = ("", "", "", false, false);
+        List<string> extensions = [], branches = [];
+        List<(string Name, string Value)> others = [];
+        foreach (var (name, value) in Split(body))
+        {
+            switch (name)
+            {
+                case "user":
+                    user = value;
+                    break;
+                case "database":
+                    database = value;
+                    break;
+                case "options":
+                    options = value;
+                    break;
+                case "replication":
+                    logical |= value == "database";
+                    walSender = value == "database" || ParseReplication(value);
+                    break;
+                case var _ when name.StartsWith("_pq_.", StringComparison.Ordinal):
+                    extensions.Add(name);
+                    break;
+                case var _ when name.Equals(BranchOption.Name, StringComparison.OrdinalIgnoreCase):
+                    branches.Add(value);
+                    break;
+                default:
+                    others.Add((name, value));
+                    break;
+            }
+        }
+
+        if (user.Length == 0)
+        {
+            throw new RefusedException(SqlStates.InvalidAuthorization, "no PostgreSQL user name specified in startup packet");
+        }
+
+        (user, database) = (DecodeName(user), DecodeName(database.Length == 0 ? user : database));
+        int protocol = Math.Min(version, RequestCodes.Protocol32);
+        var packet = new MessageBuilder().Int32(protocol).Text("user").Text(user).Text("database").Text(database);
+        if (walSender)
+        {
+            packet.Text("replication").Text(logical ? "database" : "true");
+        }
+
+        if (BranchOption.Remove(options, branches) is { Length: > 0 } rest)
+        {
+            others.Add(("options", rest));
+        }
+
+        others.ForEach(other => packet.Text(Encoding.Latin1.GetBytes(other.Name)).Text(Encoding.Latin1.GetBytes(other.Value)));
+        return new StartupPacket
+        {
+            Protocol = protocol,
+            User = user,
+            Database = database,
+            Replication = !walSender ? ReplicationMode.None : logical ? ReplicationMode.Logical : ReplicationMode.Physical,
+            Branch = SingleBranch(branches),
+            Negotiation = version == protocol && extensions.Count == 0 ? null : Negotiate(protocol, extensions),
+            ForBackend = packet.Byte('\0').ToArray(),
+        };
+    }
+
+    private static void RequireMajorVersion(int version)
+    {
+        int major = version >>> 16;
+        if (major == 3)
+        {
+            return;
+        }
+
+        string message = $"unsupported frontend protocol {major}.{version & 0xFFFF}: server supports 3.0 to 3.2";
+        throw new RefusedException(SqlStates.FeatureNotSupported, message)
+        {
+            // An older client reads an error as plain text.
+            Response = major < 3 ? Encoding.ASCII.GetBytes($"EFATAL:  {message}\n\0") : ErrorResponse.Fatal(SqlStates.FeatureNotSupported, message),
+        };
+    }
+
+    private static List<(string Name, string Value)> Split(ReadOnlySpan<byte> body)
+    {
+        List<(string, string)> parameters = [];
+        while (body.IndexOf((byte)0) is > 0 and var nameEnd && body[(nameEnd + 1)..].IndexOf((byte)0) is >= 0 and var valueLength)
+        {
+            parameters.Add((Encoding.Latin1.GetString(body[..nameEnd]), Encoding.Latin1.GetString(body.Slice(nameEnd + 1, valueLength))));
+            body = body[(nameEnd + valueLength + 2)..];
+        }
+
+        return body is [0]
+            ? parameters
+            : throw new RefusedException(SqlStates.ProtocolViolation, "invalid startup packet layout: expected terminator as last byte");
+    }
+
+    /// <summary><c>parse_bool</c>, utils/adt/bool.c: any unambiguous prefix counts.</summary>
+    private static bool ParseReplication(string value)
+    {
+        bool Abbreviates(params string[] words) => words.Any(word => word.StartsWith(value, StringComparison.OrdinalIgnoreCase));
+        bool on = Abbreviates("true", "yes", "on", "1");
+        return on != Abbreviates("false", "no", "off", "0")
+            ? on
+            : throw new RefusedException(
+                SqlStates.InvalidParameterValue, $"invalid value for parameter \"replication\": {UserText.Quote(value)}");
+    }
+
+    private static string DecodeName(string name)
+    {
+        byte[] bytes = Encoding.Latin1.GetBytes(name[..Math.Min(name.Length, MaxNameBytes)]);
+        return Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
+            : throw new RefusedException(
+                SqlStates.InvalidAuthorization, "the gateway needs user and database names whose first 63 bytes are valid UTF-8");
+    }
+
+    private static string? SingleBranch(List<string> branches) => branches.Distinct(StringComparer.Ordinal).ToArray() switch
+    {
+        [] => null,
+        [{ Length: > 0 } branch] => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(branch)),
+        [_] => throw new RefusedException(SqlStates.InvalidParameterValue, $"{BranchOption.Name} is empty; name a branch or omit it"),
+        _ => throw new RefusedException(SqlStates.InvalidParameterValue, $"{BranchOption.Name} has different values; give it once"),
+    };
+
+    private static byte[] Negotiate(int protocol, List<string> extensions)
+    {
+        var message = new MessageBuilder('v').Int32(protocol).Int32(extensions.Count);
+        extensions.ForEach(name => message.Text(Encoding.Latin1.GetBytes(name)));
+        return message.ToArray();
+    }
+}

@@ -1,0 +1,132 @@
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Redoubt.Gateway.Relay;
+
+namespace Redoubt.Gateway.Wire;
+
+/// <summary>TLS and messages on a connection that is logging in. Nothing is read ahead, except by TLS.</summary>
+internal static class Connections
+{
+    /// <summary><c>PG_ALPN_PROTOCOL</c>, libpq/pqcomm.h.</summary>
+    public static readonly SslApplicationProtocol Alpn = new("postgresql");
+
+    private const int KeepAliveIdleSeconds = 30;
+    private const int KeepAliveIntervalSeconds = 10;
+    private const int KeepAliveProbes = 3;
+
+    /// <summary>Makes the kernel notice a peer that has vanished.</summary>
+    public static void KeepAlive(Socket socket)
+    {
+        // No TCP_USER_TIMEOUT: it would also end a connection whose peer is alive and reads slowly.
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveIdleSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+    }
+
+    /// <summary>Whether an exception means that a connection is broken or its peer speaks no valid TLS.</summary>
+    public static bool IsBroken(Exception e) => e is IOException or SocketException or AuthenticationException;
+
+    /// <summary>Connects to a server of PostgreSQL's protocol, with <paramref name="tls"/> through an SSLRequest.</summary>
+    /// <exception cref="RefusedException">The server offers no TLS.</exception>
+    public static async Task<Connection> OpenAsync(IPEndPoint server, bool tls, CancellationToken cancellation)
+    {
+        var connection = new Connection(await WireStream.ConnectAsync(server, cancellation), null);
+        try
+        {
+            KeepAlive(connection.Transport.Socket);
+            if (tls)
+            {
+                await connection.RequestTlsAsync(cancellation);
+            }
+
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Makes the server's side of a TLS handshake.</summary>
+    /// <returns>The server name that the client asked for; empty without one.</returns>
+    public static async Task<string> AcceptTlsAsync(
+        this Connection connection, SslStreamCertificateContext certificate, CancellationToken cancellation)
+    {
+        string serverName = "";
+        var options = new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = certificate,
+            ApplicationProtocols = [Alpn],
+            AllowRenegotiation = false,
+            AllowTlsResume = false,
+        };
+        connection.Tls = new SslStream(connection.Transport);
+        await connection.Tls.AuthenticateAsServerAsync(
+            (_, hello, _, _) =>
+            {
+                serverName = hello.ServerName ?? "";
+                return ValueTask.FromResult(options);
+            },
+            null,
+            cancellation);
+        return serverName;
+    }
+
+    /// <summary>Reads one typed message whose body has at most <paramref name="maxBytes"/>.</summary>
+    /// <exception cref="RefusedException">Its length is invalid or beyond the limit.</exception>
+    public static async ValueTask<Message> ReadMessageAsync(this Connection connection, int maxBytes, CancellationToken cancellation)
+    {
+        byte[] bytes = new byte[Message.HeaderLength];
+        await connection.Stream.ReadExactlyAsync(bytes, cancellation);
+        long length = (long)BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(1)) - sizeof(int);
+        if (length < 0 || length > maxBytes)
+        {
+            throw new RefusedException(SqlStates.ProtocolViolation, $"invalid message length; the limit is {maxBytes} bytes");
+        }
+
+        Array.Resize(ref bytes, Message.HeaderLength + (int)length);
+        await connection.Stream.ReadExactlyAsync(bytes.AsMemory(Message.HeaderLength), cancellation);
+        return new Message(bytes);
+    }
+
+    public static ValueTask WriteAsync(this Connection connection, ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
+        connection.Stream.WriteAsync(bytes, cancellation);
+
+    [SuppressMessage("Security", "CA5359", Justification = "An authenticated agent names the address, and SCRAM binds to the certificate.")]
+    private static async Task RequestTlsAsync(this Connection connection, CancellationToken cancellation)
+    {
+        await connection.WriteAsync(new MessageBuilder().Int32(RequestCodes.Ssl).ToArray(), cancellation);
+        byte[] answer = new byte[1];
+        await connection.Transport.ReadExactlyAsync(answer, cancellation);
+        if (answer[0] != 'S')
+        {
+            throw answer[0] == 'N'
+                ? new RefusedException(SqlStates.ConnectionRejected, "PostgreSQL behind the gateway offers no TLS; give it a certificate")
+                : new IOException("the server answered an SSLRequest with an error");
+        }
+
+        connection.Tls = new SslStream(connection.Transport);
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = "",
+            ApplicationProtocols = [Alpn],
+            AllowRenegotiation = false,
+            AllowTlsResume = false,
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+                DisableCertificateDownloads = true,
+            },
+            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+        };
+        await connection.Tls.AuthenticateAsClientAsync(options, cancellation);
+    }
+}
