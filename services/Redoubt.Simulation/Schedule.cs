@@ -195,7 +195,7 @@ public sealed partial class Schedule
 
     private bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0 && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace) && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
 
-    private string? WhatIsNotWhole() => (_issuer.IsSettled ? null : "the issuer has not settled") ?? _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong();
+    internal string? WhatIsNotWhole() => (_issuer.IsSettled ? null : "the issuer has not settled") ?? _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong();
 
     private bool Fails(string? notWhole)
     {
@@ -379,10 +379,10 @@ public sealed partial class Schedule
                 _time.After(after, () => StartSafely(node));
                 break;
             case 9:
-                // The old one dies, or does not know.
-                if (_random.Next(3) != 0)
+                // The old one dies, stops, or does not know.
+                if (_random.Next(3) is not 0 and var end)
                 {
-                    _writers[^1].Die();
+                    (end == 1 ? (Action)_writers[^1].Die : _writers[^1].Stop)();
                 }
                 else if (_random.Next(3) == 0)
                 {

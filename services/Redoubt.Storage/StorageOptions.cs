@@ -104,6 +104,12 @@ public sealed record StorageOptions
     /// <summary>Pause between two looks at a peer when nothing is known to be missing.</summary>
     public TimeSpan GossipEvery { get; init; } = TimeSpan.FromSeconds(3);
 
+    /// <summary>After so long without a writer, a request or work, background tasks slow down.</summary>
+    public TimeSpan IdleAfter { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>From one round of maintenance to the next while the process is idle.</summary>
+    public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>Connections that have said who they are: raw streams and gRPC together.</summary>
     public int MaxConnections { get; init; } = 4096;
 

@@ -17,6 +17,15 @@ internal sealed class WakeUp(TimeProvider time)
         }
     }
 
+    /// <summary>A wait that is under way ends after this time instead of its own.</summary>
+    public void EndAfter(TimeSpan atMost)
+    {
+        lock (_gate)
+        {
+            _waiting?.Change(_isSet ? TimeSpan.Zero : atMost, Timeout.InfiniteTimeSpan);
+        }
+    }
+
     /// <summary>Waits until it is set, or a time has passed.</summary>
     public async Task WaitAsync(TimeSpan atMost, CancellationToken cancellation)
     {

@@ -85,6 +85,7 @@ internal sealed class TestVolume : IAsyncDisposable
         Tls = HasTls ? TlsIdentity.Open(Certificates.Storage, Volume) : null,
         GatherFor = TimeSpan.FromMilliseconds(50),
         GossipEvery = TimeSpan.FromMilliseconds(200),
+        IdleAfter = TimeSpan.FromHours(1),
         LogSilence = TimeSpan.FromMinutes(5), // a test's writer sends no heartbeats
         ScrubBytesPerSecond = 0,
     });

@@ -38,6 +38,12 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
         for (; !_snapshot.End.IsValid; control = await ControlAsync(cancellationToken).ConfigureAwait(false))
         {
             bool hasCheckpoint = control.LastOnlineCheckpointStart.IsValid, isLate = Stopwatch.GetElapsedTime(began) > Patience;
+            if ((isLate || volume.IsIdle) && status.Follow is null && EndsWithShutdown(control))
+            {
+                // The primary sleeps. No transaction runs at its last record, which the replica's own checkpoint stands for.
+                return new ReplicaStart(control, [control.BeginStandbyThatStays(DateTimeOffset.UtcNow)]);
+            }
+
             if (hasCheckpoint && control.LastOnlineCheckpointRedo.Value >= volume.LogStart && (isLate || (!isAgain && control.Lsn - control.LastOnlineCheckpointRedo < Near)))
             {
                 return new ReplicaStart(control, []);
@@ -62,6 +68,10 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
 
         return new ReplicaStart(control, control.BeginStandbyWith(_snapshot, DateTimeOffset.UtcNow));
     }
+
+    private static bool EndsWithShutdown(ControlState control) =>
+        control.LastCheckpointStart.IsValid && control.LastCheckpointStart == control.LastRecordStart
+        && control.LastCheckpointStart != control.LastOnlineCheckpointStart;
 
     private void Follow(LogTail tail)
     {

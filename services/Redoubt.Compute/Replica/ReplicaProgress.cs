@@ -55,15 +55,15 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
         }
     }
 
-    /// <summary>The age of the oldest commit that is not replayed; when there is none, how old the last one was when it was known to be. Milliseconds, by the
-    /// clocks of both machines.</summary>
+    /// <summary>The age of the oldest commit that is not replayed; when there is none, how old the last one was when it was known to be, or 0 on an idle volume.
+    /// Milliseconds, by the clocks of both machines.</summary>
     public double LagMs
     {
         get
         {
             lock (_gate)
             {
-                double lag = _commits.TryPeek(out var oldest) ? (DateTimeOffset.UtcNow - oldest.At).TotalMilliseconds : _lagMs;
+                double lag = _commits.TryPeek(out var oldest) ? (DateTimeOffset.UtcNow - oldest.At).TotalMilliseconds : volume.IsIdle ? 0 : _lagMs;
                 return Math.Round(Math.Max(lag, 0), 1);
             }
         }
@@ -80,6 +80,9 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
             }
         }
     }
+
+    /// <summary>True while nothing is left to replay, and the volume has had no writer for a while.</summary>
+    public bool IsIdle => volume.IsIdle && !IsBehind;
 
     /// <inheritdoc cref="SkipMarks.TakeSkipped"/>
     public ulong TakeSkipped() => volume.Marks?.TakeSkipped() ?? 0;

@@ -22,6 +22,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 {
     private const int MostPending = 256;
     private const int HeardLatelyMs = 3_000;
+
+    /// <summary>Added to the pause between two looks while the volume is idle.</summary>
+    private const int IdlePauseMs = 5_000;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StragglerPatience = TimeSpan.FromMilliseconds(30);
@@ -35,6 +38,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource<string> _tooLate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _looking = Task.CompletedTask;
     private ulong _replayed;
     private ulong _deliveredEpoch;
@@ -63,7 +67,21 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     public ulong Vdl { get; private set; }
 
     /// <summary>The oldest transaction that matters to the replica's queries, which the primary shall keep rows for; 0: none.</summary>
-    public ulong Xmin { get; set; }
+    public ulong Xmin
+    {
+        get;
+        set
+        {
+            if (field != value)
+            {
+                field = value;
+                _wanted.TrySetResult();
+            }
+        }
+    }
+
+    /// <summary>True while every copy says that it has had no writer for a while: the primary sleeps, or is down.</summary>
+    public bool IsIdle => _copies.All(g => g.All(c => c.IsHeard && c.State!.Idle));
 
     /// <summary>Some copy of every group keeps versions from there on; or, of the snapshot that this replica shows, there.</summary>
     public ulong Horizon => _copies.Max(g => g.Where(c => c.IsHeard).Select(c => c.Horizon).DefaultIfEmpty().Min());
@@ -148,11 +166,15 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             _copies[segment.Group][segment.Copy].Delivered = end;
             _deliveredEpoch = Math.Max(_deliveredEpoch, epoch);
         }
+
+        _wanted.TrySetResult();
     }
 
     /// <inheritdoc/>
     public List<ReadTarget> Candidates(int group, GroupPosition readPoint)
     {
+        // A primary may have woken without writing anything, and a read needs its epoch.
+        _wanted.TrySetResult();
         var found = new List<ReadTarget>(Copies);
         foreach (var copy in _copies[group])
         {
@@ -310,9 +332,15 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         {
             while (true)
             {
+                _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 await LookAsync(_stop.Token).ConfigureAwait(false);
                 MoveOn();
                 await Task.Delay(LookEvery, _stop.Token).ConfigureAwait(false);
+                if (IsIdle)
+                {
+                    await _wanted.Task.WaitAsync(TimeSpan.FromMilliseconds(IdlePauseMs), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    _stop.Token.ThrowIfCancellationRequested();
+                }
             }
         }
         catch (OperationCanceledException)
@@ -358,7 +386,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     private sealed class Copy(GrpcSegment segment)
     {
         private volatile AttendReply? _last;
-        private long _heardAt = -HeardLatelyMs;
+        private long _heardUntil;
 
         public GrpcSegment Segment => segment;
 
@@ -370,14 +398,14 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 
         public ulong Horizon => _last?.Horizon ?? 0;
 
-        public bool IsHeard => _last is not null && Environment.TickCount64 - Volatile.Read(ref _heardAt) < HeardLatelyMs;
+        public bool IsHeard => Environment.TickCount64 < Volatile.Read(ref _heardUntil);
 
         public void Heard(AttendReply reply)
         {
             _last = reply;
-            Volatile.Write(ref _heardAt, Environment.TickCount64);
+            Volatile.Write(ref _heardUntil, Environment.TickCount64 + HeardLatelyMs + (reply.State.Idle ? IdlePauseMs : 0));
         }
 
-        public void IsGone() => Volatile.Write(ref _heardAt, -HeardLatelyMs);
+        public void IsGone() => Volatile.Write(ref _heardUntil, 0);
     }
 }

@@ -119,7 +119,7 @@ internal sealed partial class WalSenderSession(
     {
         for (bool any = false; ;)
         {
-            tail.Receive(any ? AnswersGatherMs : AskWhileBehindMs, alsoFor: any ? -1 : receiver.Descriptor);
+            tail.Receive(any ? AnswersGatherMs : progress.IsIdle ? AskWhileIdleMs : AskWhileBehindMs, alsoFor: any ? -1 : receiver.Descriptor);
             for (any = false; tail.TryTake(out var entry); any = true)
             {
                 Add(entry, image);

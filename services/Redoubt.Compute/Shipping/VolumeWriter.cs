@@ -40,6 +40,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     private Task[] _tasks = [];
     private AckThread? _acks;
     private ulong _reportedVdl;
+    private ulong _addedEnd;
     private bool _waitingForRoom;
     private long _windowToldAt = -WindowToldEveryMs;
     private ulong _unfinished;      // start of the record whose last part has not come; 0: none
@@ -364,9 +365,17 @@ public sealed partial class VolumeWriter : IAsyncDisposable
             PumpLate(g, _prompt[g]);
         }
 
+        GrpcSegment[] connected = [.. _streams.SelectMany(s => s).Where(s => s.IsConnected).Select(s => s.Segment)];
         await _stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_tasks).ConfigureAwait(false);
         _acks?.Dispose();
+        ulong end;
+        lock (_gate)
+        {
+            end = Math.Max(_addedEnd, Volume.End.Vdl);
+        }
+
+        await EpochEnd.AnnounceAsync(connected, Volume.Epoch, end, Vdl, HorizonAgeMs).ConfigureAwait(false);
         lock (_gate)
         {
             foreach (var group in _groups)
@@ -400,6 +409,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
             throw _fenced;
         }
 
+        _addedEnd = Math.Max(_addedEnd, end.Value);
         for (ulong rest = mask; rest != 0; rest &= rest - 1)
         {
             int group = BitOperations.TrailingZeroCount(rest);

@@ -48,7 +48,7 @@ public sealed class GroupView
         IReadOnlyList<Truncation> history = all
             .Select(a => a.State.Truncations)
             .OrderByDescending(t => t.Count == 0 ? 0 : t.Max(x => x.Epoch))
-            .ThenByDescending(t => t.Count)
+            .ThenBy(t => t.Count) // they differ only by redundant truncations, which some copies have dropped
             .Select(t => t.OrderBy(x => x.Epoch).ToArray())
             .FirstOrDefault() ?? [];
         return new GroupView(group, [.. all.Select(a => new Member(a.Segment, a.State, ValidEnd(a.Segment.Name, a.State, history), DurableTo(a.State, history)))], history);

@@ -47,6 +47,7 @@ internal sealed class GroupCopy
             Wait = time.Wait,
         };
         var set = new PeerSet(options.Volume, peers);
+        Idleness = context.Idleness;
         _time = time;
         _logger = logger;
         Group = group;
@@ -72,6 +73,8 @@ internal sealed class GroupCopy
     public SegmentLedger Ledger { get; }
 
     public SimulatedPages Pages { get; }
+
+    public Idleness Idleness { get; }
 
     /// <summary>Gossips until the process ends.</summary>
     public Task RunGossipAsync(CancellationToken cancellation) => _sync.RunAsync(cancellation);
@@ -169,6 +172,7 @@ internal sealed class GroupCopy
     /// <summary>What <c>Housekeeper</c> does once a second: horizon, mark, flush, and removing log.</summary>
     public void Upkeep(bool flush, bool trim, bool mark)
     {
+        (Ledger.HasWork ? (Action)Idleness.End : Idleness.BeginIfDue)();
         Ledger.PersistHorizon();
         Pages.Collect();
         if (mark)

@@ -54,6 +54,16 @@ internal sealed class SimulatedSegment(
     public Task<SegmentState> CatchUpAsync(ulong epoch, ulong target, CancellationToken cancellationToken) =>
         CallAsync(epoch, (g, ct) => g.CatchUpAsync(new CatchUpRequest { Epoch = epoch, Target = target }, ct), cancellationToken);
 
+    /// <summary>As <c>EpochEnd</c>.</summary>
+    public Task EndEpochAsync(EndEpochRequest request) => CallAsync(
+        request.Epoch,
+        (g, _) =>
+        {
+            g.Ledger.EndEpoch(request);
+            return Task.FromResult(true);
+        },
+        CancellationToken.None);
+
     public async IAsyncEnumerable<LogPosition> FetchPositionsAsync(
         ulong epoch, ulong from, ulong to, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

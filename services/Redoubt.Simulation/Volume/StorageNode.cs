@@ -51,6 +51,9 @@ internal sealed class StorageNode(
 
     public bool IsUp => Groups.Count > 0;
 
+    /// <summary>Calls that it has made to other copies.</summary>
+    public int Calls { get; private set; }
+
     /// <summary>Counts lives.</summary>
     public int Life { get; private set; }
 
@@ -311,7 +314,10 @@ internal sealed class StorageNode(
     private static string AddressOf(int process) => $"http://storage-{process}";
 
     private Peer PeerOf(int peer) => new(peer, ConfiguredAt(peer), address => new SimulatedInvoker((method, request, deadline, cancellation) =>
-        network.Call(number, processes.At(address).Number, () => processes.At(address).Answer(method, request), deadline, cancellation)));
+    {
+        Calls++;
+        return network.Call(number, processes.At(address).Number, () => processes.At(address).Answer(method, request), deadline, cancellation);
+    }));
 
     /// <summary>As a <c>StoreStream</c>.</summary>
     private Task<byte[]> CopyOfAsync(Peer peer, int group, CancellationToken cancellation)

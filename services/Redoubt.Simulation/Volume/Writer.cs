@@ -134,6 +134,22 @@ internal sealed class Writer : IVolumeOpenerEvents
         }
     }
 
+    /// <summary>As <c>VolumeWriter.AnnounceVdlAsync</c>.</summary>
+    public void Announce() => Beat();
+
+    /// <summary>Ends as <c>VolumeWriter.DisposeAsync</c> does: it tells storage where its WAL ends, acknowledged or not.</summary>
+    public void Stop()
+    {
+        Die();
+        foreach (var segment in _volume is null ? [] : _segments)
+        {
+            _ = segment.EndEpochAsync(new EndEpochRequest
+            {
+                Epoch = Epoch, End = Math.Max(_end, _volume!.End.Vdl), Vdl = _quorum!.Vdl, HorizonAgeMs = (uint)(2 * ReadPatience).TotalMilliseconds,
+            });
+        }
+    }
+
     void IVolumeOpenerEvents.WaitingForQuorum(string missing) => Say("waits: " + missing);
 
     void IVolumeOpenerEvents.NoAnswer(string detail) => Say("no answer: " + detail);

@@ -11,6 +11,7 @@ internal sealed class ArchiveNotes(
     SegmentContext context, SegmentLedger ledger, PeerSet peers, VolumeArchive archive, ArchiveIdentity identity, LogArchiver log)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
     private readonly LineageWriter _lineage = new(context, archive, identity);
     private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive);
@@ -31,7 +32,8 @@ internal sealed class ArchiveNotes(
                 await TryAsync(_heartbeat.TurnAsync(log.State.Time, cancellation)).ConfigureAwait(false);
             }
 
-            await Task.Delay(Interval, context.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var whileIdle = IsWriter && _heartbeat.DueIn is var dueIn && dueIn < WhileIdle ? dueIn : WhileIdle;
+            await context.Idleness.PauseAsync(Interval, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await archiving.ConfigureAwait(false);

@@ -37,6 +37,7 @@ internal sealed class BaseArchiver(
 
     /// <summary>Before the group in the name of a pin that a group has made to repair its part.</summary>
     private const string RepairPin = "archive-repair-";
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromSeconds(30);
     private readonly ArchiveAuditor _auditor = new(context, ledger, log, archive, options);
     private readonly HashSet<string> _stored = [];
     private readonly Repeated _repeated = new();
@@ -67,7 +68,7 @@ internal sealed class BaseArchiver(
     {
         var pause = options.Every;
         bool isBehind = false;
-        while (!cancellation.WaitHandle.WaitOne(pause))
+        while (context.Idleness.Sleep(pause, _failures == 0 ? WhileIdle : pause, cancellation))
         {
             pause = TurnSafely(cancellation) ? options.Every : options.Every * 5;
             if (!isBehind && Newest > 0)

@@ -18,6 +18,9 @@ internal sealed class HeartbeatWriter(SegmentContext context, SegmentLedger ledg
     private DateTimeOffset _due;
     private Heartbeat? _waiting;
 
+    /// <summary>Time until the next one is due; zero or less: it is, or it waits for WAL.</summary>
+    public TimeSpan DueIn => _due - context.Time.GetUtcNow();
+
     /// <param name="newestTransaction">When the newest archived transaction ended (<c>TimestampTz</c>).</param>
     /// <param name="cancellation">Ends it.</param>
     public async Task TurnAsync(long newestTransaction, CancellationToken cancellation)

@@ -21,6 +21,8 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SilencePatience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PositionEvery = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WriterWhileIdle = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OthersWhileIdle = TimeSpan.FromMinutes(1);
     private readonly LogCutter _cutter = new(context, ledger);
     private readonly Queue<(ulong End, long Seen)> _durable = [];
     private readonly long _began = context.Time.GetTimestamp();
@@ -33,6 +35,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     private long _waitsSince;
     private int _term;
     private volatile bool _isInDoubt;
+    private volatile bool _isResting;
     private volatile Audited? _audited;
 
     /// <summary>Proves that the archive is this copy's own.</summary>
@@ -45,7 +48,8 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     public ArchiveState State { get; private set; } = ArchiveState.Unknown;
 
     /// <summary>True when the copies that come after this one can leave the archive to it.</summary>
-    public bool Works => context.Time.GetElapsedTime(Volatile.Read(ref _worked)) < Trust && !Volatile.Read(ref _lacksLog) && !_isInDoubt && ledger.Counts;
+    public bool Works => (_isResting || context.Time.GetElapsedTime(Volatile.Read(ref _worked)) < Trust)
+        && !Volatile.Read(ref _lacksLog) && !_isInDoubt && ledger.Counts;
 
     /// <inheritdoc cref="LogCutter.LastRedo"/>
     public ulong LastRedo => _cutter.LastRedo;
@@ -79,7 +83,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         var pause = options.Every;
         while (!cancellation.IsCancellationRequested)
         {
-            await Pause.ForAsync(pause, context.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await PauseAsync(pause, cancellation).ConfigureAwait(false);
             if (cancellation.IsCancellationRequested)
             {
                 break;
@@ -106,6 +110,19 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         await FinishAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>An idle process that has nothing to archive pauses for longer than the others would trust it otherwise.</summary>
+    private async Task PauseAsync(TimeSpan usual, CancellationToken cancellation)
+    {
+        _isResting = context.Idleness.IsIdle && Works && State.Problem is null && ledger.Archived >= ledger.Durable().GroupEnd;
+        var whileIdle = !_isResting ? usual : State.IsWriter ? WriterWhileIdle : OthersWhileIdle;
+        await context.Idleness.PauseAsync(usual, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_isResting)
+        {
+            Volatile.Write(ref _worked, context.Time.GetTimestamp());
+            _isResting = false;
+        }
     }
 
     /// <summary>The process stops: what was committed until then is archived too, if that is soon done. Otherwise it is when the volume runs again.</summary>
@@ -164,6 +181,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             _last = last;
             ledger.HearArchived(_last.To);
             State = State with { IsWriter = true };
+            context.Idleness.End();
         }
 
         while (await PutNextAsync(cancellation).ConfigureAwait(false))
@@ -293,6 +311,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         Stored(await archive.PutLogAsync(piece, frames, cancellation).ConfigureAwait(false));
+        context.Idleness.End();
         _last = piece;
         _put = context.Time.GetTimestamp();
         ledger.HearArchived(piece.To);

@@ -18,6 +18,7 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
 
     /// <summary>Credentials without the right to delete are no rarity.</summary>
     private const int TurnsAfterFailedDeletion = 600;
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(1);
     private volatile Measurement? _measured;
     private BaseManifest? _base;
     private LogMerger? _merger;
@@ -55,7 +56,8 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
     {
         while (true)
         {
-            await Pause.ForAsync(options.Every, context.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await context.Idleness.PauseAsync(options.Every, WhileIdle, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cancellation.IsCancellationRequested)
             {
                 return;
@@ -128,6 +130,11 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
     {
         var (bytes, hasMore) = await merger.MergeAsync(cancellation).ConfigureAwait(false);
         context.Metrics.Archived(bytes);
+        if (hasMore)
+        {
+            context.Idleness.End();
+        }
+
         _isOutdated |= !hasMore;
         _mergeAtStored = hasMore ? _stored : _stored + options.MergeRunLength;
     }

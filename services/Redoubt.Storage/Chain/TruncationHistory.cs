@@ -1,6 +1,6 @@
 namespace Redoubt.Storage.Chain;
 
-/// <summary>All truncations of a group, oldest first, one an epoch. Immutable.</summary>
+/// <summary>The truncations of a group, oldest first, one an epoch; redundant ones are left out (<see cref="EndedEpochs"/>). Immutable.</summary>
 public sealed class TruncationHistory
 {
     /// <summary>No truncation yet: a volume that nobody opened.</summary>

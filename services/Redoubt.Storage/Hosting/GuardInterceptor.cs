@@ -9,7 +9,7 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, and exceptions as <see cref="Refusal"/>s.</summary>
-internal sealed class GuardInterceptor(StorageOptions options, DrillState drills, ILogger<GuardInterceptor> logger) : Interceptor
+internal sealed class GuardInterceptor(StorageOptions options, DrillState drills, SegmentHost host, ILogger<GuardInterceptor> logger) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
@@ -30,6 +30,11 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
             throw Refusal.Stopping.ToException("partitioned (drill)");
         }
 
+        if (!IsPoll(context.Method))
+        {
+            host.Idleness.End();
+        }
+
         try
         {
             return await call().ConfigureAwait(false);
@@ -39,6 +44,9 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
             throw Translate(e, context);
         }
     }
+
+    /// <summary>Peers, replicas and the issuer make these calls all the time. Work that one of them leaves ends idleness by itself.</summary>
+    private static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1) is "GetState" or "GetProcessState" or "Attend" or "SyncPins" or "List";
 
     private RpcException Translate(Exception e, ServerCallContext context)
     {

@@ -9,11 +9,12 @@ namespace Redoubt.Storage.Hosting;
 internal static class HostedIssuer
 {
     private static readonly TimeSpan SettledPoll = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan IdlePoll = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ChangingPoll = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Issues until cancelled. The volume is created only while the file does not exist.</summary>
     public static async Task RunAsync(
-        StorageOptions options, string file, IEnumerable<Peer> copies, ILogger logger, CancellationToken cancellation)
+        StorageOptions options, string file, IEnumerable<Peer> copies, Idleness idleness, ILogger logger, CancellationToken cancellation)
     {
         var failures = new Repeated();
         var issuer = new ConfigurationIssuer(options.Volume, options.Shape, new ConfigurationFile(file, options.Volume))
@@ -37,7 +38,7 @@ internal static class HostedIssuer
                 }
             }
 
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+            await idleness.PauseAsync(pause, pause == SettledPoll ? IdlePoll : pause, cancellation).ConfigureAwait(false);
         }
     }
 }

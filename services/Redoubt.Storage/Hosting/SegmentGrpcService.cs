@@ -33,6 +33,12 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override Task<SegmentState> CatchUp(CatchUpRequest request, ServerCallContext context) =>
         host.Find(request.Segment).CatchUpAsync(request, context.CancellationToken);
 
+    public override Task<EndEpochReply> EndEpoch(EndEpochRequest request, ServerCallContext context)
+    {
+        host.Find(request.Segment).EndEpoch(request);
+        return Task.FromResult(new EndEpochReply());
+    }
+
     public override async Task FetchLog(FetchLogRequest request, IServerStreamWriter<LogChunk> stream, ServerCallContext context)
     {
         await foreach (var chunk in host.Find(request.Segment).FetchLogAsync(request, context.CancellationToken).ConfigureAwait(false))

@@ -20,6 +20,7 @@ internal sealed class SegmentHost : IDisposable
 {
     private static readonly TimeSpan UpkeepEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UpkeepWhenTight = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RehearseWhileIdle = TimeSpan.FromHours(1);
     private const int BackgroundNice = 10;
     private const ulong GatherBytes = 4 << 20;
     private const int ManyHotPages = 1000;
@@ -49,6 +50,7 @@ internal sealed class SegmentHost : IDisposable
         _logger = logger;
         _metrics = metrics;
         _takeover = new Takeover(options.Time);
+        Idleness = new Idleness(options.Time, options.IdleAfter);
         Drills = drills;
         Directory.CreateDirectory(options.DataDir);
         _lockFile = Lock(options.DataDir);
@@ -78,7 +80,7 @@ internal sealed class SegmentHost : IDisposable
                     logger.Upgraded(group, SegmentUpgrade.From);
                 }
 
-                Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Kick, Hurry, logger, archive, Snapshots, hot));
+                Segments.Add(new Segment(options, group, _cache, metrics, _peers, source, Disk, drills, trust, _takeover, Idleness, Kick, Hurry, logger, archive, Snapshots, hot));
             }
         }
         catch
@@ -98,6 +100,8 @@ internal sealed class SegmentHost : IDisposable
     }
 
     public DrillState Drills { get; }
+
+    public Idleness Idleness { get; }
 
     /// <summary>Room for all of them.</summary>
     public DiskSpace Disk { get; }
@@ -119,6 +123,9 @@ internal sealed class SegmentHost : IDisposable
 
     public int Index => _options.Index;
 
+    /// <summary>How long the applying threads wait when nobody wakes them.</summary>
+    private TimeSpan RetryEvery => Idleness.IsIdle ? _options.IdleUpkeepEvery : UpkeepEvery;
+
     /// <summary>Starts background work.</summary>
     public void Start()
     {
@@ -138,7 +145,7 @@ internal sealed class SegmentHost : IDisposable
 
         if (_options.IssuerFile is { } file)
         {
-            _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), _logger, _stopping.Token)));
+            _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), Idleness, _logger, _stopping.Token)));
         }
 
         _tasks.Add(Task.Run(RehearseSnapshotAsync));
@@ -215,7 +222,7 @@ internal sealed class SegmentHost : IDisposable
         var pause = _options.RehearseAfter * (1 + (_options.Index / (double)_options.Shape.Copies));
         for (bool isDone = false; !isDone;)
         {
-            await Task.Delay(pause, _stopping.Token).ConfigureAwait(false);
+            await Idleness.PauseAsync(pause, RehearseWhileIdle, _stopping.Token).ConfigureAwait(false);
             try
             {
                 Segments[0].RehearsePin();
@@ -252,6 +259,7 @@ internal sealed class SegmentHost : IDisposable
     /// <summary>A read waits for it.</summary>
     private void Hurry()
     {
+        Idleness.End();
         _awaited.Set();
         _hurried.Set();
         _work.Set();
@@ -279,7 +287,7 @@ internal sealed class SegmentHost : IDisposable
         NativeIo.SetThreadNice(BackgroundNice);
         while (!_stopping.IsCancellationRequested)
         {
-            if (_work.WaitOne(1000) && !_stopping.IsCancellationRequested && Segments.All(s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited))
+            if (_work.WaitOne(RetryEvery) && !_stopping.IsCancellationRequested && Segments.All(s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited))
             {
                 // A little log at a time costs as much as a lot: let it gather, unless a read waits.
                 _awaited.WaitOne(_options.GatherFor);
@@ -307,6 +315,11 @@ internal sealed class SegmentHost : IDisposable
                         more = segment.RefreshFreeSpaceSafely() && !Segments.Any(s => s.IsApplyAwaited);
                     }
                 }
+
+                if (more)
+                {
+                    Idleness.End();
+                }
             }
         }
     }
@@ -316,7 +329,7 @@ internal sealed class SegmentHost : IDisposable
     {
         while (!_stopping.IsCancellationRequested)
         {
-            _hurried.WaitOne(1000);
+            _hurried.WaitOne(RetryEvery);
             bool more = true;
             while (more && !_stopping.IsCancellationRequested)
             {
@@ -335,7 +348,7 @@ internal sealed class SegmentHost : IDisposable
         NativeIo.SetThreadNice(BackgroundNice);
         var saidState = DiskState.Ample;
         long scrubbedAt = 0;
-        while (!_stopping.Token.WaitHandle.WaitOne(Disk.Room.State >= DiskState.Tight ? UpkeepWhenTight : UpkeepEvery))
+        while (Idleness.Sleep(Disk.Room.State >= DiskState.Tight ? UpkeepWhenTight : UpkeepEvery, _options.IdleUpkeepEvery, _stopping.Token))
         {
             if (_takeover.IsUnderWay)
             {
@@ -363,6 +376,23 @@ internal sealed class SegmentHost : IDisposable
             }
 
             Disk.RefillBallast();
+            UpdateIdleness(room);
+        }
+    }
+
+    private void UpdateIdleness(DiskRoom room)
+    {
+        if (room.State != DiskState.Ample || Segments.Exists(static s => s.HasWork))
+        {
+            Idleness.End();
+            return;
+        }
+
+        Idleness.BeginIfDue();
+        if (Idleness.IsIdle)
+        {
+            _peers.CloseUnused();
+            _self.CloseIfUnused();
         }
     }
 }

@@ -14,6 +14,7 @@ internal static class TailStreamHandler
     /// <summary>A replica that takes nothing for so long holds no thread any more; it comes again.</summary>
     private const int PatienceMs = 30_000;
     private const int LookEveryMs = 100;
+    private const int IdleLookEveryMs = 1_000;
 
     /// <summary>Serves the stream until it ends.</summary>
     public static void Run(StreamChannel channel, Segment segment, DrillState drills)
@@ -37,7 +38,7 @@ internal static class TailStreamHandler
                         Thread.Sleep(TailPacing.PauseMs);
                     }
                 }
-                else if (!log.AwaitMore(LookEveryMs) && channel.Socket.Poll(0, SelectMode.SelectRead))
+                else if (!log.AwaitMore(segment.IsIdle ? IdleLookEveryMs : LookEveryMs) && channel.Socket.Poll(0, SelectMode.SelectRead))
                 {
                     return; // all that a replica may still say is that it has gone
                 }

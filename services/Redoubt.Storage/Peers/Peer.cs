@@ -12,11 +12,16 @@ namespace Redoubt.Storage.Peers;
 /// <summary>Another copy's process: the configured one, or who took its place since.</summary>
 internal sealed class Peer : IDisposable
 {
+    /// <summary>Longer than any call of an idle process takes.</summary>
+    private const int UnusedAfterMs = 5_000;
+
     private readonly Func<string, CallInvoker> _connect;
     private readonly List<GrpcChannel> _channels = [];
     private readonly Lock _gate = new();
     private readonly MemberAddress _address;
-    private volatile Clients _clients;
+    private Clients? _clients;
+    private long _usedAt;
+    private bool _disposed;
 
     public Peer(int index, Uri endpoint, TlsIdentity? identity, DrillState drills)
         : this(index, Membership.AddressOf(endpoint))
@@ -40,7 +45,7 @@ internal sealed class Peer : IDisposable
     {
         Index = index;
         _address = new MemberAddress(index, address);
-        (_connect, _clients) = (null!, null!);
+        _connect = null!;
     }
 
     public int Index { get; }
@@ -50,10 +55,10 @@ internal sealed class Peer : IDisposable
 
     public string Name => $"storage-{Index} ({_address.Current})";
 
-    public SegmentService.SegmentServiceClient Client => _clients.Segments;
+    public SegmentService.SegmentServiceClient Client => Use().Segments;
 
     /// <summary>For pins of snapshots.</summary>
-    public SnapshotService.SnapshotServiceClient Snapshots => _clients.Snapshots;
+    public SnapshotService.SnapshotServiceClient Snapshots => Use().Snapshots;
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
     public void Follow(VolumeConfiguration? configuration)
@@ -67,11 +72,36 @@ internal sealed class Peer : IDisposable
         }
     }
 
+    /// <summary>Closes connections that have had no call lately; the next call opens one. An open one costs both ends timers and pings.</summary>
+    public void CloseIfUnused()
+    {
+        lock (_gate)
+        {
+            if (!_disposed && Environment.TickCount64 - _usedAt >= UnusedAfterMs)
+            {
+                _channels.ForEach(c => c.Dispose());
+                _channels.Clear();
+                _clients = null;
+            }
+        }
+    }
+
     public void Dispose()
     {
         lock (_gate)
         {
+            _disposed = true;
             _channels.ForEach(c => c.Dispose());
+        }
+    }
+
+    private Clients Use()
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_disposed && _clients is null, this);
+            _usedAt = Environment.TickCount64;
+            return _clients ??= new Clients(_connect(_address.Current));
         }
     }
 
@@ -82,6 +112,7 @@ internal sealed class Peer : IDisposable
             // Left to itself a channel to a copy that was away for long is not tried again for up to two minutes.
             InitialReconnectBackoff = TimeSpan.FromMilliseconds(200),
             MaxReconnectBackoff = TimeSpan.FromSeconds(1),
+            DisposeHttpClient = true,
             MaxReceiveMessageSize = null, // a row of its page store may be as long as a record
             HttpHandler = TlsIdentity.Use(
                 new SocketsHttpHandler

@@ -62,5 +62,8 @@ internal sealed class PeerSet : IDisposable
     /// <summary>The lowest SCL among the other copies as they last said; 0 while one of them has not, the highest number when there are no others.</summary>
     public ulong KnownScl(int group) => _peers.Count == 0 ? ulong.MaxValue : _peers.Min(p => _known.GetValueOrDefault((p.Index, group)));
 
+    /// <inheritdoc cref="Peer.CloseIfUnused"/>
+    public void CloseUnused() => _peers.ForEach(p => p.CloseIfUnused());
+
     public void Dispose() => _peers.ForEach(p => p.Dispose());
 }

@@ -30,6 +30,9 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private bool _hasRemovedCut;
     private long _lastFlush = context.Time.GetTimestamp();
 
+    /// <summary>True while a walk of the collector is under way.</summary>
+    public bool IsCollecting => !_collector.IsAtEnd;
+
     /// <summary>Makes images of some pages with long chains. False: there are none.</summary>
     public bool CoalesceSome(int pages)
     {

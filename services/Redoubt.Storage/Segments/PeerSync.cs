@@ -16,6 +16,9 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 {
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>By so much the pause between two looks at a peer is longer while the process is idle.</summary>
+    private const int IdleSlowdown = 20;
+
     /// <summary>By copy: how often its page store was of no use. Another one is asked next.</summary>
     private readonly int[] _failedSources = new int[context.Options.Shape.Copies];
     private int _fetching;
@@ -33,8 +36,14 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             {
                 bool soon = ledger.Need() != PeerNeed.None;
                 var pause = soon ? TimeSpan.FromMilliseconds(100 + random.Next(100)) : context.Options.GossipEvery * (0.75 + (random.NextDouble() / 2));
-                await ledger.PeersWanted.WaitAsync(first && soon ? TimeSpan.Zero : pause, cancellation).ConfigureAwait(false);
+                pause = first && soon ? TimeSpan.Zero : pause;
+                await context.Idleness.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * IdleSlowdown, cancellation).ConfigureAwait(false);
                 first = false;
+                if (context.Drills.Partitioned || ledger.Need() != PeerNeed.None)
+                {
+                    context.Idleness.End();
+                }
+
                 if (context.Drills.Partitioned || peers.All.Count == 0)
                 {
                     await joining.TryAsync(cancellation).ConfigureAwait(false);
@@ -150,6 +159,12 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         var answer = LogRetention.IsLong(context.Options, ledger.Log.Bytes)
             ? (await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false)).Find(s => s.Peer == peer).State
             : await peers.StateAsync(peer, context.Group, cancellation).ConfigureAwait(false);
+        if (answer?.Scl != ledger.Scl)
+        {
+            // This copy may be the one that is cut off.
+            context.Idleness.End();
+        }
+
         if (answer is not { } state)
         {
             return;
@@ -190,7 +205,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         try
         {
             var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
-            foreach (var (peer, state) in states.OrderBy(s => s.State.Truncations.Count))
+            foreach (var (peer, state) in states.OrderBy(s => s.State.Truncations.LastOrDefault()?.Epoch))
             {
                 ledger.Configure(state.Configuration);
                 if (state.Joined)

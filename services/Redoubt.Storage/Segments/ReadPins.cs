@@ -6,6 +6,7 @@ namespace Redoubt.Storage.Segments;
 internal sealed class ReadPins(TimeProvider time)
 {
     private const ulong StepBytes = 16 << 20;
+    private const int MostLater = 64;
     private static readonly TimeSpan StepTime = TimeSpan.FromSeconds(30);
 
     /// <summary>A replica that has not been heard of for so long starts anew when it comes back.</summary>
@@ -14,11 +15,23 @@ internal sealed class ReadPins(TimeProvider time)
     private readonly List<ulong> _pins = [];
     private readonly List<ulong> _retained = [];
     private readonly Dictionary<string, (ulong ReadPoint, ulong Xmin, long At)> _replicas = [];
+    private readonly List<(ulong Horizon, long At, TimeSpan After)> _later = [];
     private ulong _heard;
     private long? _lastStep;
 
     /// <summary>A writer says that nobody reads below.</summary>
     public void Hear(ulong horizon) => _heard = Math.Max(_heard, horizon);
+
+    /// <summary>A writer that has stopped says that nobody reads below once some time has passed.</summary>
+    public void HearLater(ulong horizon, TimeSpan after)
+    {
+        if (_later.Count == MostLater)
+        {
+            _later.RemoveAt(MostLater - 1);
+        }
+
+        _later.Add((horizon, time.GetTimestamp(), after));
+    }
 
     /// <summary>Holds the horizon at or below a read point.</summary>
     public void Add(ulong readPoint) => _pins.Add(readPoint);
@@ -50,6 +63,12 @@ internal sealed class ReadPins(TimeProvider time)
     /// <param name="horizon">Where it moves.</param>
     public bool IsDue(ulong persisted, DiskState room, out ulong horizon)
     {
+        while (_later is [var first, ..] && time.GetElapsedTime(first.At) >= first.After)
+        {
+            Hear(first.Horizon);
+            _later.RemoveAt(0);
+        }
+
         // A read in progress keeps what it reads. One below the horizon is of a snapshot, whose versions stay anyway.
         horizon = _heard;
         foreach (ulong pin in _pins)

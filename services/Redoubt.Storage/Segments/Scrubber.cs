@@ -10,6 +10,10 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     private const long FirstLogBytesPerSecond = 64 << 20;
     private const long MinBytesPerSecond = 1 << 20;
     private const long PassSeconds = 300;
+
+    /// <summary>While the process is idle, a pass takes a day at most.</summary>
+    private const long IdlePassSeconds = 86_400;
+    private const long IdleMinBytes = 256 << 10;
     private ulong? _lastAtStart;
     private long _rowBytes;
     private long _readRowBytes;
@@ -23,7 +27,10 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     /// <summary>Whole rounds over log and rows that have ended.</summary>
     public long Rounds => Math.Min(_logRounds, _rowRounds);
 
-    /// <summary>Once a second: reads some log and some rows.</summary>
+    /// <summary>True while it must not slow down: some WAL has not been read since the start, or the disk has corrupted data.</summary>
+    public bool IsUrgent => context.Options.ScrubBytesPerSecond > 0 && (!_readAllOnce || context.Metrics.CorruptionFound > 0);
+
+    /// <summary>In each round of upkeep: reads some log and some rows.</summary>
     public void RunSafely()
     {
         long rate = context.Options.ScrubBytesPerSecond;
@@ -37,7 +44,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
             ReadLog(rate);
 
             // Before a round has counted the rows, and after a load, their files say more.
-            ReadRows(PerSecond(rate, Math.Max(_rowBytes, slot.Bytes)));
+            ReadRows(PerRound(rate, Math.Max(_rowBytes, slot.Bytes)));
         }
         catch (Exception e)
         {
@@ -47,8 +54,9 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     }
 
     /// <summary>Bytes to read of so many in all. A disk that has lied once is read at full pace, whatever else there is to do.</summary>
-    private long PerSecond(long rate, long all) =>
-        Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Load.Slowdown));
+    private long PerRound(long rate, long all) => context.Idleness.IsIdle
+        ? Math.Max(IdleMinBytes, (long)(Math.Min(rate, all / IdlePassSeconds) * context.Options.IdleUpkeepEvery.TotalSeconds))
+        : Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Load.Slowdown));
 
     private void ReadLog(long rate)
     {
@@ -56,7 +64,7 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
         _lastAtStart ??= ledger.Log.Newest;
 
         // No less is read at once than a frame may have: what was too much is owed.
-        _logBudget = Math.Min(_logBudget, 0) + (_readAllOnce ? PerSecond(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond));
+        _logBudget = Math.Min(_logBudget, 0) + (_readAllOnce ? PerRound(rate, ledger.Log.Bytes) : Math.Max(rate, FirstLogBytesPerSecond));
         for (bool ended = false; _logBudget > 0 && !ended;)
         {
             (_logAt, long bytes, _) = ledger.Scrub(_logAt, _logBudget);

@@ -66,6 +66,7 @@ internal sealed partial class Segment : IDisposable
     /// <param name="drills">Faults.</param>
     /// <param name="trust">In the disk.</param>
     /// <param name="takeover">The process's.</param>
+    /// <param name="idleness">The process's.</param>
     /// <param name="kick">Wakes the applying thread, which lets some log gather first.</param>
     /// <param name="hurry">The same when a read waits.</param>
     /// <param name="logger">Log.</param>
@@ -74,14 +75,14 @@ internal sealed partial class Segment : IDisposable
     /// <exception cref="LogFormatException">The folder is another volume's, damaged, or of a newer format.</exception>
     /// <exception cref="ConfigurationException">The configured shape is not the volume's.</exception>
     public Segment(StorageOptions options, int group, RocksCache cache, StorageMetrics metrics, PeerSet peers, RestoreSource? source, DiskSpace disk, DrillState drills, DiskTrust trust,
-        Takeover takeover, Action kick, Action hurry, ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null, HotPages? hot = null)
+        Takeover takeover, Idleness idleness, Action kick, Action hurry, ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null, HotPages? hot = null)
     {
         long began = Stopwatch.GetTimestamp();
         string folder = Path.Combine(options.DataDir, $"group-{group}");
         Directory.CreateDirectory(folder);
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             metrics.Of(group), disk, drills, logger)
-        { Trust = trust, Takeover = takeover, Time = options.Time, Disk = new RealDisk(disk.Ballast), Hot = hot };
+        { Trust = trust, Takeover = takeover, Idleness = idleness, Time = options.Time, Disk = new RealDisk(disk.Ballast), Hot = hot };
         Silence = new WriterSilence(options.Time);
         _ledger = new SegmentLedger(_context, kick);
         _admission = new LogAdmission(disk, () => _ledger.Epoch);
@@ -141,6 +142,12 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>What it does for the volume's archive; null: there is none.</summary>
     public SegmentArchive? Archive => _archive;
+
+    /// <inheritdoc cref="Idleness.IsIdle"/>
+    public bool IsIdle => _context.Idleness.IsIdle;
+
+    /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
+    public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting || _scrubber.IsUrgent;
 
     /// <summary>The segment as others see it.</summary>
     public SegmentState State() => WithStore(_ledger.State());
@@ -227,6 +234,9 @@ internal sealed partial class Segment : IDisposable
         new TruncationPoint(request.Epoch, request.Above, request.GroupEnd),
         request.History.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)),
         request.Generation));
+
+    /// <inheritdoc cref="SegmentLedger.EndEpoch"/>
+    public void EndEpoch(EndEpochRequest request) => _ledger.EndEpoch(request);
 
     /// <inheritdoc cref="Joining.Configure"/>
     public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
@@ -346,6 +356,7 @@ internal sealed partial class Segment : IDisposable
     private SegmentState WithStore(SegmentState state)
     {
         state.PageStoreBytes = (ulong)_slot.Bytes;
+        state.Idle = IsIdle;
         state.Archives = _archive?.Works ?? false;
         if (_context.Hydration.Current is { Progress: var (done, total), Problem: var problem })
         {

@@ -45,6 +45,13 @@ internal sealed record SegmentContext(
     /// <summary>Whether it should stand still.</summary>
     public Takeover Takeover { get; init; } = new(TimeProvider.System);
 
+    /// <summary>The process's.</summary>
+    public Idleness Idleness
+    {
+        get => field ??= new Idleness(Time, Options.IdleAfter);
+        init;
+    }
+
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;
 
@@ -53,6 +60,7 @@ internal sealed record SegmentContext(
     {
         Metrics.Corrupt();
         Trust.Lied();
+        Idleness.End();
     }
 
     /// <summary>Says that background work failed and goes on later; the same words once a minute, with how often it was.</summary>

@@ -7,6 +7,8 @@ namespace Redoubt.Storage.Segments;
 /// <content>Epochs, truncations, and when a copy counts.</content>
 internal sealed partial class SegmentLedger
 {
+    private readonly EndedEpochs _ended = new();
+
     private string JoiningMessage => _configuration is null ? "new disk: waits for a configuration from the operator or the supervisor"
         : !IsNamed ? $"learner: copies the volume until the operator or the supervisor makes it a member; complete to {new Lsn(_core.Chain.Scl)}"
         : _file.JoinTarget == 0 ? $"joining: asks the members that have configuration {Generation}"
@@ -67,7 +69,7 @@ internal sealed partial class SegmentLedger
                 throw new SegmentNotReadyException(NotReadyReason.Joining, $"no epoch was opened here yet, truncation of {point.Epoch} comes too early");
             }
 
-            var next = _core.Epochs.Truncate(point, earlier);
+            var next = _core.Epochs.Truncate(point, earlier.Where(p => !_ended.IsRedundant(p)));
             if (!ReferenceEquals(next, _core.Epochs))
             {
                 CheckTruncations(next);
@@ -78,6 +80,24 @@ internal sealed partial class SegmentLedger
             }
 
             return StateLocked();
+        }
+    }
+
+    /// <summary>A writer has stopped for good. One that ran for less than its horizon's age has never moved the horizon.</summary>
+    public void EndEpoch(EndEpochRequest request)
+    {
+        lock (_gate)
+        {
+            if (request.Epoch > _core.Epochs.Epoch)
+            {
+                return;
+            }
+
+            _ended.Add(request.Epoch, request.End);
+            if (request.Vdl >= SegmentCore.FirstRecordLsn && request.Vdl <= _core.Vdl)
+            {
+                _pins.HearLater(request.Vdl, TimeSpan.FromMilliseconds(request.HorizonAgeMs));
+            }
         }
     }
 

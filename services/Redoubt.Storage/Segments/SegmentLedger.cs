@@ -112,6 +112,10 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         }
     }
 
+    /// <summary>True while there is a writer, or WAL to apply, or anything to repair.</summary>
+    public bool HasWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers
+        || (OutOfService ?? _logFailure ?? _applyFailure ?? _repairing) is not null);
+
     /// <summary>Where pages can be read that are made from the log up to <paramref name="applied"/>.</summary>
     public GroupPosition ReadPoint(ulong applied) => Locked(() => _core.ReadPoint(applied));
 

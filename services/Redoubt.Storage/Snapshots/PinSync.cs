@@ -14,6 +14,7 @@ namespace Redoubt.Storage.Snapshots;
 internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, PeerSet peers)
 {
     private static readonly TimeSpan Usually = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan WhenNew = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1.5);
 
@@ -26,7 +27,7 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
             try
             {
                 var pause = first ? TimeSpan.Zero : ledger.HasJoined ? Usually * (0.75 + (context.Random.NextDouble() / 2)) : WhenNew;
-                await ledger.PinsWanted.WaitAsync(pause, cancellation).ConfigureAwait(false);
+                await context.Idleness.WaitAsync(ledger.PinsWanted, pause, WhileIdle + pause, cancellation).ConfigureAwait(false);
                 first = false;
                 await SyncAsync(cancellation).ConfigureAwait(false);
             }

@@ -16,6 +16,9 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
     /// <summary>Rounds of gossip without progress before the store goes: a merge may be about to free space.</summary>
     private const int StalledRounds = 5;
 
+    /// <summary>A process that lacks space is not idle.</summary>
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromHours(1);
+
     /// <summary>
     /// The peers whose page stores make this copy's redundant; none unless they are a write quorum. Each is strictly ahead, so two copies
     /// never rely on each other.
@@ -36,7 +39,7 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         {
             try
             {
-                await Pause.ForAsync(context.Options.GossipEvery, context.Time, cancellation).ConfigureAwait(false);
+                await context.Idleness.PauseAsync(context.Options.GossipEvery, WhileIdle, cancellation).ConfigureAwait(false);
                 ulong now = ledger.Applied;
                 rounds = now == applied && now > 0 && LacksSpace() ? rounds + 1 : 0;
                 applied = now;

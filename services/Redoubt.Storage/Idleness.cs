@@ -1,0 +1,89 @@
+namespace Redoubt.Storage;
+
+/// <summary>
+/// Whether a process has had no writer, no request and no work for a while. Its periodic tasks then pause much longer
+/// (docs/decisions/0140). Thread-safe; it may be called under any other lock.
+/// </summary>
+/// <remarks>When idleness ends, each waiter takes one usual pause more, so that a waking database does not compete with them all.</remarks>
+/// <param name="time">What it goes by.</param>
+/// <param name="after">How long nothing must have happened.</param>
+internal sealed class Idleness(TimeProvider time, TimeSpan after)
+{
+    private readonly object _gate = new();
+    private readonly List<(WakeUp Wanted, TimeSpan Usual)> _waiters = [];
+    private long _activeAt = time.GetTimestamp();
+    private volatile bool _isIdle;
+
+    public bool IsIdle => _isIdle;
+
+    /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
+    public void End()
+    {
+        lock (_gate)
+        {
+            _activeAt = time.GetTimestamp();
+            if (_isIdle)
+            {
+                _isIdle = false;
+                _waiters.ForEach(w => w.Wanted.EndAfter(w.Usual));
+                Monitor.PulseAll(_gate);
+            }
+        }
+    }
+
+    /// <summary>There is no work now: the process is idle if nothing has happened for long enough.</summary>
+    public void BeginIfDue()
+    {
+        lock (_gate)
+        {
+            _isIdle = time.GetElapsedTime(_activeAt) >= after;
+        }
+    }
+
+    /// <summary>Pauses a task.</summary>
+    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
+        _isIdle ? WaitAsync(new WakeUp(time), usual, whileIdle, cancellation) : Pause.ForAsync(usual, time, cancellation);
+
+    /// <summary>Pauses a task, at most until it is wanted.</summary>
+    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    public async Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation)
+    {
+        Task waiting;
+        lock (_gate)
+        {
+            waiting = wanted.WaitAsync(_isIdle && whileIdle > usual ? whileIdle : usual, cancellation);
+            if (_isIdle)
+            {
+                _waiters.Add((wanted, usual));
+            }
+        }
+
+        try
+        {
+            await waiting.ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _waiters.Remove((wanted, usual));
+            }
+        }
+    }
+
+    /// <summary>Pauses a thread, by the machine's clock. Who cancels must call <see cref="End"/> afterwards.</summary>
+    /// <returns>False: it was cancelled.</returns>
+    public bool Sleep(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            if (_isIdle && whileIdle > usual && !cancellation.IsCancellationRequested && !Monitor.Wait(_gate, whileIdle))
+            {
+                return !cancellation.IsCancellationRequested;
+            }
+        }
+
+        return !cancellation.WaitHandle.WaitOne(usual);
+    }
+}
