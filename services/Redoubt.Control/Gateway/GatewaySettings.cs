@@ -8,6 +8,9 @@ namespace Redoubt.Control.Gateway;
 /// <param name="SleepAfterMs">How long the primary is idle before it sleeps; null: only on request.</param>
 public sealed partial record GatewaySettings(IReadOnlyList<string> Gateways, long? SleepAfterMs)
 {
+    /// <summary>Where clients connect, as <c>host:port</c>. A sleeping compute tells it to a direct client.</summary>
+    public string? ClientAddress { get; init; }
+
     /// <summary>Reads the file's text.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
     public static GatewaySettings Parse(string text) =>
