@@ -1,4 +1,4 @@
-# Operator and storage in one image. Build from the top of the repository:
+# Operator, storage and gateway in one image. Build from the top of the repository:
 #   docker build -f images/Dockerfile -t redoubt:VERSION .
 # Bases: mcr.microsoft.com/dotnet/sdk (build only), mcr.microsoft.com/dotnet/aspnet (its runtime is copied for the operator), debian:bookworm-slim (what runs).
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
@@ -17,7 +17,7 @@ COPY --from=sdk /usr/share/dotnet /usr/share/dotnet
 ENV PATH=/usr/share/dotnet:$PATH DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 WORKDIR /src
 COPY . .
-RUN WORK=/build images/publish.sh /redoubt operator services/Redoubt.Storage
+RUN WORK=/build images/publish.sh /redoubt operator services/Redoubt.Storage services/Redoubt.Gateway
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
 

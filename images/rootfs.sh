@@ -90,7 +90,8 @@ programs=$("$top/services/build.sh" "$kind" "$home")
 root=$work/redoubt/rootfs
 base "$root"
 runtime "$root"
-cp -a "$programs/Redoubt.Storage" "$root/redoubt"
+cp -a "$programs/Redoubt.Gateway" "$root/redoubt"
+cp -a "$programs/Redoubt.Storage/." "$root/redoubt/"
 WORK=${WORK:-$home/build} flock -o "$home/build.lock" "$here/publish.sh" "$root/redoubt" operator
 image redoubt '"/redoubt/Redoubt.Storage"'
 

@@ -29,7 +29,7 @@ archive() { tar -czf "$files/$1" --sort=name --owner=0 --group=0 --numeric-owner
 
 # The layout of lib is that of services/Redoubt.Cli/Packaging/Installation.cs.
 collect_programs() {
-  cp -RL "$programs"/Redoubt.{Cli,Storage,Compute} "$lib/"
+  cp -RL "$programs"/Redoubt.{Cli,Storage,Compute,Gateway} "$lib/"
   rm -f "$lib/Redoubt.Cli/Redoubt.Cli" "$lib"/*/librocksdb-*.so "$lib"/*/*.staticwebassets.*
   find "$lib" -name '*.dll' -exec chmod 644 {} +
   TARGETARCH=$machine "$root/images/pgshim.sh" "$lib/pgshim/pgshim.so"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # build.sh development|release HOME: publishes the programs unless they are newer than all sources, and prints their folder.
 #   development  HOME/bin, ReadyToRun: quick to build
-#   release      HOME/bin.release, storage and compute as native programs: what images hold and benchmarks measure
+#   release      HOME/bin.release, storage, compute and the gateway as native programs: what images hold and benchmarks measure
 set -euo pipefail
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
 kind=${1:-} home=${2:-}
@@ -9,7 +9,7 @@ kind=${1:-} home=${2:-}
 fail() { echo "$1" >&2; exit "${2:-1}"; }
 
 case $kind:$home in
-  development:?*) out=$home/bin compiled=assembly what="compiling storage, compute and the command line" ;;
+  development:?*) out=$home/bin compiled=assembly what="compiling storage, compute, the gateway and the command line" ;;
   release:?*) out=$home/bin.release compiled=native what="compiling the release build's native programs, which takes minutes" ;;
   *) fail "Usage: build.sh development|release HOME" 2 ;;
 esac

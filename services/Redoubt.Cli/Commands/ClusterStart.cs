@@ -66,6 +66,7 @@ internal static class ClusterStart
 
         _ = RepositoryLayout.Service("Redoubt.Storage");
         _ = RepositoryLayout.Service("Redoubt.Compute");
+        _ = spec.Gateway is null ? null : RepositoryLayout.Service("Redoubt.Gateway");
     }
 
     private static async Task<int> DetachAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
@@ -92,6 +93,7 @@ internal static class ClusterStart
             () => File.Exists(log) && ReadFrom(log, before) is { Length: > 0 } said ? said : null,
             $"see {paths.Logs}. Its supervisor still runs; stop it with ./redoubt down {paths.Options(spec.Name)}",
             cancellation);
+        NoticeGatewayPort(spec, status);
         return Print(status);
     }
 
@@ -103,8 +105,10 @@ internal static class ClusterStart
         bool wasReady = false;
         try
         {
-            _ = Print(await WaitUntilReadyAsync(
-                async () => await supervisor.StartingAsync(end.Token), () => null, $"see {paths.Logs}. It is stopped.", end.Token));
+            var status = await WaitUntilReadyAsync(
+                async () => await supervisor.StartingAsync(end.Token), () => null, $"see {paths.Logs}. It is stopped.", end.Token);
+            NoticeGatewayPort(spec, status);
+            _ = Print(status);
             wasReady = true;
             Console.WriteLine("Ctrl-C stops it.");
             if (spec.RestoredFrom is not null)
@@ -138,7 +142,7 @@ internal static class ClusterStart
             }
 
             // All processes; after a while, or when the others cannot start, those that there are.
-            if (status is { Phase: ClusterPhases.Ready }
+            if (status is { Phase: ClusterPhases.Ready or ClusterPhases.Sleeping }
                 || (status is { Phase: ClusterPhases.Degraded } && (clock.Elapsed > DegradedTimeout || IsSettled(status))))
             {
                 return status;
@@ -174,7 +178,7 @@ internal static class ClusterStart
     /// <summary>Whether some processes have failed and all others are ready: waiting longer changes nothing.</summary>
     private static bool IsSettled(ClusterStatus status) =>
         status.Processes.Any(p => p.State == ProcessStates.Failed)
-        && status.Processes.All(p => p.State is ProcessStates.Ready or ProcessStates.Failed);
+        && status.Processes.All(p => p.State is ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed);
 
     private static string ReadFrom(string file, long offset)
     {
@@ -182,6 +186,24 @@ internal static class ClusterStart
         stream.Seek(Math.Min(offset, stream.Length), SeekOrigin.Begin);
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd().Trim();
+    }
+
+    /// <summary>The lines that say where clients write: first the bare URI that <c>./redoubt uri</c> prints.</summary>
+    public static string[] WriteUris(ClusterStatus status)
+    {
+        var endpoints = status.Endpoints!;
+        string direct = endpoints.Shown(endpoints.Primary)!;
+        return endpoints.Shown(endpoints.Gateway) is not { } gateway ? [direct]
+            : status.DefaultUri == endpoints.Gateway ? [gateway, $"{direct} (the primary, without the gateway)"]
+            : [direct, $"{gateway} (the gateway, after ./redoubt promote)"];
+    }
+
+    private static void NoticeGatewayPort(ClusterSpec spec, ClusterStatus status)
+    {
+        if (status.Endpoints?.Gateway is { } uri && new Uri(uri).Port is var port && port != spec.Gateway?.Port)
+        {
+            Console.WriteLine($"Port {spec.Gateway?.Port} is in use; the gateway listens on {port}.");
+        }
     }
 
     public static int Refused(ClusterStatus status) => status.Processes.Sum(p => p.ParametersRejected?.Count ?? 0);
@@ -217,7 +239,7 @@ internal static class ClusterStart
             throw new CliException($"{status.Name} has failed: {status.Message?.TrimEnd('.')}; fix that, then run ./redoubt down and up.");
         }
 
-        bool isReady = status.Phase == ClusterPhases.Ready;
+        bool isReady = status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping;
         string state = Markup.Escape($"{status.Name} is {status.Phase.ToLowerInvariant()}");
         string shape = $"PostgreSQL {status.Postgres}, {Plural.Of(status.Copies, "copy", "copies")}, epoch {status.Epoch}";
         AnsiConsole.MarkupLine($"[{(isReady ? "green" : "yellow")}]{state}[/]: {shape}");
@@ -226,7 +248,11 @@ internal static class ClusterStart
             Console.Error.WriteLine(message);
         }
 
-        Console.WriteLine(status.Endpoints?.Shown(status.Endpoints.Primary));
+        foreach (string line in status.Endpoints is null ? [] : WriteUris(status))
+        {
+            Console.WriteLine(line);
+        }
+
         if (status.Endpoints is { Ro: { } reads, Replicas.Count: > 0 })
         {
             Console.WriteLine($"{status.Endpoints.Shown(reads)} (reads, spread over the replicas)");

@@ -90,6 +90,7 @@ internal static class SnapshotRestoreCommand
             Follows = null,
             Fork = null,
             Folders = null,
+            Gateway = of.Gateway is { } gateway ? gateway with { Port = FreePorts.Take(1)[0] } : null,
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
         };
         spec.Validate();

@@ -10,6 +10,9 @@ namespace Redoubt.Cli.Commands;
 /// <summary><c>./redoubt status</c>.</summary>
 internal static class StatusCommand
 {
+    /// <summary>Every refresh costs all processes CPU time, of which a sleeping cluster should take none.</summary>
+    private const int SleepingRefreshMs = 5000;
+
     public static Command Create()
     {
         var name = ClusterOptions.Name();
@@ -46,10 +49,10 @@ internal static class StatusCommand
         {
             await AnsiConsole.Live(Table(await read())).StartAsync(async live =>
             {
-                while (true)
+                for (ClusterStatus? shown = null; ;)
                 {
-                    await Task.Delay(1000, cancellation);
-                    live.UpdateTarget(Table(await read()));
+                    await Task.Delay(shown?.Phase == ClusterPhases.Sleeping ? SleepingRefreshMs : 1000, cancellation);
+                    live.UpdateTarget(Table(shown = await read()));
                 }
             });
         }
@@ -64,7 +67,7 @@ internal static class StatusCommand
                 Console.WriteLine(last = line);
             }
 
-            await Task.Delay(500, cancellation);
+            await Task.Delay(status.Phase == ClusterPhases.Sleeping ? SleepingRefreshMs : 500, cancellation);
         }
     }
 
@@ -107,7 +110,7 @@ internal static class StatusCommand
                 Markup.Escape(member.Name),
                 member.Zone ?? "",
                 member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
-                Markup.Escape(member.Message is { } message ? $"{member.State}: {message}" : member.State),
+                Markup.Escape((member.Message ?? (member.KeptAwakeBy is { } reason ? $"kept awake by {reason}" : null)) is { } message ? $"{member.State}: {message}" : member.State),
                 Each(s => s.State == SegmentStates.Complete ? s.Scl : $"{s.Scl} ({s.State})"),
                 Each(s => s.AppliedLsn),
                 member.Restarts.ToString(CultureInfo.InvariantCulture));
@@ -115,7 +118,7 @@ internal static class StatusCommand
 
         if (status.Message is not null || status.Endpoints is not null)
         {
-            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints?.Shown(status.Endpoints.Primary), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null }.OfType<string>())));
+            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null }.OfType<string>())));
         }
 
         return table;

@@ -24,10 +24,18 @@ internal static class UpCommand
         var restoreKey = new Option<string?>("--restore-key") { Description = "Key file for the archive in the manifest's spec.bootstrap.restore (default: --archive-key)." };
         var retention = ArchiveOptions.Retention();
         var tls = ClusterOptions.Tls();
+        var gateway = new Option<string?>("--gateway")
+        {
+            Description = "Run a gateway, whose sessions survive a switchover, a restart and a sleep. Alone it means on (default: off, or as before).",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        gateway.AcceptOnlyFromAmong("on", "off");
+        var gatewayPort = new Option<int?>("--gateway-port") { Description = "Gateway port; implies --gateway. If it is in use, the next free one is taken (default: a free port, which is kept)." };
+        var sleepAfter = new Option<string?>("--sleep-after") { Description = "Stop PostgreSQL after this idle time, such as 5m, until a client needs it; implies --gateway. never turns that off." };
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
         {
-            name, dir, postgres, copies, groups, replicas, port, manifest, archive, key, restoreKey, retention, tls, detach,
+            name, dir, postgres, copies, groups, replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -41,6 +49,9 @@ internal static class UpCommand
                 Replicas = parsed.GetValue(replicas),
                 Port = parsed.GetValue(port),
                 Tls = parsed.GetValue(tls) is { } word ? word == "on" : null,
+                Gateway = parsed.IsGiven(gateway) ? parsed.GetValue(gateway) != "off" : null,
+                GatewayPort = parsed.GetValue(gatewayPort),
+                SleepAfter = parsed.GetValue(sleepAfter),
                 Archive = parsed.GetValue(archive),
                 ArchiveKey = parsed.GetValue(key),
                 RestoreKey = parsed.GetValue(restoreKey),

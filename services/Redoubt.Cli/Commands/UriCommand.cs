@@ -22,12 +22,12 @@ internal static class UriCommand
     public static Option<int?> Replica() =>
         new("--replica") { Description = "Use a replica instead of the primary. 0 is replica-0, or else the first in the list." };
 
-    /// <summary>The URI of the application's database if the cluster has one, on the primary or on a replica.</summary>
+    /// <summary>The URI of the application's database if the cluster has one, on the gateway, else the primary, or on a replica.</summary>
     /// <exception cref="CliException">The cluster does not run, or has no such replica.</exception>
     public static async Task<string> FindAsync(ClusterPaths paths, int? replica, CancellationToken cancellation)
     {
         var status = await ControlClient.StatusAsync(paths, cancellation);
-        string uri = replica is not { } number ? status.Endpoints!.Primary!
+        string uri = replica is not { } number ? status.DefaultUri!
             : status.Processes.FirstOrDefault(p => p.Role == ProcessRoles.Replica && p.Name == $"replica-{number}")?.Uri
                 ?? status.Endpoints!.Replicas.ElementAtOrDefault(number) // after a failover the former primary stands in its place
                 ?? throw new CliException(

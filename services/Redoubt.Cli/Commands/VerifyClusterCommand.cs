@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Verify;
 
 namespace Redoubt.Cli.Commands;
@@ -25,6 +26,8 @@ internal static class VerifyClusterCommand
     private static async Task<int> RunAsync(ClusterPaths paths, bool json, CancellationToken cancellation)
     {
         var status = await ControlClient.StatusAsync(paths, cancellation);
+        await using var awake = status.Processes is [{ State: "ready" or "sleeping" or "stopping" }, ..] ? await AwakeHold.OpenAsync(paths, status, cancellation) : null;
+        status = awake is null ? status : await ControlClient.StatusAsync(paths, cancellation);
         if (status.Phase is not ("Ready" or "Degraded"))
         {
             throw new CliException($"{status.Name} is {status.Phase} ({status.Message}); it can be verified when it serves.");

@@ -8,7 +8,7 @@ namespace Redoubt.Cli.Inspect;
 /// <summary>A row of <c>./redoubt list</c>.</summary>
 /// <param name="Name">Its folder's name, which is what <c>--name</c> takes.</param>
 /// <param name="State">The phase that <c>status</c> shows, or <c>Damaged</c>, or <c>Unresponsive</c>.</param>
-/// <param name="Port">Where the primary listens; of a stopped cluster, the port that it asks for.</param>
+/// <param name="Port">Where the gateway listens, or else the primary; of a stopped cluster, the port that it asks for.</param>
 /// <param name="Bytes">Disk space in use; holes in files do not count.</param>
 /// <param name="Dir">Its folder.</param>
 /// <param name="Message">Why it is not ready.</param>
@@ -28,12 +28,12 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
             var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"{paths.Spec} is not a file.");
             if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), timeout.Token) is { Status: { } status })
             {
-                int? port = status.Endpoints?.Primary is { } uri ? new Uri(uri).Port : null;
+                int? port = status.DefaultUri is { } uri ? new Uri(uri).Port : null;
                 return row with { State = status.Phase, Port = port, Message = status.Message };
             }
 
             await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
-            return row with { Port = spec.Port };
+            return row with { Port = (spec.Follows is null ? spec.Gateway?.Port : null) ?? spec.Port };
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Redoubt.Cli.Local.Gateway;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Cli.Local;
@@ -24,15 +25,17 @@ internal static class ClusterCertificates
     /// <param name="volume">Its volume.</param>
     /// <param name="now">The time.</param>
     /// <param name="isDown">No process runs: the authority may change too.</param>
+    /// <param name="hasGateway">A gateway needs a certificate for its links to agents.</param>
     /// <exception cref="CliException">Files are damaged, or cannot be written.</exception>
-    public static void Ensure(ClusterPaths paths, Guid volume, DateTimeOffset now, bool isDown)
+    public static void Ensure(ClusterPaths paths, Guid volume, DateTimeOffset now, bool isDown, bool hasGateway = false)
     {
         try
         {
             Directory.CreateDirectory(paths.Tls, OwnerOnly | UnixFileMode.UserExecute);
             using var authority = Authority(paths, now, isDown);
             string trusted = File.ReadAllText(paths.AuthorityCertificate);
-            foreach (string role in new[] { ClusterPaths.StorageRole, ClusterPaths.ComputeRole, ClusterPaths.ServerRole })
+            string[] roles = [ClusterPaths.StorageRole, ClusterPaths.ComputeRole, ClusterPaths.ServerRole];
+            foreach (string role in hasGateway ? [.. roles, LocalGateway.Name] : roles)
             {
                 string folder = paths.TlsOf(role);
                 if (IsCurrent(folder, trusted, now))
@@ -43,6 +46,7 @@ internal static class ClusterCertificates
                 Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
                 var issued = role == ClusterPaths.ServerRole
                     ? authority.IssueForHosts(["localhost", "127.0.0.1", "::1"], now, CertificateAuthority.Lifetime)
+                    : role == LocalGateway.Name ? authority.IssueServerOnly(role, volume.ToString("D"), now, CertificateAuthority.Lifetime)
                     : authority.Issue(role, volume.ToString("D"), serves: role == ClusterPaths.StorageRole, now, CertificateAuthority.Lifetime);
                 Write(folder, issued, trusted);
             }

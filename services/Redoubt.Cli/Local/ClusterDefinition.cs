@@ -32,21 +32,7 @@ internal static class ClusterDefinition
             Tls = !spec.WithoutTls,
             Drills = true,
         };
-        var runtime = new Dictionary<string, string>
-        {
-            ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
-            ["DOTNET_TieredPGO"] = "0",
-
-            // Hexadecimal: methods called a thousand times are compiled again, better, once nothing new was compiled for 2 s, and not in the middle of the
-            // start. Thirty times, the framework's own measure, is for one process, not for seven on a small machine.
-            ["DOTNET_TC_CallCountingDelayMs"] = "7D0",
-            ["DOTNET_TC_CallCountThreshold"] = "400",
-
-            // Hexadecimal: 16 MiB of garbage at most before a collection (the size of the processor's cache decides otherwise, up to 200 MiB), and
-            // two arenas for RocksDB's threads instead of eight a processor, which keep what they freed.
-            ["DOTNET_GCgen0MaxBudget"] = "1000000",
-            ["MALLOC_ARENA_MAX"] = "2",
-        };
+        var runtime = Runtime();
         var all = new List<ManagedProcess.Definition>();
         for (int i = 0; i < spec.Copies; i++)
         {
@@ -96,6 +82,23 @@ internal static class ClusterDefinition
             },
             primary.Environment);
 
+    /// <summary>The settings of the .NET runtime, the same for every process.</summary>
+    public static Dictionary<string, string> Runtime() => new()
+    {
+        ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
+        ["DOTNET_TieredPGO"] = "0",
+
+        // Hexadecimal: methods called a thousand times are compiled again, better, once nothing new was compiled for 2 s, and not in the middle of the
+        // start. Thirty times, the framework's own measure, is for one process, not for seven on a small machine.
+        ["DOTNET_TC_CallCountingDelayMs"] = "7D0",
+        ["DOTNET_TC_CallCountThreshold"] = "400",
+
+        // Hexadecimal: 16 MiB of garbage at most before a collection (the size of the processor's cache decides otherwise, up to 200 MiB), and
+        // two arenas for RocksDB's threads instead of eight a processor, which keep what they freed.
+        ["DOTNET_GCgen0MaxBudget"] = "1000000",
+        ["MALLOC_ARENA_MAX"] = "2",
+    };
+
     private static ComputeEnvironment Settings(string name, string role, int httpPort, int port, ClusterSpec spec, ClusterPaths paths, string pgBin, string shim) => new()
     {
         Name = name,
@@ -117,6 +120,7 @@ internal static class ClusterDefinition
         DiskSizeFile = paths.CacheSize,
         VolumeMarkerFile = paths.VolumeMarker,
         LeaseMs = spec.LeaseMs,
+        GatewayFile = paths.Gateway,
         CacheSizeMb = spec.PrefetchMb,
         InitDb = spec.InitDb,
     };

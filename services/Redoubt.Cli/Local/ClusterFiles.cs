@@ -37,7 +37,8 @@ internal static class ClusterFiles
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    private static void Replace(string path, string text)
+    /// <summary>Writes a file whole or not at all.</summary>
+    public static void Replace(string path, string text)
     {
         string temporary = path + ".new";
         File.WriteAllText(temporary, text);

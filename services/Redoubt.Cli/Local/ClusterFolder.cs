@@ -93,16 +93,16 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(bin|build|images|lib|postgres-\d+|releases|test-logs|tools)\z")]
     private static partial Regex HomeFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?)\z")]
+    [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|certificates|membership|restore|supervisor)\.log(\.1)?\z")]
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|certificates|gateway|membership|restore|supervisor)\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 
-    [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|server|source)\z")]
+    [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|gateway|server|source)\z")]
     private static partial Regex TlsEntry();
 
-    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
+    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
         + @"|supervisor\.lock|control\.sock|volume-created)\z")]
     private static partial Regex ClusterFile();
 }

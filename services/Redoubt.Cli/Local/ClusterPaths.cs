@@ -55,6 +55,9 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>Roles, databases and extensions that there shall be.</summary>
     public string Declared => Path.Combine(Folder, "declared.json");
 
+    /// <summary>Where the gateway listens for agents, and when the primary sleeps; missing without a gateway.</summary>
+    public string Gateway => Path.Combine(Folder, "gateway.json");
+
     /// <summary>What each compute may take of the disk, MiB.</summary>
     public string CacheSize => Path.Combine(Folder, "cache-size");
 

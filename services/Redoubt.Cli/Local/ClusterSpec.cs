@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
+using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Control.Origins;
 using Redoubt.Protocol;
@@ -88,6 +89,9 @@ public sealed record ClusterSpec
 
     /// <summary>Where reads are spread over the replicas; 0: a free port, which is kept.</summary>
     public int ReadPort { get; init; }
+
+    /// <summary>The gateway; null: none. A release that does not know it runs the same database without one.</summary>
+    public LocalGatewaySpec? Gateway { get; init; }
 
     /// <summary>Folders of storage processes that took the place of earlier ones, by name; others have their name.</summary>
     public IReadOnlyDictionary<string, string>? Folders { get; init; }

@@ -9,7 +9,7 @@ public sealed record ClusterStatus
     /// <summary>Name of the cluster.</summary>
     public required string Name { get; init; }
 
-    /// <summary><c>Stopped</c>, <c>Starting</c>, <c>Ready</c>, <c>Degraded</c> (serves, but a copy is missing or behind), <c>Unavailable</c>, <c>Failed</c>.</summary>
+    /// <summary><c>Stopped</c>, <c>Starting</c>, <c>Ready</c>, <c>Sleeping</c>, <c>Degraded</c> (serves, but a copy is missing or behind), <c>Unavailable</c>, <c>Failed</c>.</summary>
     public required string Phase { get; init; }
 
     /// <summary>Why it is not Ready, for people.</summary>
@@ -48,10 +48,16 @@ public sealed record ClusterStatus
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 
+    /// <summary>Where a client connects unless it asks for a replica: the gateway if there is one. It serves no standby cluster.</summary>
+    internal string? DefaultUri => (Processes is [{ Role: ProcessRoles.Primary }, ..] ? Endpoints?.Gateway : null) ?? Endpoints?.Primary;
+
     /// <summary>Where clients connect: the primary, each replica, and the two that stay the same whatever becomes of them: the primary, and reads spread over the replicas.</summary>
     /// <remarks>These URIs name the database <c>postgres</c>, as scripts expect; <c>Database</c> is the application's, if there is one.</remarks>
     public sealed record Addresses(string? Primary, IReadOnlyList<string> Replicas, string? Rw = null, string? Ro = null, string? Database = null)
     {
+        /// <summary>The gateway, whose sessions outlive the primary; null: there is none.</summary>
+        public string? Gateway { get; init; }
+
         /// <summary>One of these URIs as people are shown it: with the application's database.</summary>
         public string? Shown(string? uri) => uri is null ? null : LocalDatabase.InDatabase(uri, Database);
     }
@@ -71,7 +77,7 @@ public sealed record ClusterStatus
         /// <summary>Such as <c>storage-0</c>.</summary>
         public required string Name { get; init; }
 
-        /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>.</summary>
+        /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>, <c>gateway</c>.</summary>
         public required string Role { get; init; }
 
         /// <summary>Zone of storage.</summary>
@@ -98,8 +104,17 @@ public sealed record ClusterStatus
         /// <summary>Its metrics.</summary>
         public string? Metrics { get; init; }
 
-        /// <summary>Connection URI of a replica.</summary>
+        /// <summary>Connection URI of a replica or of the gateway.</summary>
         public string? Uri { get; init; }
+
+        /// <summary>Clients that have logged in to the gateway.</summary>
+        public int? Sessions { get; init; }
+
+        /// <summary>How long the primary has slept, ms; null while it is awake.</summary>
+        public long? SleepingMs { get; init; }
+
+        /// <summary>What keeps the primary from sleeping.</summary>
+        public string? KeptAwakeBy { get; init; }
 
         /// <summary>The moment that a replica shows, an LSN or a time; null: it follows the primary.</summary>
         public string? AsOf { get; init; }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Redoubt.Cli.Local.Gateway;
 
 namespace Redoubt.Cli.Local;
 
@@ -62,6 +63,9 @@ internal sealed class ControlServer : IAsyncDisposable
                 "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
                 "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync()),
                 "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "")),
+                "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
+                "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
+                "wake" => await DoneAsync(_supervisor.WakeAsync()),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
                 _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
             };
@@ -85,6 +89,12 @@ internal sealed class ControlServer : IAsyncDisposable
         }
     }
 
+    private static async Task<ControlAnswer> DoneAsync(Task work)
+    {
+        await work;
+        return new ControlAnswer(null, 0, null, "done");
+    }
+
     private ControlAnswer Down()
     {
         _supervisor.RequestStop();
@@ -95,11 +105,12 @@ internal sealed class ControlServer : IAsyncDisposable
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it, answered once it has something to say), down, reload, replace (a storage process by a new one), replica add, replica remove, failover,
-/// switchover, promote, or a drill.
+/// switchover, promote, gateway, sleep, wake, or a drill.
 /// </param>
 /// <param name="Target">Of replace or a drill; the replica that is removed or becomes the primary; the moment that an added one shows.</param>
 /// <param name="Amount">Of a drill.</param>
-internal sealed record ControlRequest(string Command, string? Target = null, long Amount = 0);
+/// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
+internal sealed record ControlRequest(string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null);
 
 /// <summary>What it answers.</summary>
 /// <param name="Error">Why not; null when done.</param>

@@ -8,7 +8,7 @@ internal static partial class FreePorts
 {
     /// <summary>The wanted port, or the next one that is free.</summary>
     /// <exception cref="CliException">None of the next hundred is free.</exception>
-    public static int From(int wanted)
+    public static int From(int wanted, string option = "--port")
     {
         for (int port = wanted; port < Math.Min(wanted + 100, 65536); port++)
         {
@@ -24,6 +24,6 @@ internal static partial class FreePorts
             }
         }
 
-        throw new CliException($"Port {wanted} and the hundred after it are in use; choose another one with --port.");
+        throw new CliException($"Port {wanted} and the hundred after it are in use; choose another one with {option}.");
     }
 }

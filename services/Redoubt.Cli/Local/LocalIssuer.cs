@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Threading.Channels;
 using Grpc.Net.Client;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
@@ -26,14 +27,20 @@ internal sealed class LocalIssuer(
 
     private readonly Dictionary<string, GrpcChannel> _channels = [];
     private readonly Stopwatch _sinceChange = new();
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private TlsIdentity? _identity;
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
+
+    /// <summary>A process has been started. Once all are members, the issuer does nothing until then.</summary>
+    public void Resume() => _changes.Writer.TryWrite(true);
 
     /// <summary>Runs a round, and tells whether the process is a member then. Other disks of its copy may be erased if so.</summary>
     public async Task<bool> IsMemberAsync(ManagedProcess process, CancellationToken cancellation)
     {
         var mine = new TaskCompletionSource<List<ManagedProcess>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        return (await (Interlocked.CompareExchange(ref _wanted, mine, null) ?? mine).Task.WaitAsync(cancellation)).Contains(process);
+        var round = Interlocked.CompareExchange(ref _wanted, mine, null) ?? mine;
+        Resume();
+        return (await round.Task.WaitAsync(cancellation)).Contains(process);
     }
 
     /// <summary>Issues until cancelled.</summary>
@@ -87,6 +94,11 @@ internal sealed class LocalIssuer(
 
             asked?.SetResult(members);
             await Task.Delay(Tick, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isSettled && _sinceChange.Elapsed > FastFor)
+            {
+                await ((Task)_changes.Reader.ReadAsync(cancellation).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _sinceChange.Restart();
+            }
         }
 
         foreach (var channel in _channels.Values)

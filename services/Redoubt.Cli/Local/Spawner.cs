@@ -14,6 +14,9 @@ internal sealed class Spawner
 
     public Spawner() => new Thread(Run) { IsBackground = true, Name = "spawner" }.Start();
 
+    /// <summary>A child has been started.</summary>
+    public event Action? Started;
+
     /// <summary>Starts a program that no signal of our terminal reaches, killed when this program ends in whatever way.</summary>
     /// <param name="ownSession">True: in a session of its own. Linux shares the processor out among sessions first and looks at nice values only inside each
     /// (autogroup, sched(7)): background work gives way to other programs only when it is in one session with them. False: a process group of its own in our
@@ -48,6 +51,7 @@ internal sealed class Spawner
             try
             {
                 started.SetResult(Process.Start(start)!);
+                Started?.Invoke();
             }
             catch (Exception e)
             {

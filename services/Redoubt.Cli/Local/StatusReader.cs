@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Redoubt.Cli.Local.Gateway;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
@@ -37,7 +38,7 @@ internal sealed class StatusReader : IDisposable
     {
         var compute = await ObserveAsync(processes[^1]);
         bool ready = compute.Compute?.State == ProcessStates.Ready;
-        if (ready ? replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec) : processes.Any(p => p.Failure is not null))
+        if (ready ? replicas.Count > 0 || !AllCopiesFollow(compute.Compute!, spec) : compute.State == ProcessStates.Sleeping || processes.Any(p => p.Failure is not null))
         {
             return await ReadAsync(spec, processes, replicas, port);
         }
@@ -47,6 +48,18 @@ internal sealed class StatusReader : IDisposable
             : process.Problem is null && (spec.RestoredFrom is null || !asksProgress) ? new Observation(process)
             : await ObserveAsync(process)));
         return Assemble(spec, port, [.. storage, compute]);
+    }
+
+    /// <summary>Adds the gateway, if there is one.</summary>
+    public async Task<ClusterStatus> WithGatewayAsync(ClusterStatus status, ManagedProcess? gateway)
+    {
+        if (gateway is null)
+        {
+            return status;
+        }
+
+        var observed = await ObserveAsync(gateway);
+        return GatewayStatus.Add(status, Describe(observed, []) with { Uri = LocalGateway.UriOf(gateway) }, observed.Gateway);
     }
 
     /// <summary>The role that a compute says it has, and its state; null: it does not answer.</summary>
@@ -59,6 +72,9 @@ internal sealed class StatusReader : IDisposable
 
     /// <summary>A compute's status; null: it does not answer.</summary>
     public Task<ComputeReport?> AskComputeAsync(ManagedProcess process) => AskAsync(process, StatusJson.Compute);
+
+    /// <summary>A gateway's status; null: it does not answer.</summary>
+    public Task<GatewayReport?> AskGatewayAsync(ManagedProcess process) => AskAsync(process, StatusJson.Gateway);
 
     /// <summary>Milliseconds that a replica is behind; null: it is not ready.</summary>
     public async Task<double?> LagMsAsync(ManagedProcess replica) =>
@@ -107,10 +123,11 @@ internal sealed class StatusReader : IDisposable
 
         var members = replicas.Select(replica => Describe(replica, [])).ToList();
         var missing = members.Where(m => m.State != ProcessStates.Ready).ToList();
+        bool degrades = status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping && missing.Count > 0;
         return status with
         {
-            Phase = status.Phase == ClusterPhases.Ready && missing.Count > 0 ? ClusterPhases.Degraded : status.Phase,
-            Message = status.Phase == ClusterPhases.Ready && missing.Count > 0 ? string.Join("; ", missing.Select(m => $"{m.Name} is {m.State}{(m.Message is { } why ? $": {why}" : "")}")) : status.Message,
+            Phase = degrades ? ClusterPhases.Degraded : status.Phase,
+            Message = degrades ? string.Join("; ", missing.Select(m => $"{m.Name} is {m.State}{(m.Message is { } why ? $": {why}" : "")}")) : status.Message,
             Endpoints = status.Endpoints! with { Replicas = [.. replicas.Select(r => LocalDatabase.Uri(r.Process.Is.Environment[Variables.Port]))] },
             Processes = [status.Processes[0], .. members, .. status.Processes.Skip(1)],
         };
@@ -140,8 +157,9 @@ internal sealed class StatusReader : IDisposable
 
         var observed = process.Is.Role == ProcessRoles.Storage
             ? new Observation(process, Storage: await AskAsync(process, StatusJson.Storage))
+            : process.Is.Role == ProcessRoles.Gateway ? new Observation(process, Gateway: await AskGatewayAsync(process))
             : new Observation(process, Compute: await AskComputeAsync(process));
-        if (observed.State == ProcessStates.Ready)
+        if (observed.State is ProcessStates.Ready or ProcessStates.Sleeping)
         {
             process.MarkReady();
         }
@@ -169,7 +187,7 @@ internal sealed class StatusReader : IDisposable
 
     private static ClusterStatus.Member Describe(Observation observed, HashSet<(string Name, int Group)> cutOff)
     {
-        var (process, storage, compute, problem) = observed;
+        var (process, storage, compute, problem, gateway) = observed;
         string? failure = observed.State is null ? process.Failure : null;
         string state = process.State switch
         {
@@ -186,11 +204,13 @@ internal sealed class StatusReader : IDisposable
             Pid = process.Pid,
             PostgresPid = compute is { PostgresPid: > 0 } ? compute.PostgresPid : null,
             State = state,
-            Message = Text(compute?.Message) ?? failure ?? problem ?? storage?.Seeding?.Describe()
+            Message = Text(compute?.Message) ?? Text(gateway?.Message) ?? failure ?? problem ?? storage?.Seeding?.Describe()
                 ?? Text(storage?.Segments.FirstOrDefault(s => s.State == SegmentStates.Failed)?.Message),
             Restarts = process.Restarts,
             DataDir = process.Is.DataDir,
             Uri = process.Is.Role == ProcessRoles.Replica ? LocalDatabase.Uri(process.Is.Environment[Variables.Port]) : null,
+            SleepingMs = compute?.SleepingMs,
+            KeptAwakeBy = Text(compute?.KeptAwakeBy),
             AsOf = process.Is.AsOf,
             ReplayLsn = Text(compute?.ReplayLsn),
             LagBytes = compute?.LagBytes,
@@ -239,7 +259,8 @@ internal sealed class StatusReader : IDisposable
         down.AddRange(storage.Where(m => m.State == ProcessStates.Ready && m.Segments?.Any(s => s.Message == Unreached) == true).Select(m => $"{m.Name} ({Unreached})"));
         bool quorum = storage.Count - down.Count >= spec.WriteQuorum;
         var failed = storage.FindAll(s => s.CannotStart);
-        if (compute.State != ProcessStates.Ready && storage.Count - failed.Count < (needsAllCopies ? spec.Copies : spec.WriteQuorum))
+        bool sleeps = compute.State == ProcessStates.Sleeping;
+        if (compute.State != ProcessStates.Ready && !sleeps && storage.Count - failed.Count < (needsAllCopies ? spec.Copies : spec.WriteQuorum))
         {
             return (ClusterPhases.Failed, Reasons(failed, " cannot start"));
         }
@@ -249,15 +270,15 @@ internal sealed class StatusReader : IDisposable
             return (ClusterPhases.Failed, $"compute is {compute.State}: {compute.Message ?? "see its log"}");
         }
 
-        if (compute.State == ProcessStates.Ready)
+        if (compute.State == ProcessStates.Ready || sleeps)
         {
-            return !quorum ? (ClusterPhases.Unavailable, $"{compute.Message ?? $"commits wait for {Plural.Of(spec.WriteQuorum, "copy", "copies")}"}; down: {string.Join(", ", down)}")
+            return !quorum ? (ClusterPhases.Unavailable, $"{(sleeps ? null : compute.Message) ?? $"commits wait for {Plural.Of(spec.WriteQuorum, "copy", "copies")}"}; down: {string.Join(", ", down)}")
                 : compute.Follows?.Superseded is { } warning ? (ClusterPhases.Degraded, $"{warning}; follow that volume with a new cluster (./redoubt restore --follow)")
                 : down.Count > 0 ? (ClusterPhases.Degraded, $"down: {string.Join(", ", down)}")
                 : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != SegmentStates.Complete) is { Name: { } name } found
                     ? (ClusterPhases.Degraded, $"{name} is {found.Segment.State} in group {found.Segment.Group}{(found.Segment.Message is { } why ? $": {why}" : "")}")
                 : storage.FirstOrDefault(s => s.Disk?.Message is not null) is { } crowded ? (ClusterPhases.Degraded, $"{crowded.Name}: {crowded.Disk!.Message}")
-                : (ClusterPhases.Ready, string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
+                : (sleeps ? ClusterPhases.Sleeping : ClusterPhases.Ready, string.Join("; ", new[] { Following(spec, compute), compute.Message, Copying(storage), NotArchiving(storage) }.OfType<string>()) is { Length: > 0 } said ? said : null);
         }
 
         string doing = compute.Message ?? $"compute is {compute.State}";
@@ -295,8 +316,8 @@ internal sealed class StatusReader : IDisposable
     private static string? Text(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
     /// <summary>What a process has answered, or why it does not listen.</summary>
-    private sealed record Observation(ManagedProcess Process, StorageReport? Storage = null, ComputeReport? Compute = null, string? Problem = null)
+    private sealed record Observation(ManagedProcess Process, StorageReport? Storage = null, ComputeReport? Compute = null, string? Problem = null, GatewayReport? Gateway = null)
     {
-        public string? State => Storage?.State ?? Compute?.State;
+        public string? State => Storage?.State ?? Compute?.State ?? Gateway?.State;
     }
 }

@@ -48,6 +48,7 @@ internal sealed partial class Supervisor
             Task dying;
             if (isPlanned)
             {
+                await WakeAsync();
                 await RequireReadyAsync(next);
                 await WritePagesAsync(old, next);
                 dying = old.StopAsync(ComputePatience);
@@ -194,7 +195,7 @@ internal sealed partial class Supervisor
         {
             switch (await _status.SaysAsync(process))
             {
-                case (ProcessRoles.Primary, ProcessStates.Ready):
+                case (ProcessRoles.Primary, ProcessStates.Ready or ProcessStates.Sleeping):
                     return;
                 case (ProcessRoles.Replica, _):
                     AskToPromote(process); // it was being started as one when it was asked, and without a primary it may not be ready as one for long

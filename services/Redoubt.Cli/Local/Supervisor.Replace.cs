@@ -51,6 +51,8 @@ internal sealed partial class Supervisor
                 });
             }
 
+            // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
+            await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await old.StopAsync(StoragePatience);
             await SettleAsync(successor);
             return $"{target} is a new process at {next.Endpoint} now, with its disk in {next.DataDir}; the old one has ended and its disk is empty";

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
@@ -32,6 +33,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private readonly ReadPort _reads;
     private readonly LocalIssuer _issuer;
     private readonly Task _issuing;
+    private readonly LocalGateway _gateway;
+    private readonly PrimarySleep _sleep;
 
     private Supervisor(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess.Definition> definitions, int port, FileStream held)
     {
@@ -45,12 +48,15 @@ internal sealed partial class Supervisor : IAsyncDisposable
             _logs.Add(log);
             return new ManagedProcess(definition, _spawner, log);
         })];
+        _gateway = new LocalGateway(spec, paths, port, _spawner);
+        _sleep = new PrimarySleep(spec.Name, () => _processes[^1], _status);
         _log = new LogFile(paths.LogOf("certificates"));
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
         _reads = new ReadPort(spec.ReadPort, FreshReplicasAsync);
         _logs.Add(new LogFile(paths.LogOf("membership")));
         _issuer = new LocalIssuer(spec, paths, StorageProcesses, _logs[^1]);
+        _spawner.Started += _issuer.Resume;
         _issuing = Task.Run(() => _issuer.RunAsync(_stop.Token));
         _hydration = Task.CompletedTask;
         if (spec.RestoredFrom is not null)
@@ -86,6 +92,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             supervisor.Change(spec with { ReadPort = supervisor._reads.Port, Replicas = replicas });
         }
 
+        await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
         if (spec.Replacing is not null)
         {
@@ -100,7 +107,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public IReadOnlyList<ManagedProcess.Definition> Definitions => [.. _processes.Select(process => process.Is)];
 
     /// <summary>The cluster as it is now.</summary>
-    public async Task<ClusterStatus> StatusAsync() => WithPorts(await _status.ReadAsync(_spec, _processes, Replicas, _port));
+    public async Task<ClusterStatus> StatusAsync() => await WithPortsAsync(await _status.ReadAsync(_spec, _processes, Replicas, _port));
 
     /// <summary>The cluster as far as one who waits for its start needs it: answers when it is ready or failed, or after a while.</summary>
     public async Task<ClusterStatus> StartingAsync(CancellationToken cancellation)
@@ -109,8 +116,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         while (true)
         {
             bool isLast = clock.Elapsed > StartingPatience;
-            var status = WithPorts(await _status.ReadStartingAsync(_spec, _processes, Replicas, _port, asksProgress: isLast));
-            if (status.Phase is ClusterPhases.Ready or ClusterPhases.Failed || isLast)
+            var status = await WithPortsAsync(await _status.ReadStartingAsync(_spec, _processes, Replicas, _port, asksProgress: isLast));
+            if (status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Failed || isLast)
             {
                 return status;
             }
@@ -133,6 +140,34 @@ internal sealed partial class Supervisor : IAsyncDisposable
         return "reloaded";
     }
 
+    /// <summary>Starts, changes or stops the gateway, and waits until one that is new has its link to a primary that is ready.</summary>
+    /// <param name="wanted">Null: none.</param>
+    /// <exception cref="CliException">It cannot start, or the database does not wake.</exception>
+    public async Task SetGatewayAsync(LocalGatewaySpec? wanted)
+    {
+        await _changing.WaitAsync(_stop.Token);
+        try
+        {
+            await (wanted is null ? WakeAsync() : Task.CompletedTask);
+            await _gateway.ApplyAsync(wanted);
+            await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : Task.CompletedTask);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    /// <summary>Returns when the primary sleeps.</summary>
+    /// <exception cref="CliException">It cannot; the message says why.</exception>
+    public Task<string> SleepAsync() => _spec.Follows is { } followed
+        ? throw new CliException($"{_spec.Name} follows {followed.Place}, and only a primary sleeps; ./redoubt promote {_paths.Options(_spec.Name)} gives it one.")
+        : _sleep.SleepAsync(_stop.Token);
+
+    /// <summary>Wakes a primary that sleeps, and waits until it is ready.</summary>
+    /// <exception cref="CliException">It does not wake.</exception>
+    public Task WakeAsync() => _gateway.Process is null ? Task.CompletedTask : _sleep.WakeAsync(_stop.Token);
+
     /// <summary>Sets a variable of the primary from its next start on. Replicas that are added later have it too.</summary>
     public void SetComputeVariable(string name, string value)
     {
@@ -142,7 +177,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>Does a drill.</summary>
     /// <param name="kind">kill, stop, start, wipe, corrupt, partition, heal, slow, flap, fill or archive.</param>
-    /// <param name="target">compute, storage-N, zone-a; of archive the fault.</param>
+    /// <param name="target">compute, storage-N, gateway, zone-a; of archive the fault.</param>
     /// <param name="amount">Bytes to corrupt, milliseconds to be slow by, or from one flap to the next.</param>
     /// <exception cref="CliException">No such target, or the process refused.</exception>
     public async Task<string> DrillAsync(string kind, string target, long amount)
@@ -176,8 +211,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
             case "corrupt":
                 var victim = Only(targets, ProcessRoles.Storage, kind);
                 return $"{Corruption.Flip(victim.Is.DataDir, amount)} of {victim.Is.Name}";
-            case "partition" or "heal" when targets.Exists(t => t.Is.Role == ProcessRoles.Replica):
-                throw new CliException($"drill {kind} takes compute, storage or a zone; ./redoubt drill stop {target} takes a replica away.", CliException.WrongUsage);
+            case "partition" or "heal" when targets.Exists(t => t.Is.Role is ProcessRoles.Replica or ProcessRoles.Gateway):
+                throw new CliException($"drill {kind} takes compute, storage or a zone; ./redoubt drill stop {target} takes a {targets[0].Is.Role} away.", CliException.WrongUsage);
             case "partition" or "heal":
                 // Storage keeps the switch: compute is cut off when no copy hears it.
                 var switches = targets.SelectMany(t => t.Is.Role == ProcessRoles.Storage ? [t] : _processes.Where(p => p.Is.Role == ProcessRoles.Storage)).Distinct();
@@ -201,7 +236,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _reads.DisposeAsync();
-        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)));
+        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()));
         await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage).Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
         await _stop.CancelAsync();
         await _certificates;
@@ -215,8 +250,26 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private ClusterStatus WithPorts(ClusterStatus status) =>
-        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase } };
+    private Task<ClusterStatus> WithPortsAsync(ClusterStatus status) => _status.WithGatewayAsync(
+        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase } },
+        _gateway.Process);
+
+    private async Task WaitUntilLinkedAsync(ManagedProcess gateway)
+    {
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < AnswerPatience && await gateway.IsKeptAliveAsync() && gateway.Failure is null; await Task.Delay(StartingPause, _stop.Token))
+        {
+            if (await _status.AskGatewayAsync(gateway) is { State: ProcessStates.Ready } report
+                && (report.Primary is not null || await _status.SaysAsync(_processes[^1]) is not (ProcessRoles.Primary, ProcessStates.Ready)))
+            {
+                return;
+            }
+        }
+
+        if (gateway.Failure is { } failure)
+        {
+            throw new CliException($"The gateway cannot start: {failure.TrimEnd('.')}; see {_paths.LogOf(gateway.Is.Name)}.");
+        }
+    }
 
     /// <summary>Renews certificates before they end; the processes read the files again by themselves.</summary>
     private async Task KeepCertificatesAsync(ClusterPaths paths)
@@ -228,7 +281,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             {
                 try
                 {
-                    ClusterCertificates.Ensure(paths, _spec.Volume, DateTimeOffset.UtcNow, isDown: false);
+                    ClusterCertificates.Ensure(paths, _spec.Volume, DateTimeOffset.UtcNow, isDown: false, hasGateway: _gateway.Process is not null);
                 }
                 catch (CliException e)
                 {
@@ -244,11 +297,12 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     private List<ManagedProcess> Find(string target)
     {
+        var all = _processes.Concat(Replicas).Append(_gateway.Process).OfType<ManagedProcess>().ToList();
         var found = ZonePattern().Match(target) is { Success: true } zone
             ? _processes.Where(p => p.Is.Zone == zone.Groups[1].Value).ToList()
-            : [.. _processes.Concat(Replicas).Where(p => p.Is.Name == target)];
+            : all.FindAll(p => p.Is.Name == target);
         return found.Count > 0 ? found
-            : throw new CliException($"There is no '{target}' here; use one of {string.Join(", ", _processes.Concat(Replicas).Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.", CliException.WrongUsage);
+            : throw new CliException($"There is no '{target}' here; use one of {string.Join(", ", all.Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.", CliException.WrongUsage);
     }
 
     private static ManagedProcess Only(List<ManagedProcess> targets, string role, string kind) =>

@@ -10,7 +10,7 @@ internal static class KubernetesOnly
     [
         "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
-        "spec.bootstrap", "spec.objectStore", "spec.retention",
+        "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter",
     ];
 
     /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>
@@ -32,6 +32,7 @@ internal static class KubernetesOnly
     {
         _ when node?.Value is null => [],
         _ when Alternatives.TryGetValue(path, out string? alternative) => [$"{path} (here: {alternative})"],
+        "spec.gateway" => node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
         _ when Applied.Concat(Alternatives.Keys).Any(known => IsBelow(known, path)) =>
             node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
         _ when Applied.Any(applied => path == applied || IsBelow(path, applied)) => [],

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Redoubt.Cli.Commands;
+using Redoubt.Cli.Commands.Gateway;
 using Redoubt.Cli.Inspect;
 using Redoubt.Cli.Packaging;
 using Redoubt.Control.Values;
@@ -34,6 +35,7 @@ internal static class CommandTree
         {
             UpCommand.Create(),
             DownCommand.Create(),
+            SleepCommand.Create(),
             StatusCommand.Create(),
             ListCommand.Create(),
             LogsCommand.Create(),

@@ -55,7 +55,7 @@ internal static class DesiredSpec
         spec = existing is null && manifest is not null ? Created(spec, manifest, request.IsRestored) : spec;
         spec = DesiredArchive.In(manifest is null ? spec : With(spec, manifest), request);
         spec.Validate();
-        return spec;
+        return DesiredGateway.In(spec, request);
     }
 
     /// <summary>What counts only when the database is made.</summary>

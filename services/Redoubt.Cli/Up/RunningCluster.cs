@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Up;
 
@@ -22,13 +23,23 @@ internal static class RunningCluster
         }
 
         string hash = ClusterFiles.WriteConfiguration(spec, paths);
+        if (spec.Gateway is not null || before.Gateway is not null)
+        {
+            await ApplyGatewayAsync(before, spec, paths, cancellation);
+        }
+
+        if (before.Gateway is not null && (reloads || spec.Declared != before.Declared))
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), cancellation);
+        }
+
         if (reloads)
         {
             _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
             if ((await WaitUntilJudgedAsync(paths, hash, cancellation)).Processes.All(p => p.ParametersRejected is null or []))
             {
-                Console.WriteLine("Its parameters are reloaded; those that need a restart take effect with ./redoubt drill kill compute, "
-                    + "or down and up.");
+                Console.WriteLine("Its parameters are reloaded; those that need a restart take effect with "
+                    + (spec.Gateway is null ? "./redoubt drill kill compute" : "./redoubt sleep") + ", or down and up.");
             }
         }
 
@@ -41,6 +52,32 @@ internal static class RunningCluster
         }
 
         return await ControlClient.StatusAsync(paths, cancellation);
+    }
+
+    private static async Task ApplyGatewayAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        try
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest("gateway", Gateway: spec.Gateway), cancellation);
+        }
+        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
+        {
+            string options = paths.Options(spec.Name);
+            throw new CliException(
+                $"{spec.Name} was started by a release without gateways; run ./redoubt down {options}, then ./redoubt up {options}");
+        }
+
+        if ((spec.Gateway is null) != (before.Gateway is null))
+        {
+            Console.WriteLine(spec.Gateway is null ? "Its gateway is stopped." : "Its gateway is started.");
+        }
+
+        if (spec.Gateway is { } gateway && gateway.SleepAfterMs != before.Gateway?.SleepAfterMs)
+        {
+            Console.WriteLine(gateway.SleepAfterMs is { } ms
+                ? $"It sleeps when it has been idle for {Duration.Format(TimeSpan.FromMilliseconds(ms))}."
+                : "It no longer goes to sleep by itself.");
+        }
     }
 
     private static void Describe(ClusterSpec before, ClusterSpec spec, ClusterPaths paths)
@@ -60,6 +97,7 @@ internal static class RunningCluster
         (bool Changed, string What)[] atStart =
         [
             (spec.Port != before.Port, $"--port {spec.Port}"),
+            ((spec.Gateway?.Port - before.Gateway?.Port) is not (null or 0), $"--gateway-port {spec.Gateway?.Port}"),
             (spec.WithoutTls != before.WithoutTls, $"--tls {(spec.WithoutTls ? "off" : "on")}"),
             ((spec.Archive, spec.ArchiveKey, spec.ArchiveHours) != (before.Archive, before.ArchiveKey, before.ArchiveHours), "the archive"),
             (spec.PrefetchMb != before.PrefetchMb, "spec.compute.prefetchMemory"),

@@ -18,6 +18,13 @@ internal sealed record UpRequest(string Name)
 
     public bool? Tls { get; init; }
 
+    public bool? Gateway { get; init; }
+
+    public int? GatewayPort { get; init; }
+
+    /// <summary>A duration, or <c>never</c>.</summary>
+    public string? SleepAfter { get; init; }
+
     /// <summary>A URL, or <c>none</c>.</summary>
     public string? Archive { get; init; }
 

@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
+
+namespace Redoubt.Cli.Local.Gateway;
+
+/// <summary>Asks the primary's agent to sleep or to wake, by signal, and waits for the outcome (docs/internals/sleep.md).</summary>
+/// <param name="cluster">The cluster's name.</param>
+/// <param name="primary">The process that is the primary now.</param>
+/// <param name="status">Asks it.</param>
+internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary, StatusReader status)
+{
+    private const int SleepSignal = 12; // SIGUSR2
+    private const int WakeSignal = 28; // SIGWINCH
+
+    /// <summary>The agent drops a request after 10 s. A refusal that is reported earlier could still be followed by a sleep.</summary>
+    private static readonly TimeSpan RequestLifetime = TimeSpan.FromSeconds(10.5);
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Returns when the primary sleeps.</summary>
+    /// <exception cref="CliException">Something keeps it awake, or it does not run.</exception>
+    public async Task<string> SleepAsync(CancellationToken cancellation)
+    {
+        var sinceRequest = new Stopwatch();
+        (int Pid, long Epoch)? asked = null;
+        string? reason = null;
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, cancellation))
+        {
+            var process = primary();
+            var report = await status.AskComputeAsync(process);
+            if (report?.State == ProcessStates.Sleeping)
+            {
+                return $"{cluster} is sleeping{(asked is null ? " already" : "")}; a connection to its gateway wakes it.";
+            }
+
+            if (report is { Role: ProcessRoles.Primary, State: ProcessStates.Ready } && process.Pid is { } pid)
+            {
+                if (asked?.Pid == pid && report.Epoch > asked.Value.Epoch)
+                {
+                    return $"{cluster} has slept, and a client has woken it.";
+                }
+
+                reason = asked is null ? null : report.KeptAwakeBy ?? reason;
+                if (asked?.Pid != pid || sinceRequest.Elapsed > RequestLifetime)
+                {
+                    if (asked?.Pid == pid && reason is not null)
+                    {
+                        throw new CliException($"{cluster} is kept awake by {reason.TrimEnd('.')}; try again when that has ended.");
+                    }
+
+                    // Only an agent that answers has its handler: the signal would end one that is just starting.
+                    _ = ProcessTree.Signal(pid, SleepSignal);
+                    asked = (pid, report.Epoch);
+                    sinceRequest.Restart();
+                }
+            }
+
+            if (clock.Elapsed > Deadline || (report is null && !await process.IsKeptAliveAsync()))
+            {
+                throw new CliException(
+                    $"{cluster} does not go to sleep: {process.Is.Name} is {report?.State ?? process.State}; see ./redoubt status.");
+            }
+        }
+    }
+
+    /// <summary>Starts waking a primary that sleeps, and tells whether it did sleep.</summary>
+    public async Task<bool> BeginWakeAsync()
+    {
+        var process = primary();
+        return await status.SaysAsync(process) is (_, ProcessStates.Sleeping)
+            && process.Pid is { } pid && ProcessTree.Signal(pid, WakeSignal);
+    }
+
+    /// <summary>Wakes a primary that sleeps or is going to sleep, and waits until it is ready. In any other state it is left alone.</summary>
+    /// <exception cref="CliException">It is not ready in time.</exception>
+    public async Task WakeAsync(CancellationToken cancellation)
+    {
+        if (await status.SaysAsync(primary()) is not (_, ProcessStates.Sleeping or ProcessStates.Stopping))
+        {
+            return;
+        }
+
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, cancellation))
+        {
+            var report = await BeginWakeAsync() ? null : await status.AskComputeAsync(primary());
+            if (report?.State == ProcessStates.Ready)
+            {
+                return;
+            }
+
+            if (clock.Elapsed > Deadline)
+            {
+                string why = report?.Message is [_, ..] message ? $" ({message})" : "";
+                throw new CliException($"{cluster} did not wake within {Deadline.TotalSeconds:0} s{why}; see ./redoubt status.");
+            }
+        }
+    }
+}
