@@ -6,6 +6,7 @@ using Redoubt.Cli.Bench.Cold;
 using Redoubt.Cli.Bench.Usage;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
+using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Cli.Verify;
@@ -41,10 +42,16 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <summary>Npgsql's, to the primary.</summary>
     public string ConnectionString => LocalDatabase.ConnectionString(Status);
 
+    /// <summary>Its supervisor.</summary>
+    public Supervisor Supervisor => _supervisor;
+
+    /// <summary>Folder with the certificate that clients see, and its key.</summary>
+    public string ServerTlsFolder => _paths.TlsOf(ClusterPaths.ServerRole);
+
     /// <summary>Makes one and waits until it is ready.</summary>
-    public static Task<BenchCluster> StartAsync(BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null)
+    public static Task<BenchCluster> StartAsync(BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null, bool hasGateway = false)
     {
-        var spec = SpecOf(options, archive is null ? "" : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive };
+        var spec = SpecOf(options, archive is null ? "" : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive, Gateway = hasGateway ? new LocalGatewaySpec(FreePorts.Take(1)[0]) : null };
         return StartAsync(spec, ClusterPaths.Of(spec.Name, null), options.Say, cancellation);
     }
 

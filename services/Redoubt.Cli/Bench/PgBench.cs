@@ -19,7 +19,7 @@ internal sealed partial class PgBench
         var parts = new NpgsqlConnectionStringBuilder(connectionString);
         _environment = new Dictionary<string, string>
         {
-            ["PGHOST"] = parts.Host!, ["PGPORT"] = $"{parts.Port}", ["PGUSER"] = parts.Username!, ["PGDATABASE"] = parts.Database!, ["PGSSLMODE"] = "disable",
+            ["PGHOST"] = parts.Host!, ["PGPORT"] = $"{parts.Port}", ["PGUSER"] = parts.Username!, ["PGDATABASE"] = parts.Database!, ["PGSSLMODE"] = parts.SslMode == SslMode.Require ? "require" : "disable",
         };
     }
 
@@ -32,6 +32,10 @@ internal sealed partial class PgBench
 
     /// <summary>Runs its TPC-B-like transactions.</summary>
     public async Task<Result> TransactionsAsync(int clients, int seconds, CancellationToken cancellation) => Parse(await RunAsync(Transactions(clients, seconds), cancellation));
+
+    /// <summary>Runs its select-only transactions with a protocol: <c>simple</c>, <c>extended</c> or <c>prepared</c>.</summary>
+    public async Task<Result> SelectAsync(int clients, int seconds, string protocol, CancellationToken cancellation) =>
+        Parse(await RunAsync([.. Transactions(clients, seconds, protocol), "-S"], cancellation));
 
     /// <summary>Changes single rows by their key, at random, each in a transaction of its own.</summary>
     /// <param name="clients">How many write.</param>
@@ -64,7 +68,7 @@ internal sealed partial class PgBench
             : throw new CliException($"pgbench printed no figures: {output.Trim()}");
     }
 
-    private static string[] Transactions(int clients, int seconds) => ["-n", "-M", "prepared", "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}", "-T", $"{seconds}"];
+    private static string[] Transactions(int clients, int seconds, string protocol = "prepared") => ["-n", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}", "-T", $"{seconds}"];
 
     private async Task<Result> RunScriptAsync(string text, string[] arguments, CancellationToken cancellation)
     {

@@ -3,6 +3,7 @@ using Npgsql;
 using Redoubt.Cli.Bench;
 using Redoubt.Cli.Bench.Archiving;
 using Redoubt.Cli.Bench.Cold;
+using Redoubt.Cli.Bench.Gateway;
 using Redoubt.Cli.Bench.Replicas;
 using Redoubt.Verify;
 
@@ -20,7 +21,7 @@ internal static class BenchCommand
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
-        BenchFailoverCommand.Create(),
+        Gateway(), BenchFailoverCommand.Create(),
     };
 
     private static Command Traffic()
@@ -178,6 +179,28 @@ internal static class BenchCommand
             }
 
             return report;
+        });
+    }
+
+    private static Command Gateway()
+    {
+        var seconds = Seconds(3);
+        var wakes = new Option<int>("--wakes") { Description = "Number of wakes of each kind. A new agent and a switchover are measured a quarter as often.", DefaultValueFactory = _ => 20 }.Within(1, 1000);
+        var connections = new Option<int>("--connections") { Description = "Number of idle connections without TLS. A tenth as many use TLS.", DefaultValueFactory = _ => 10_000 }.Within(1, 20_000);
+        var part = new Option<string?>("--part")
+        {
+            Description = "Run one part. wake: the time to the first answer; idle: memory and CPU time while the database sleeps; "
+                + "throughput: pgbench -S; connections: memory per idle connection; switchover: a client's longest pause.",
+        };
+        part.AcceptOnlyFromAmong(GatewayBench.Parts);
+        const string does = "Measure the time to wake and the cost of sleep, and the gateway's throughput and memory against PgBouncer.";
+        return Make("gateway", does, "gateway --part wake", [seconds, wakes, connections, part], (options, parsed, cancellation) =>
+        {
+            string? only = parsed.GetValue(part);
+            Option[] used = only switch { null => [seconds, wakes, connections], "idle" or "throughput" => [seconds], "connections" => [connections], _ => [wakes] };
+            parsed.WarnNoEffect($"with --part {only}", [.. new Option[] { seconds, wakes, connections }.Except(used)]);
+            return GatewayBench.RunAsync(
+                options with { Seconds = parsed.GetValue(seconds) }, new GatewayBenchOptions(only, parsed.GetValue(wakes), parsed.GetValue(connections)), cancellation);
         });
     }
 

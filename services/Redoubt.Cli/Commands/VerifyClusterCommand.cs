@@ -26,7 +26,7 @@ internal static class VerifyClusterCommand
     private static async Task<int> RunAsync(ClusterPaths paths, bool json, CancellationToken cancellation)
     {
         var status = await ControlClient.StatusAsync(paths, cancellation);
-        await using var awake = status.Processes is [{ State: "ready" or "sleeping" or "stopping" }, ..] ? await AwakeHold.OpenAsync(paths, status, cancellation) : null;
+        await using var awake = status.Processes is [{ State: "ready" or "sleeping" or "starting" }, ..] ? await AwakeHold.OpenAsync(paths, status, cancellation) : null;
         status = awake is null ? status : await ControlClient.StatusAsync(paths, cancellation);
         if (status.Phase is not ("Ready" or "Degraded"))
         {

@@ -6,7 +6,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Up;
 
-/// <summary>The gateway as it shall be: the cluster's, changed by <c>spec.gateway</c> and <c>spec.sleepAfter</c>, then by options.</summary>
+/// <summary>The wanted gateway: the cluster's, changed by <c>spec.gateway</c> and <c>spec.sleepAfter</c>, then by options.</summary>
 internal static class DesiredGateway
 {
     private const string SleepAfterPath = "spec.sleepAfter";

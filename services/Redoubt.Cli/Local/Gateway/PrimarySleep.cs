@@ -73,11 +73,11 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
             && process.Pid is { } pid && ProcessTree.Signal(pid, WakeSignal);
     }
 
-    /// <summary>Wakes a primary that sleeps or is going to sleep, and waits until it is ready. In any other state it is left alone.</summary>
+    /// <summary>Wakes a primary that sleeps, and waits until it is ready. In any other state it is left alone.</summary>
     /// <exception cref="CliException">It is not ready in time.</exception>
     public async Task WakeAsync(CancellationToken cancellation)
     {
-        if (await status.SaysAsync(primary()) is not (_, ProcessStates.Sleeping or ProcessStates.Stopping))
+        if (await status.SaysAsync(primary()) is not (_, ProcessStates.Sleeping))
         {
             return;
         }

@@ -1,0 +1,50 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Redoubt.Cli.Bench.Usage;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Cli.Bench.Gateway;
+
+/// <summary>The memory and the CPU time of a cluster that sleeps.</summary>
+internal static partial class IdleCost
+{
+    /// <summary>The measurement lasts so many times <c>--seconds</c>.</summary>
+    private const int Periods = 4;
+
+    public static async Task RunAsync(BenchReport report, BenchCluster cluster, BenchOptions options, CancellationToken cancellation)
+    {
+        options.Say($"idle: sleeping for {(Periods + 1) * options.Seconds} s");
+        await cluster.Supervisor.SleepAsync();
+        var processes = (await cluster.StatusAsync()).Processes;
+        await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
+
+        double[] before = [.. processes.Select(p => CpuSeconds(p.Pid!.Value))];
+        var clock = Stopwatch.StartNew();
+        await Task.Delay(TimeSpan.FromSeconds(Periods * options.Seconds), cancellation);
+        var used = processes.Select((p, i) => (p.Role, Seconds: CpuSeconds(p.Pid!.Value) - before[i])).ToList();
+        double PerMinute(string role) => used.Where(p => p.Role == role).Sum(p => p.Seconds) * 1000 / clock.Elapsed.TotalMinutes;
+
+        report.Add("resident memory of the sleeping compute", "MiB", ProcFile.MemoryMiB(processes[0].Pid, "VmRSS"));
+        report.Add("CPU time of idle storage, all copies", "ms/min", PerMinute(ProcessRoles.Storage));
+        report.Add("CPU time of the sleeping compute", "ms/min", PerMinute(ProcessRoles.Primary));
+        report.Add("CPU time of the idle gateway", "ms/min", PerMinute(ProcessRoles.Gateway));
+        if ((await cluster.StatusAsync()).Processes[0].SleepingMs is not { } slept || slept < clock.ElapsedMilliseconds)
+        {
+            report.Notes.Add("The database woke during the idle measurement, so its figures are too high.");
+        }
+    }
+
+    /// <remarks>/proc counts in steps of 10 ms, which is about all that an idle process uses here.</remarks>
+    private static unsafe double CpuSeconds(int pid)
+    {
+        long* time = stackalloc long[2];
+        return GetCpuClock(pid, out int clock) == 0 && GetTime(clock, time) == 0 ? time[0] + (time[1] / 1e9)
+            : throw new CliException($"Process {pid} ended during the measurement; see the cluster's logs.");
+    }
+
+    [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
+    private static partial int GetCpuClock(int pid, out int clock);
+
+    [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    private static unsafe partial int GetTime(int clock, long* time);
+}

@@ -1,0 +1,34 @@
+using Npgsql;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Local.Gateway;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Cluster.Tests.Gateway;
+
+/// <summary>A <see cref="TestCluster"/> with a gateway, and with the tables and roles of <see cref="TenantClient"/>.</summary>
+internal static class GatewayCluster
+{
+    public static async Task<(TestCluster Cluster, int Port)> StartAsync(int copies = 1, int replicas = 0)
+    {
+        var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
+        var cluster = await TestCluster.StartAsync(
+            copies, replicas: replicas, change: spec => spec with { Gateway = gateway, Hba = TenantClient.Hba });
+        await cluster.ExecuteAsync(TenantClient.Schema);
+        return (cluster, gateway.Port);
+    }
+
+    /// <summary>Puts it to sleep, and checks that PostgreSQL has ended.</summary>
+    public static async Task<ClusterStatus> SleepAsync(this TestCluster cluster)
+    {
+        await cluster.Supervisor.SleepAsync();
+        var status = await cluster.WaitForAsync("the phase Sleeping", s => s.Phase == ClusterPhases.Sleeping);
+        Assert.Null(status.Processes[0].PostgresPid);
+        return status;
+    }
+
+    public static async Task<object?> ScalarAsync(this NpgsqlConnection session, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, session);
+        return await command.ExecuteScalarAsync();
+    }
+}

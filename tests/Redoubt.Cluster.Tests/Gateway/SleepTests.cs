@@ -1,0 +1,151 @@
+using System.Net;
+using System.Net.Sockets;
+using Npgsql;
+using Redoubt.Cli;
+using Redoubt.Cli.Bench.Usage;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Local.Gateway;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Cluster.Tests.Gateway;
+
+/// <summary>What wakes a database, what keeps it awake, and what a crash leaves of the gateway's sessions.</summary>
+public sealed class SleepTests
+{
+    [Fact]
+    public async Task Only_a_client_that_has_logged_in_wakes_it_and_a_direct_session_keeps_it_awake()
+    {
+        var (started, port) = await GatewayCluster.StartAsync();
+        await using var cluster = started;
+        await using (var direct = await cluster.ConnectAsync())
+        {
+            await cluster.Supervisor.SetGatewayAsync(new LocalGatewaySpec(port, SleepAfterMs: 1000));
+            await cluster.WaitForAsync("a reason to stay awake", s => s.Processes[0].KeptAwakeBy is not null);
+            if (Tier.IsSoak)
+            {
+                var refusal = await Assert.ThrowsAsync<CliException>(cluster.Supervisor.SleepAsync);
+                Assert.Contains("is kept awake by", refusal.Message, StringComparison.Ordinal);
+            }
+
+            Assert.Equal(1, await direct.ScalarAsync("SELECT 1"));
+        }
+
+        var asleep = await cluster.WaitForAsync("it to fall asleep by itself", s => s.Phase == ClusterPhases.Sleeping);
+        int directPort = new Uri(asleep.Endpoints!.Primary!).Port;
+        foreach (byte[] probe in (byte[][])[[], "GET / HTTP/1.0\r\n\r\n"u8.ToArray(), [0, 0, 0, 8, 4, 210, 22, 47]])
+        {
+            await ProbeAsync(port, probe);
+            await ProbeAsync(directPort, probe);
+        }
+
+        Assert.Equal(PostgresErrorCodes.InvalidPassword, await RefusalAsync(TenantClient.ConnectionString(port, "wrong")));
+        Assert.Equal(
+            PostgresErrorCodes.InvalidAuthorizationSpecification,
+            await RefusalAsync(TenantClient.ConnectionString(port) + ";SSL Mode=Disable;Channel Binding=Disable"));
+        Assert.Equal(PostgresErrorCodes.CannotConnectNow, await RefusalAsync(cluster.ConnectionString()));
+
+        var still = await cluster.StatusAsync();
+        Assert.Equal((ClusterPhases.Sleeping, asleep.Epoch), (still.Phase, still.Epoch));
+        await using var client = await TenantClient.OfNpgsqlAsync(port);
+        await client.OrderAsync();
+    }
+
+    [Fact]
+    public async Task After_a_crash_idle_sessions_live_on_and_nothing_under_way_is_repeated()
+    {
+        var (started, port) = await GatewayCluster.StartAsync();
+        await using var cluster = started;
+        await using var idle = await TenantClient.OfNpgsqlAsync(port);
+        await idle.OrderAsync();
+
+        // The gateway has saved the session's state when its own query is the backend's last.
+        const string Saved = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop' AND state = 'idle' AND query !~ 'FROM orders'";
+        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>(Saved) == 1, "the state to be saved");
+        await cluster.ExecuteAsync("CREATE TABLE attempts (n int)");
+        await using var busy = await Commands.OpenAsync(LocalDatabase.Uri($"{port}"));
+        var underWay = busy.ScalarAsync("DO $$ BEGIN INSERT INTO attempts VALUES (1); COMMIT; PERFORM pg_sleep(600); END $$");
+        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM attempts") == 1, "the commit");
+
+        await cluster.DrillAsync("kill", "compute");
+
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => underWay);
+        await idle.OrderAsync();
+        Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM attempts"));
+
+        // A new gateway has the same port, and learns from the sleeping agent who may log in.
+        await cluster.SleepAsync();
+        await cluster.DrillAsync("stop", "gateway");
+        Assert.Equal(ClusterPhases.Unavailable, (await cluster.StatusAsync()).Phase);
+        await cluster.DrillAsync("start", "gateway");
+        await cluster.WaitForAsync("the new gateway", s => s.Phase == ClusterPhases.Sleeping);
+        await using var later = TenantClient.OfPool(port);
+        await later.OrderAsync();
+    }
+
+    [Soak]
+    [Fact]
+    public async Task Many_wakes_grow_nothing()
+    {
+        var (started, port) = await GatewayCluster.StartAsync(copies: 3);
+        await using var cluster = started;
+        await using var client = await TenantClient.OfNpgsqlAsync(port);
+
+        var before = await WakeAndMeasureAsync(SessionMoveTests.Rounds / 2);
+        var after = await WakeAndMeasureAsync(SessionMoveTests.Rounds);
+
+        TestContext.Current.TestOutputHelper!.WriteLine(
+            string.Join('\n', after.Select(now => $"{now.Key}: {before[now.Key]}, {now.Value}")));
+        Assert.DoesNotContain(after, now => now.Value > (before[now.Key] * 1.25) + 16);
+        await cluster.VerifyAsync();
+
+        async Task<Dictionary<string, double>> WakeAndMeasureAsync(int wakes)
+        {
+            for (int i = 0; i < wakes; i++)
+            {
+                await cluster.SleepAsync();
+                await client.OrderAsync();
+            }
+
+            var figures = (await cluster.SleepAsync()).Processes.SelectMany(Figures).ToDictionary();
+            await client.OrderAsync();
+            return figures;
+        }
+    }
+
+    private static IEnumerable<(string, double)> Figures(ClusterStatus.Member process)
+    {
+        yield return ($"{process.Name}: resident MiB", ProcFile.MemoryMiB(process.Pid, "VmRSS"));
+        yield return ($"{process.Name}: descriptors", Directory.GetFileSystemEntries($"/proc/{process.Pid}/fd").Length);
+        yield return ($"{process.Name}: threads", Directory.GetDirectories($"/proc/{process.Pid}/task").Length);
+        yield return ($"{process.Name}: files", Directory.GetFiles(process.DataDir, "*", SearchOption.AllDirectories).Length);
+        if (process.Role == ProcessRoles.Storage)
+        {
+            var segment = new FileInfo(Path.Combine(process.DataDir, "group-0", "segment"));
+            yield return ($"{process.Name}: bytes of epoch history", segment.Length);
+        }
+    }
+
+    private static async Task<string> RefusalAsync(string connectionString)
+    {
+        await using var connection = new NpgsqlConnection(connectionString);
+        return (await Assert.ThrowsAsync<PostgresException>(connection.OpenAsync)).SqlState;
+    }
+
+    /// <summary>Sends some bytes to one of the cluster's own ports, and waits until the other side has closed the connection.</summary>
+    private static async Task ProbeAsync(int port, byte[] bytes)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, port);
+        await socket.SendAsync(bytes);
+        try
+        {
+            socket.Shutdown(SocketShutdown.Send);
+            await using var stream = new NetworkStream(socket);
+            await stream.CopyToAsync(Stream.Null).WaitAsync(TestCluster.Patience);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            // A reset closes it too.
+        }
+    }
+}
