@@ -198,7 +198,8 @@ internal static class ClusterStart
             : [direct, $"{gateway} (the gateway, after ./redoubt promote)"];
     }
 
-    private static void NoticeGatewayPort(ClusterSpec spec, ClusterStatus status)
+    /// <summary>Says so if a gateway that was just started has another port than the one it was given.</summary>
+    public static void NoticeGatewayPort(ClusterSpec spec, ClusterStatus status)
     {
         if (status.Endpoints?.Gateway is { } uri && new Uri(uri).Port is var port && port != spec.Gateway?.Port)
         {

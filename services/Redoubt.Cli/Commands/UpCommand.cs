@@ -89,7 +89,13 @@ internal static class UpCommand
         }
         else if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: not null })
         {
-            return ClusterStart.Print(await RunningCluster.ApplyAsync(existing, spec, paths, cancellation));
+            var status = await RunningCluster.ApplyAsync(existing, spec, paths, cancellation);
+            if (existing.Gateway is null)
+            {
+                ClusterStart.NoticeGatewayPort(spec, status);
+            }
+
+            return ClusterStart.Print(status);
         }
 
         return await ClusterStart.StartAsync(spec, paths, detach, cancellation);

@@ -148,9 +148,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await _changing.WaitAsync(_stop.Token);
         try
         {
-            await (wanted is null ? WakeAsync() : Task.CompletedTask);
             await _gateway.ApplyAsync(wanted);
-            await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : Task.CompletedTask);
+            await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : _sleep.WakeAsync(_stop.Token));
         }
         finally
         {

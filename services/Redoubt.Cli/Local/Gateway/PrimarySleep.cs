@@ -65,14 +65,6 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         }
     }
 
-    /// <summary>Starts waking a primary that sleeps, and tells whether it did sleep.</summary>
-    public async Task<bool> BeginWakeAsync()
-    {
-        var process = primary();
-        return await status.SaysAsync(process) is (_, ProcessStates.Sleeping)
-            && process.Pid is { } pid && ProcessTree.Signal(pid, WakeSignal);
-    }
-
     /// <summary>Wakes a primary that sleeps, and waits until it is ready. In any other state it is left alone.</summary>
     /// <exception cref="CliException">It is not ready in time.</exception>
     public async Task WakeAsync(CancellationToken cancellation)
@@ -84,10 +76,16 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
 
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, cancellation))
         {
-            var report = await BeginWakeAsync() ? null : await status.AskComputeAsync(primary());
+            var process = primary();
+            var report = await status.AskComputeAsync(process);
             if (report?.State == ProcessStates.Ready)
             {
                 return;
+            }
+
+            if (report?.State == ProcessStates.Sleeping && process.Pid is { } pid)
+            {
+                _ = ProcessTree.Signal(pid, WakeSignal);
             }
 
             if (clock.Elapsed > Deadline)
