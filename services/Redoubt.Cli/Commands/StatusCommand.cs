@@ -11,7 +11,7 @@ namespace Redoubt.Cli.Commands;
 internal static class StatusCommand
 {
     /// <summary>Every refresh costs all processes CPU time, of which a sleeping cluster should take none.</summary>
-    private const int SleepingRefreshMs = 5000;
+    private const int SleepingRefreshMs = 15_000;
 
     public static Command Create()
     {

@@ -9,14 +9,17 @@ namespace Redoubt.Cli.Bench.Gateway;
 internal static partial class IdleCost
 {
     /// <summary>The measurement lasts so many times <c>--seconds</c>.</summary>
-    private const int Periods = 4;
+    private const int Periods = 10;
+
+    /// <summary>Storage goes idle 10 s after its writer has left.</summary>
+    private const int SettleSeconds = 11;
 
     public static async Task RunAsync(BenchReport report, BenchCluster cluster, BenchOptions options, CancellationToken cancellation)
     {
-        options.Say($"idle: sleeping for {(Periods + 1) * options.Seconds} s");
+        options.Say($"idle: sleeping for {SettleSeconds + (Periods * options.Seconds)} s");
         await cluster.Supervisor.SleepAsync();
         var processes = (await cluster.StatusAsync()).Processes;
-        await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
+        await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), cancellation);
 
         double[] before = [.. processes.Select(p => CpuSeconds(p.Pid!.Value))];
         var clock = Stopwatch.StartNew();

@@ -15,8 +15,14 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     /// <summary>Of the process, its log, its folder and its certificate.</summary>
     public const string Name = "gateway";
 
-    /// <summary>No other gateway could take its clients, so waiting for them to leave gains nothing.</summary>
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>No other gateway could take its clients, so it stops at once. Open transactions get as long as in a switchover.</summary>
+    private static readonly Dictionary<string, string> PromptStop = new()
+    {
+        ["REDOUBT_GATEWAY_STOP_DELAY_MS"] = "0",
+        ["REDOUBT_GATEWAY_STOP_TIMEOUT_MS"] = "5000",
+    };
 
     private LogFile? _log;
     private volatile ManagedProcess? _process;
@@ -88,6 +94,6 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         };
         return new ManagedProcess.Definition(
             Name, ProcessRoles.Gateway, null, paths.Process(Name), settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Gateway"),
-            [], new Dictionary<string, string>(ClusterDefinition.Runtime().Concat(settings.ToVariables())));
+            [], new Dictionary<string, string>(ClusterDefinition.Runtime().Concat(PromptStop).Concat(settings.ToVariables())));
     }
 }
