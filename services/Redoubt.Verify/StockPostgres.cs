@@ -61,6 +61,9 @@ public sealed partial class StockPostgres : IAsyncDisposable
     /// <summary>Port on 127.0.0.1; 0: none, clients use the socket.</summary>
     public int TcpPort { get; init; }
 
+    /// <summary>Further environment variables of the server.</summary>
+    public IDictionary<string, string> ServerEnvironment { get; } = new Dictionary<string, string>();
+
     /// <summary>Host that clients name: an address, or the socket's folder.</summary>
     public string Host => TcpPort == 0 ? Folder : "127.0.0.1";
 
@@ -124,6 +127,11 @@ public sealed partial class StockPostgres : IAsyncDisposable
         }
 
         var start = Start("postgres", arguments);
+        foreach (var (name, value) in ServerEnvironment)
+        {
+            start.Environment[name] = value;
+        }
+
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
         var process = Process.Start(start) ?? throw new StockPostgresException("postgres could not be started.");

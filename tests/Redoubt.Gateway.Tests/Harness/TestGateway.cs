@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using Redoubt.Gateway.Hosting;
+using Redoubt.Gateway.Startup;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Gateway.Tests.Harness;
+
+/// <summary>The real gateway in this process, on loopback, with TLS on both ports. An error in its log fails the test.</summary>
+internal sealed class TestGateway : IAsyncDisposable, ILogger
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-gateway-").FullName;
+
+    public TestGateway(Func<GatewayOptions, GatewayOptions>? configure = null)
+    {
+        string link = Path.Combine(_folder, "link");
+        TestCertificates.WriteLink(link);
+        TestCertificates.WriteServer(ServerTlsFolder);
+        var anyPort = new IPEndPoint(IPAddress.Loopback, 0);
+        var options = new GatewayOptions
+        {
+            Volume = TestCertificates.Volume,
+            Listen = anyPort,
+            LinkListen = anyPort,
+            HttpListen = anyPort,
+            Tls = TlsIdentity.Open(link, TestCertificates.Volume),
+            ServerTls = new ServerCertificateFiles(ServerTlsFolder),
+            LoginTimeout = Eventually.Deadline,
+            StopDelay = TimeSpan.Zero,
+        };
+        Server = new GatewayServer(configure?.Invoke(options) ?? options, Metrics, this);
+    }
+
+    public GatewayServer Server { get; }
+
+    public GatewayMetrics Metrics { get; } = new();
+
+    public ConcurrentQueue<(LogLevel Level, string Text)> Lines { get; } = new();
+
+    public string ServerTlsFolder => Path.Combine(_folder, "server");
+
+    public int Port => Server.ClientAddress.Port;
+
+    /// <summary>Opens an Npgsql connection without pooling.</summary>
+    /// <param name="user">The role.</param>
+    /// <param name="settings">More of the connection string; it overrides the rest.</param>
+    public async Task<NpgsqlConnection> OpenAsync(string user = "app", string settings = "")
+    {
+        var connection = new NpgsqlConnection(
+            $"Host=127.0.0.1;Port={Port};Username={user};Password={TestDatabase.Password};Database=postgres;Pooling=false;Timeout=90;"
+            + $"Command Timeout=90;SSL Mode=Disable;GSS Encryption Mode=Disable;{settings}");
+        await connection.OpenAsync();
+        return connection;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Server.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+        Assert.True(Lines.All(line => line.Level < LogLevel.Error), string.Join('\n', Lines));
+    }
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Lines.Enqueue((logLevel, $"{formatter(state, exception)} {exception}"));
+}
