@@ -46,6 +46,16 @@ var status = new AgentStatus
     IsReplica = options.IsReplica,
     OrderNonce = options is { RoleFile: not null, Tls: not null } ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null,
 };
+const int SigUsr2 = 12;
+using var sleep = PosixSignalRegistration.Create((PosixSignal)SigUsr2, context =>
+{
+    context.Cancel = true;
+    if (!status.IsReplica)
+    {
+        status.Sleep.RequestSleep();
+    }
+});
+using var wake = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => status.Sleep.RequestWake());
 var metrics = new AgentMetrics(status, options.DataDir);
 
 // Nothing but what is named here: the usual builders read appsettings.json and watch the working directory, with all below it, for changes.
@@ -133,7 +143,7 @@ catch (Exception e)
     exitStatus = 1;
 }
 
-if (options.RoleFile is not null && !status.IsReplica && exitStatus is 0 or 3)
+if (options.RoleFile is not null && !status.IsReplica && status.Sleep.SleepingMs is null && exitStatus is 0 or 3)
 {
     // kube-proxy may lead clients here for another second. While the pod exists they are refused at once; after it they wait for their timeout.
     await Task.Delay(TimeSpan.FromSeconds(1));

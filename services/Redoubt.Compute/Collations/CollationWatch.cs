@@ -33,6 +33,9 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
     private Dictionary<string, CollationMismatch> _mismatches = [];
     private string? _logged;
 
+    /// <summary>Before the first check.</summary>
+    public TimeSpan Delay { get; init; }
+
     /// <summary>Ends as soon as it is stopped, also in the middle of a statement.</summary>
     public Task RunAsync(CancellationToken stop) => Task.Run(() => WatchAsync(stop), stop).WaitAsync(stop);
 
@@ -41,6 +44,8 @@ internal sealed class CollationWatch(AgentLogin login, ServerStatus status, ILog
 
     private async Task WatchAsync(CancellationToken stop)
     {
+        await Task.Delay(Delay, stop).ConfigureAwait(false);
+
         // PostgreSQL logs a warning at each connection to a database with a mismatch, so checks get rarer while it lasts.
         for (long began = Stopwatch.GetTimestamp(); !await CheckAllAsync(stop).ConfigureAwait(false);)
         {

@@ -82,6 +82,9 @@ public sealed record ComputeOptions
     public string? DeclaredFile { get; init; }
     public string? RolePasswordsDir { get; init; }
 
+    /// <summary>Names the gateways and the idle time before a sleep; it may change, appear or go. Null: there are none.</summary>
+    public string? GatewayFile { get; init; }
+
     /// <summary>Whether each line of the log is a JSON object, PostgreSQL's messages too.</summary>
     public bool JsonLogs { get; init; }
 
@@ -193,6 +196,7 @@ public sealed record ComputeOptions
             InitDbProviderLocale = s.Optional(Variables.InitDbProviderLocale),
             DeclaredFile = s.Optional(Variables.DeclaredFile),
             RolePasswordsDir = s.Optional(Variables.RolePasswordsDir),
+            GatewayFile = s.Optional(Variables.GatewayFile),
             JsonLogs = s.JsonLogs,
             CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),
             DiskSizeFile = s.Optional(Variables.DiskSizeFile),

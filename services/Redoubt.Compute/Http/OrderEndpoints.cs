@@ -16,11 +16,12 @@ public static class OrderEndpoints
     {
         routes.MapPost("/orders/{action}", async (HttpRequest request) =>
         {
-            if (request.RouteValues["action"] is not (string action and (AgentOrder.Prepare or AgentOrder.Promote))
+            if (request.RouteValues["action"] is not string action
+                || action is not (AgentOrder.Prepare or AgentOrder.Promote or AgentOrder.Sleep or AgentOrder.Wake)
                 || !long.TryParse(request.Query["turn"], NumberStyles.None, CultureInfo.InvariantCulture, out long turn))
             {
                 return Results.Text(
-                    "write /orders/prepare?turn=0 or /orders/promote?turn=N\n", statusCode: StatusCodes.Status400BadRequest);
+                    "write /orders/promote?turn=N, or prepare, sleep or wake with turn=0\n", statusCode: StatusCodes.Status400BadRequest);
             }
 
             if (!IsSigned(new AgentOrder(action, turn), request.Headers[AgentOrder.SignatureHeader].ToString(), options, status))
@@ -29,7 +30,20 @@ public static class OrderEndpoints
                     "the order is not signed by a CA that this process trusts\n", statusCode: StatusCodes.Status403Forbidden);
             }
 
-            if (status.Agent is { } replica && action == AgentOrder.Promote)
+            if (action is AgentOrder.Sleep or AgentOrder.Wake && status.IsReplica)
+            {
+                return Results.Text("only a primary sleeps; send the order there\n", statusCode: StatusCodes.Status409Conflict);
+            }
+
+            if (action == AgentOrder.Sleep)
+            {
+                status.Sleep.RequestSleep();
+            }
+            else if (action == AgentOrder.Wake)
+            {
+                status.Sleep.RequestWake();
+            }
+            else if (status.Agent is { } replica && action == AgentOrder.Promote)
             {
                 options.Turn.Take(turn);
                 replica.Promote(options.Port);

@@ -21,13 +21,24 @@ public static class StatusEndpoints
         routes.MapGet("/status", () => Results.Json(Document(name, status, metrics), StatusJson.Compute));
     }
 
-    private static bool IsReady(AgentStatus status) => status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true);
+    private static bool IsReady(AgentStatus status) =>
+        IsSleeping(status) || (status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true));
 
-    private static string Reason(AgentStatus status, ParametersJudgement parameters) => status.State != ProcessStates.Ready ? string.Join("; ", new[] { status.Message, status.Follow?.Problem ?? "" }.Where(m => m.Length > 0))
+    /// <summary>Also while it falls asleep, and while it wakes in the usual time.</summary>
+    private static bool IsSleeping(AgentStatus status) =>
+        status.State is var state && (state == ProcessStates.Sleeping || status.Sleep.Shown(state) == ProcessStates.Sleeping);
+
+    private static string Reason(AgentStatus status, ParametersJudgement parameters) =>
+        IsSleeping(status) ? string.Join("; ", Problems(status, parameters).Where(m => m.Length > 0))
+        : status.State != ProcessStates.Ready ? string.Join("; ", new[] { status.Message, status.Follow?.Problem ?? "" }.Where(m => m.Length > 0))
         : Waiting(status) is { } waiting ? waiting
         : status.Replica is null && status.Writer?.HasWriteQuorum != true ? "commits cannot reach a write quorum"
-        : string.Join("; ", parameters.Rejected.Select(p => $"not applied: {p}").Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem)
+        : string.Join("; ", Problems(status, parameters)
             .Append(status.Writer?.MayGrow == false ? "storage is nearly full: tables cannot grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
+
+    private static IEnumerable<string> Problems(AgentStatus status, ParametersJudgement parameters) =>
+        parameters.Rejected.Select(p => $"not applied: {p}")
+            .Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem).Append(status.GatewayProblem);
 
     /// <summary>What waits for a write quorum longer than a commit ever should; null when nothing does.</summary>
     private static string? Waiting(AgentStatus status)
@@ -45,19 +56,22 @@ public static class StatusEndpoints
         var writer = status.Writer;
         var parameters = status.Parameters; // Once: it may be replaced meanwhile.
         var streams = writer?.Streams.SelectMany(g => g).ToArray() ?? [];
+        string state = status.Sleep.Shown(status.State);
         return new ComputeReport
         {
             Name = name,
             Role = status.IsReplica ? ProcessRoles.Replica : ProcessRoles.Primary,
-            State = status.State,
+            State = state,
+            SleepingMs = state == ProcessStates.Sleeping ? status.Sleep.SleepingMs ?? 0 : null,
+            KeptAwakeBy = status.Sleep.KeptAwakeBy,
             Message = Reason(status, parameters),
             Epoch = (long)status.Epoch,
-            Vdl = new Lsn(writer?.Vdl ?? status.Replica?.Vdl ?? 0).ToString(),
+            Vdl = new Lsn(writer?.Vdl ?? status.Replica?.Vdl ?? status.Sleep.Vdl).ToString(),
             ReplayLsn = status.Replica?.ReplayLsn.ToString(),
             LagBytes = (long?)status.Replica?.LagBytes,
             LagMs = status.Replica?.LagMs,
             Promotion = status.Promotion,
-            OrderNonce = status.Agent is null ? null : status.OrderNonce,
+            OrderNonce = status.Agent is null && !status.HasGateways ? null : status.OrderNonce,
             Follow = status.Follow is { } follow ? new FollowReport(follow.Place, follow.LagMs, follow.Problem) { Superseded = follow.Superseded } : null,
             PostgresPid = status.PostgresPid,
             StartedMs = status.StartedMs,

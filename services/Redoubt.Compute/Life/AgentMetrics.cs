@@ -3,6 +3,7 @@ using Prometheus;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Warming;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
@@ -50,6 +51,7 @@ public sealed class AgentMetrics
         Commit = new CommitTimings(factory);
         Pages = new PageMetrics(factory);
         Warming = new WarmingMetrics(factory);
+        Sleep = new SleepMetrics(factory);
         Lives = factory.CreateCounter("redoubt_postgres_starts_total", "PostgreSQL starts by this agent.");
         _epoch = factory.CreateGauge("redoubt_epoch", "Epoch of this writer.");
         _vdl = factory.CreateGauge("redoubt_vdl_bytes", "Volume durable LSN, as a byte position.");
@@ -96,6 +98,8 @@ public sealed class AgentMetrics
 
     public WarmingMetrics Warming { get; }
 
+    public SleepMetrics Sleep { get; }
+
     public Counter Lives { get; }
 
     private void Collect(AgentStatus status)
@@ -129,7 +133,20 @@ public sealed class AgentMetrics
 
         _waitingSeconds.Set(waiting.Since == 0 ? 0 : Stopwatch.GetElapsedTime(waiting.Since).TotalSeconds);
         _sent.Set(status.EarlierLogBytes + (writer?.Streams.Sum(g => g.Sum(s => s.BytesSent)) ?? 0));
-        if (writer is null)
+        bool isSleeping = status.Sleep.Shown(status.State) == ProcessStates.Sleeping;
+        Sleep.Sleeping.Set(isSleeping ? 1 : 0);
+        if (isSleeping)
+        {
+            _kept.Set(0);
+            _vdl.IncTo(status.Sleep.Vdl);
+            foreach (string[] labels in _connected.GetAllLabelValues().ToList())
+            {
+                _connected.RemoveLabelled(labels);
+                _lag.RemoveLabelled(labels);
+            }
+        }
+
+        if (writer is null || isSleeping)
         {
             return;
         }

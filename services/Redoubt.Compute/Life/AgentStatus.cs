@@ -3,6 +3,7 @@ using Redoubt.Compute.Follow;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Sleep;
 
 namespace Redoubt.Compute.Life;
 
@@ -20,6 +21,15 @@ public sealed class AgentStatus : ServerStatus
 
     /// <summary>What orders must sign; null when it takes none.</summary>
     public string? OrderNonce { get; init; }
+
+    /// <summary>Requests to sleep and to wake.</summary>
+    public SleepControl Sleep { get; } = new();
+
+    /// <summary>Whether a primary's gateway file names any.</summary>
+    public bool HasGateways { get; set; }
+
+    /// <summary>Why the gateway file is not in force; empty when it is.</summary>
+    public string GatewayProblem { get; set; } = string.Empty;
 
     public ulong Epoch { get; set; }
 

@@ -59,7 +59,8 @@ public sealed class ConfigurationWatch(ComputeOptions options, AgentStatus statu
         _left = _wait;
     }
 
-    private static string Read(ComputeOptions options) => string.Join(
+    /// <summary>The contents of all these files.</summary>
+    internal static string Read(ComputeOptions options) => string.Join(
         '\0',
         new[] { options.ParametersFile, options.HbaFile, options.SuperuserPasswordFile, options.AppPasswordFile, options.DeclaredFile, options.DiskSizeFile }
             .Concat(options.RolePasswordsDir is { } roles && Directory.Exists(roles) ? Directory.GetFiles(roles).Order(StringComparer.Ordinal) : [])

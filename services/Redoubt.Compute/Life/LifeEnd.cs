@@ -20,4 +20,7 @@ public enum LifeEnd
 
     /// <summary>The subscriptions of a copy were disabled; the next start serves.</summary>
     Held,
+
+    /// <summary>PostgreSQL was idle and has stopped cleanly.</summary>
+    Slept,
 }

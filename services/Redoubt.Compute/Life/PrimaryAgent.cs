@@ -1,6 +1,8 @@
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
+using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
@@ -9,7 +11,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Life;
 
 /// <summary>
-/// The primary's agent: opens the volume, lives with PostgreSQL on it, and when PostgreSQL dies starts over at a new epoch. Ends on request, when
+/// The primary's agent: opens the volume, lives with PostgreSQL on it, and when PostgreSQL dies starts over at a new epoch, as it does after a sleep. Ends on request, when
 /// fenced, or when something is wrong that starting over cannot mend.
 /// </summary>
 public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, AgentMetrics metrics, AgentStatus status, ILogger logger, ILogger serverLog) : IAgent
@@ -19,16 +21,20 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly SubscriptionHold _hold = new(options, account);
+    private readonly QuietLogger _quiet = new(logger, status.Sleep);
     private PrimaryLife? _life;
+    private GatewayLinks? _links;
 
     /// <summary>Runs until the end; the result is the exit status (docs/reference/configuration.md).</summary>
     public async Task<int> RunAsync(CancellationToken stop)
     {
+        status.Set(ProcessStates.Recovering, "opening the volume"); // not what a promoted replica said last
+        await using var links = _links = new GatewayLinks(options, status, logger);
         KillLeftovers();
         var processes = options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls)).ToArray();
         try
         {
-            return await LiveAsync(processes, stop).ConfigureAwait(false);
+            return await LiveAsync(processes, new Sleeper(options, links, status, metrics.Sleep, logger), stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -65,9 +71,14 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
     /// <summary>Takes changed parameters, pg_hba.conf and passwords.</summary>
     /// <returns>False when it must be tried again.</returns>
-    public Task<bool> ReloadAsync(CancellationToken cancellationToken) => _life?.ReloadAsync(cancellationToken) ?? Task.FromResult(true);
+    public Task<bool> ReloadAsync(CancellationToken cancellationToken)
+    {
+        _links?.Reread();
+        status.Sleep.Changed.Set(); // a sleeping primary looks at the files itself
+        return _life?.ReloadAsync(cancellationToken) ?? Task.FromResult(true);
+    }
 
-    private async Task<int> LiveAsync(StorageProcess[] processes, CancellationToken stop)
+    private async Task<int> LiveAsync(StorageProcess[] processes, Sleeper sleeper, CancellationToken stop)
     {
         int quickDeaths = 0;
         ulong mine = 0;
@@ -75,7 +86,8 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         {
             var clock = new StageClock();
             status.Set(ProcessStates.Recovering, status.State == ProcessStates.Failed ? status.Message : "opening the volume");
-            logger.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
+            sleeper.Starting();
+            _quiet.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
             var me = options.Turn.Writer(options.Name);
             GrpcSegment[] segments =
             [
@@ -83,7 +95,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
                    from g in Enumerable.Range(0, options.Shape.Groups)
                    select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
             ];
-            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger), TimeProvider.System)
+            var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), _quiet), TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,
                 Writer = me,
@@ -96,13 +108,21 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
             LifeEnd end;
             long livedMs;
-            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, clock, logger, serverLog))
+            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, sleeper, clock, _quiet, serverLog))
             {
                 end = await life.RunAsync(stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
                 _life = null;
             }
 
+            if (end == LifeEnd.Slept)
+            {
+                quickDeaths = 0;
+                await sleeper.SleepAsync(segments, mine, stop).ConfigureAwait(false);
+                continue;
+            }
+
+            sleeper.StayAwake();
             switch (end)
             {
                 case LifeEnd.Stopped:

@@ -3,9 +3,11 @@ using Redoubt.Compute.Cache;
 using Redoubt.Compute.Collations;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
+using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
+using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
 using Redoubt.Control.Status;
@@ -28,11 +30,12 @@ internal sealed class PrimaryLife(
     AgentStatus status,
     ServerSettings settings,
     SubscriptionHold hold,
+    Sleeper sleeper,
     StageClock clock,
     ILogger logger,
     ILogger serverLog) : IAsyncDisposable
 {
-    private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan ReadyPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan PatienceWithoutQuorum = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CheckpointPatience = TimeSpan.FromSeconds(3);
@@ -40,6 +43,9 @@ internal sealed class PrimaryLife(
     /// <summary>The list is saved while PostgreSQL stops. Any longer wait is a switchover's downtime.</summary>
     private static readonly TimeSpan WorkingSetWait = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepDiscarded = TimeSpan.FromMinutes(10);
+
+    /// <summary>Libraries seldom change during a sleep, so a brief wake does without the check.</summary>
+    private static readonly TimeSpan CollationsAfterWake = TimeSpan.FromSeconds(10);
 
     /// <summary>The log that PostgreSQL starts with.</summary>
     /// <param name="First">Where it begins in the files.</param>
@@ -76,6 +82,12 @@ internal sealed class PrimaryLife(
     private ReplicasNeeds? _needs;
     private Task _background = Task.CompletedTask;
     private IReadOnlyCollection<RelFileLocator> _unlogged = [];
+    private GatewayService? _gateways;
+    private readonly CancellationTokenSource _watchingIdle = new();
+    private Task _idle = new TaskCompletionSource().Task;
+
+    /// <summary>It goes on after a sleep with the same directory and configuration.</summary>
+    private bool _isResumed;
 
     /// <summary>When PostgreSQL became ready; 0 before.</summary>
     public long ReadyAt { get; private set; }
@@ -121,7 +133,7 @@ internal sealed class PrimaryLife(
             if (ReadyAt != 0 && options.WarmsCache)
             {
                 var store = new WorkingSetStore([.. segments.Select(s => s.Process).Distinct()], options.Volume, control.SystemIdentifier, volume.Epoch, logger);
-                _warming = new CacheWarming(_files, store, _warmer!, metrics.Warming, logger);
+                _warming = new CacheWarming(_files, store, _warmer!, metrics.Warming, logger, _isResumed && sleeper.IsWarm);
             }
 
             var ended = await WatchAsync(stop).ConfigureAwait(false);
@@ -144,12 +156,33 @@ internal sealed class PrimaryLife(
 
     /// <summary>Takes changed parameters, pg_hba.conf and passwords.</summary>
     /// <returns>False when it must be tried again.</returns>
-    public async Task<bool> ReloadAsync(CancellationToken cancellationToken) =>
-        _server is null || ReadyAt == 0 || await _administration!.ReloadAsync(_server, cancellationToken).ConfigureAwait(false);
+    public async Task<bool> ReloadAsync(CancellationToken cancellationToken)
+    {
+        if (_server is null || ReadyAt == 0 || status.State == ProcessStates.Sleeping)
+        {
+            return true;
+        }
+
+        string configuration = ConfigurationWatch.Read(options);
+        bool isDone = await _administration!.ReloadAsync(_server, cancellationToken).ConfigureAwait(false);
+        if (!_server.Exited.IsCompleted && status.AdministrationProblem.Length == 0)
+        {
+            sleeper.AppliedConfiguration = configuration;
+            if (status.Parameters.Rejected.Count == 0)
+            {
+                _gateways!.Logins.NoteLoad();
+            }
+        }
+
+        return isDone;
+    }
 
     public async ValueTask DisposeAsync()
     {
         status.Login = null;
+        _gateways?.Dispose();
+        await EndIdleWatchAsync().ConfigureAwait(false);
+        _watchingIdle.Dispose();
         await EndServingAsync().ConfigureAwait(false);
         _serving.Dispose();
         if (_earlier is not null)
@@ -200,6 +233,12 @@ internal sealed class PrimaryLife(
         ProcessTree.BeginKillIn(options.PgData);
     }
 
+    private async Task EndIdleWatchAsync()
+    {
+        await _watchingIdle.CancelAsync().ConfigureAwait(false);
+        await (ReadyAt == 0 ? Task.CompletedTask : _idle).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task EndServingAsync()
     {
         await _serving.CancelAsync().ConfigureAwait(false);
@@ -240,7 +279,7 @@ internal sealed class PrimaryLife(
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
         // What they were writing stands in the shared memory, which is read now.
-        ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(options.PgData));
+        ProcessTree.WaitUntilGone(status.Sleep.Phase == SleepPhase.Waking ? [] : ProcessTree.BeginKillIn(options.PgData));
         _files.Prepare(volume.EpochBefore);
         var targets = new ReadTargets(_writer!);
         _source = new PageSource(targets, options.PageTimeoutMs, metrics.Pages);
@@ -284,9 +323,15 @@ internal sealed class PrimaryLife(
         LogBegin begin;
         if (left is { } began && _directory.ReadControl() is { } last && control.IsCleanEnd(last))
         {
-            HoleProbe.Require(options.PgData);
+            _files.Routine.OmitsStart = status.Sleep.Phase == SleepPhase.Waking;
+            _isResumed = sleeper.IsUnchanged;
+            if (!_isResumed)
+            {
+                HoleProbe.Require(options.PgData);
+                await settings.SettleAsync(last, stop).ConfigureAwait(false);
+            }
+
             await Task.Run(() => _directory.CompleteUnlogged(data, () => reader.ReadInitForks(data)), stop).ConfigureAwait(false);
-            await settings.SettleAsync(last, stop).ConfigureAwait(false);
             if (hold.Advance(data, control) is { } record)
             {
                 await records.AppendAsync(_directory, [record], Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
@@ -330,7 +375,7 @@ internal sealed class PrimaryLife(
         _warmer = new Warmer(_cache, fetcher, metrics.Warming, logger);
         _names = new CatalogNames(options.PgData, fetcher);
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
-        _ = DeleteDiscardedAsync(stop);
+        _ = DeleteDiscardedAsync(_serving.Token);
         return (router, control, begin);
     }
 
@@ -407,8 +452,12 @@ internal sealed class PrimaryLife(
         var login = new AgentLogin(_files, options.Port, _names!);
         _needs = new ReplicasNeeds(_writer!, volume.ReplicasXmin, new StandbyFeedback(_files.ServerSocket, () => login.Role), login, logger);
         _administration = new Administration(
-            new Accounts(options), new Declarations(options, login), login, _files, _directory, settings, status, logger);
+            new Accounts(options), new Declarations(options, login), login, _files, _directory, settings, status, logger)
+        {
+            IsApplied = _isResumed,
+        };
         _files.WriteConfiguration(_directory, settings);
+        _gateways = new GatewayService(options, sleeper.Links, _files, login, logger);
         if (IsClosedAtFirst)
         {
             _files.RefuseClients();
@@ -431,7 +480,7 @@ internal sealed class PrimaryLife(
 
         await administered.ConfigureAwait(false);
         var held = new HeldSubscriptions(hold.Record, login, status, logger);
-        await held.LookAsync(stop).ConfigureAwait(false);
+        await (_isResumed ? Task.CompletedTask : held.LookAsync(stop)).ConfigureAwait(false);
         if (!_server!.Exited.IsCompleted)
         {
             settings.Proven();
@@ -442,11 +491,19 @@ internal sealed class PrimaryLife(
             _writer.StandbySnapshotAsked = () => _ = snapshots.RunAsync(stop);
             status.StartedMs = new Dictionary<string, long>(clock.Stages) { ["total"] = clock.TotalMs };
             status.Login = new AgentLogin(_files, options.Port, _names!);
+            status.PendingRestart = [];
+            var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
+            var collationsAfter = _isResumed && status.CollationMismatches is not null ? CollationsAfterWake : TimeSpan.Zero;
             _background = Task.WhenAll(
-                new UnloggedIndexes(_unlogged, login, logger).RemakeAsync(_serving.Token), _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token),
-                new CollationWatch(status.Login, status, logger).RunAsync(_serving.Token));
+                remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token),
+                new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
+            _gateways.Begin();
             status.Set(ProcessStates.Ready);
             logger.Ready(_server.Pid, options.Port, volume.Epoch, clock.TotalMs, clock.ToString());
+            sleeper.Started(clock);
+            _idle = new IdleWatch(sleeper, _gateways, _files, login, _server.Pid, Obstacle, WriteCheckpointAsync).RunAsync(_watchingIdle.Token);
+
+            string? Obstacle() => !_writer.HasWriteQuorum ? "storage has no write quorum" : remaking.IsCompleted ? null : "unlogged indexes are being rebuilt";
         }
     }
 
@@ -526,7 +583,7 @@ internal sealed class PrimaryLife(
         var stopping = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Register(() => stopping.TrySetResult());
         var logEnded = _follower!.Ended;
-        await Task.WhenAny(_server!.Exited, logEnded, _fenced.Task, stopping.Task, _broken.Task, _leaseLost.Task).ConfigureAwait(false);
+        await Task.WhenAny(_server!.Exited, logEnded, _fenced.Task, stopping.Task, _broken.Task, _leaseLost.Task, _idle).ConfigureAwait(false);
         if (_fenced.Task.IsCompleted || (logEnded.IsCompleted && (await logEnded.ConfigureAwait(false)).End == LogEnd.Fenced))
         {
             return LifeEnd.Fenced;
@@ -555,6 +612,12 @@ internal sealed class PrimaryLife(
             return LifeEnd.Broken;
         }
 
+        if (_idle.IsCompleted && !logEnded.IsCompleted && !_server.Exited.IsCompleted)
+        {
+            await _idle.ConfigureAwait(false);
+            return await FallAsleepAsync().ConfigureAwait(false);
+        }
+
         bool byItself = _server.Exited.IsCompleted;
         _server.Kill();
         int exitStatus = await _server.Exited.ConfigureAwait(false);
@@ -574,6 +637,8 @@ internal sealed class PrimaryLife(
             return LifeEnd.Stopped;
         }
 
+        await EndIdleWatchAsync().ConfigureAwait(false);
+        sleeper.Links.Hold(); // the gateways' clients work on during the checkpoint
         status.Set(ProcessStates.Stopping);
         logger.Stopping();
         var savingWorkingSet = _warming?.StopAsync() ?? Task.CompletedTask;
@@ -583,10 +648,43 @@ internal sealed class PrimaryLife(
             await Task.WhenAny(WriteCheckpointAsync(CancellationToken.None), _fenced.Task, _server.Exited, Task.Delay(CheckpointPatience, CancellationToken.None)).ConfigureAwait(false);
         }
 
+        long began = Stopwatch.GetTimestamp();
+        if (ReadyAt != 0)
+        {
+            await _gateways!.DrainAsync(Task.WhenAny(_fenced.Task, _server.Exited)).ConfigureAwait(false);
+        }
+
+        return await ShutDownAsync(savingWorkingSet, began, LifeEnd.Stopped).ConfigureAwait(false);
+    }
+
+    private async Task<LifeEnd> FallAsleepAsync()
+    {
+        status.Sleep.Enter(SleepPhase.FallingAsleep);
+        status.Set(ProcessStates.Sleeping);
+        status.Login = null;
+        _files.Routine.OmitsStop = true;
+        sleeper.IsWarm = _warming?.IsWarm == true;
+        var end = await ShutDownAsync(_warming?.StopAsync() ?? Task.CompletedTask, Stopwatch.GetTimestamp(), LifeEnd.Slept).ConfigureAwait(false);
+        status.Sleep.Vdl = _writer!.Vdl;
+        if (end == LifeEnd.Stopped)
+        {
+            status.LastWords = "postgres did not stop cleanly for a sleep";
+            return LifeEnd.Died;
+        }
+
+        return end;
+    }
+
+    /// <summary>Stops PostgreSQL within the stop timeout since `began`; the result is `clean` when it left its directory for the next start.</summary>
+    private async Task<LifeEnd> ShutDownAsync(Task savingWorkingSet, long began, LifeEnd clean)
+    {
+        _gateways?.Dispose();
+
         // The replicas' feedback ends after the sessions, which could remove rows; PostgreSQL would send all log there before it ends.
-        _server.StopFast();
+        _server!.StopFast();
         await EndServingAsync().ConfigureAwait(false);
-        long began = Stopwatch.GetTimestamp(), quorumAt = began;
+        var end = LifeEnd.Stopped;
+        long quorumAt = Stopwatch.GetTimestamp();
         while (!_server.Exited.IsCompleted && !_fenced.Task.IsCompleted && Stopwatch.GetElapsedTime(began).TotalMilliseconds < options.StopTimeoutMs)
         {
             await Task.WhenAny(_server.Exited, _fenced.Task, Task.Delay(100, CancellationToken.None)).ConfigureAwait(false);
@@ -615,11 +713,15 @@ internal sealed class PrimaryLife(
             await new StatisticsAtStop(options, _writer!, _directory, logger).KeepAsync(PatienceWithoutQuorum).ConfigureAwait(false);
             _cleanStop.Leave(begins);
             await Task.WhenAny(savingWorkingSet, Task.Delay(WorkingSetWait, CancellationToken.None)).ConfigureAwait(false); // a successor would fence it
-            status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end
+            if ((end = clean) == LifeEnd.Stopped)
+            {
+                status.Set(ProcessStates.Stopped); // a successor need not wait for this process's end
+            }
+
             await _writer!.AnnounceVdlAsync(AnnounceTimeout).ConfigureAwait(false);
         }
 
         logger.Stopped(new Lsn(_writer!.Vdl));
-        return LifeEnd.Stopped;
+        return end;
     }
 }

@@ -29,7 +29,10 @@ public sealed class Administration(
     private NpgsqlConnection? _early;
 
     /// <summary>True when passwords are configured: until they are in force only the agent gets in.</summary>
-    public bool ComesFirst => accounts.AreConfigured;
+    public bool ComesFirst => accounts.AreConfigured && !IsApplied;
+
+    /// <summary>Passwords and declarations are known to be in force from before a sleep, so the start leaves them alone.</summary>
+    public bool IsApplied { get; init; }
 
     /// <summary>Logs in before anybody else; for <see cref="LetInAsync"/>.</summary>
     /// <exception cref="LockedOutException">PostgreSQL lets no superuser in.</exception>
@@ -46,7 +49,7 @@ public sealed class Administration(
                 var connection = _early ??= await login.OpenAsync(cancellationToken).ConfigureAwait(false);
                 try
                 {
-                    string problem = await accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
+                    string problem = IsApplied ? "" : await accounts.ApplyAsync(connection, cancellationToken).ConfigureAwait(false);
                     files.AdmitClients();
                     status.AdministrationProblem = problem;
                     return true;
@@ -71,7 +74,7 @@ public sealed class Administration(
     {
         try
         {
-            if (declarations.AreNone)
+            if (IsApplied || declarations.AreNone)
             {
                 status.DeclarationProblem = "";
                 return false;

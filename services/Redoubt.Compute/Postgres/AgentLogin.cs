@@ -11,6 +11,9 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="names">Names of superusers and databases.</param>
 public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
 {
+    /// <summary>Of the agent's sessions.</summary>
+    public const string ApplicationName = "redoubt agent";
+
     private static readonly string[] NoSuchRole = ["28000", "42501"];
     private static readonly string[] NoSuchDatabase = ["3D000", "55000"];
     private string _role = "postgres";
@@ -18,6 +21,9 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
 
     /// <summary>The superuser that logged in last.</summary>
     public string Role => _role;
+
+    /// <summary>The database that it logged in to.</summary>
+    public string Database => _database;
 
     /// <summary>Logs in.</summary>
     /// <exception cref="LockedOutException">Nobody is let in.</exception>
@@ -32,7 +38,7 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
             var connection = new NpgsqlConnection(ConnectionString(roles[r], databases[d]));
             try
             {
-                await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+                await ConnectAsync(connection, cancellationToken).ConfigureAwait(false);
                 (_role, _database) = (roles[r], databases[d]);
                 return connection;
             }
@@ -75,7 +81,7 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
         var connection = new NpgsqlConnection(ConnectionString(_role, database));
         try
         {
-            await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+            await ConnectAsync(connection, cancellationToken).ConfigureAwait(false);
             return connection;
         }
         catch
@@ -85,10 +91,17 @@ public sealed class AgentLogin(ServerFiles files, int port, CatalogNames names)
         }
     }
 
+    private Task<NpgsqlConnection> ConnectAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        files.OwnSessions.CountAsync(async () =>
+        {
+            await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+            return connection;
+        });
+
     // Npgsql need not read the catalogue of types, which would fetch half of it from storage at every start.
     private string ConnectionString(string role, string database) => new NpgsqlConnectionStringBuilder
     {
         Host = files.SocketFolder, Port = port, Username = role, Database = database, Pooling = false, Timeout = 300, CommandTimeout = 0,
-        ApplicationName = "redoubt agent", Options = SessionSettings.ForConnection(role), ["Server Compatibility Mode"] = "NoTypeLoading",
+        ApplicationName = ApplicationName, Options = SessionSettings.ForConnection(role), ["Server Compatibility Mode"] = "NoTypeLoading",
     }.ConnectionString;
 }

@@ -145,7 +145,7 @@ public sealed class PostgresMetrics
         await _oneAtATime.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (_lookedAt != 0 && Stopwatch.GetElapsedTime(_lookedAt) < Freshness)
+            if (login is not null && _lookedAt != 0 && Stopwatch.GetElapsedTime(_lookedAt) < Freshness)
             {
                 return;
             }
@@ -173,8 +173,13 @@ public sealed class PostgresMetrics
                 // It says so itself: pg_up is 0.
             }
 
+            if (login is null)
+            {
+                Show([_sessions, _longest, _locks, _waiting], []); // they have ended with PostgreSQL, and must fire no alert
+            }
+
             _up.Set(isUp ? 1 : 0);
-            _lookedAt = Stopwatch.GetTimestamp();
+            _lookedAt = login is null ? 0 : Stopwatch.GetTimestamp();
         }
         finally
         {

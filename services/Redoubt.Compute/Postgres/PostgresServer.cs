@@ -10,7 +10,7 @@ public sealed class PostgresServer
     private readonly TaskCompletionSource<int> _exited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<int> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private PostgresServer(ILogger? log) => Output = new ServerOutput(log);
+    private PostgresServer(ILogger? log, RoutineMessages routine) => Output = new ServerOutput(log) { Routine = routine };
 
     /// <summary>The postmaster.</summary>
     public int Pid { get; private set; }
@@ -33,7 +33,7 @@ public sealed class PostgresServer
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = options.PgData, UseShellExecute = false, RedirectStandardError = true };
         SetEnvironment(start, files.Environment);
         files.LogPipes?.Make(account);
-        var server = new PostgresServer(log);
+        var server = new PostgresServer(log, files.Routine);
         new Thread(() => server.Run(start, files.LogPipes)) { Name = "postgres", IsBackground = true }.Start();
         server.Pid = await server._started.Task.ConfigureAwait(false);
         return server;

@@ -49,6 +49,12 @@ public sealed class ServerFiles
     /// <summary>Why the subscriptions of a copy could not be disabled; null: they were, or need not be.</summary>
     public string? HoldFailure { get; set; }
 
+    /// <summary>The agent's sessions in this run.</summary>
+    internal OwnSessions OwnSessions { get; } = new();
+
+    /// <summary>Which of PostgreSQL's messages are left out of the log in this run.</summary>
+    internal RoutineMessages Routine { get; } = new();
+
     /// <summary>Through which PostgreSQL's messages come when logs are JSON; null: over its standard error.</summary>
     public LogPipes? LogPipes { get; }
 

@@ -29,6 +29,9 @@ public sealed class ServerOutput(ILogger? log = null)
     /// <summary>Set when it begins to serve.</summary>
     public bool IsServing { get; set; }
 
+    /// <summary>What is left out.</summary>
+    internal RoutineMessages Routine { get; init; } = new();
+
     /// <summary>Begins.</summary>
     /// <param name="error">The server's standard error.</param>
     /// <param name="pipes">Of its logging collector, when it has one.</param>
@@ -70,7 +73,10 @@ public sealed class ServerOutput(ILogger? log = null)
             for (int n; (n = from.Read(buffer)) > 0;)
             {
                 Split(buffer.AsSpan(0, n), line, take);
-                to.Write(buffer, 0, n);
+                if (log is null)
+                {
+                    Routine.Copy(buffer.AsSpan(0, n), to);
+                }
             }
 
             if (line.Length > 0)
@@ -108,7 +114,7 @@ public sealed class ServerOutput(ILogger? log = null)
     /// <summary>A line of standard error.</summary>
     private void Plain(ReadOnlyMemory<byte> line)
     {
-        if (log is not null && !line.Span.TrimEnd((byte)'\r').IsEmpty)
+        if (log is not null && !line.Span.TrimEnd((byte)'\r').IsEmpty && !Routine.Omits(Encoding.UTF8.GetString(line.Span)))
         {
             Tell(ServerMessage.Plain(Encoding.UTF8.GetString(line.Span)));
         }
@@ -130,7 +136,11 @@ public sealed class ServerOutput(ILogger? log = null)
         try
         {
             var message = ServerMessage.Parse(line.Span);
-            Tell(message);
+            if (!Routine.Omits(message.Severity, message.ToString()))
+            {
+                Tell(message);
+            }
+
             Note(message.Severity, message.ToString());
         }
         catch (JsonException)

@@ -9,6 +9,9 @@ public class ServerStatus
     private volatile string _message = string.Empty;
     private volatile ParametersJudgement _parameters = new("", []);
 
+    /// <summary>Raised after every <see cref="Set"/>.</summary>
+    public event Action? Changed;
+
     public string State => _state;
 
     public string Message => _message;
@@ -48,5 +51,6 @@ public class ServerStatus
     {
         _message = message;
         _state = state;
+        Changed?.Invoke();
     }
 }

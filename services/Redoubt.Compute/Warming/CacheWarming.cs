@@ -23,6 +23,7 @@ internal sealed class CacheWarming : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly CancellationTokenSource _giveUp = new();
     private readonly Task _tracking;
+    private readonly bool _wasWarm;
     private Task _warming = Task.CompletedTask;
     private Task _lastSave = Task.CompletedTask;
 
@@ -30,9 +31,11 @@ internal sealed class CacheWarming : IAsyncDisposable
     private WorkingSet? _stored;
     private bool _hasSavedActivity;
 
-    /// <summary>Begins; PostgreSQL serves already.</summary>
-    public CacheWarming(ServerFiles files, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger)
+    /// <summary>Begins; PostgreSQL serves already. A cache that `isWarm` from before a sleep has nothing to fetch.</summary>
+    public CacheWarming(
+        ServerFiles files, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger, bool isWarm = false)
     {
+        _wasWarm = isWarm;
         (_ring, _store, _warmer, _metrics) = (new UsageRing(files.UsageRing), store, warmer, metrics);
         _tracking = Task.Run(() => TrackAsync(_stop.Token), _stop.Token);
         _ = _tracking.ContinueWith(
@@ -41,6 +44,9 @@ internal sealed class CacheWarming : IAsyncDisposable
             TaskContinuationOptions.OnlyOnFaulted,
             TaskScheduler.Default);
     }
+
+    /// <summary>True when there is nothing left to fetch.</summary>
+    public bool IsWarm => _wasWarm || (_stored is not null && _warming.IsCompleted);
 
     private bool MaySave => _stored is not null && (_tracker.IsActive || !_store.IsReplica);
 
@@ -62,8 +68,9 @@ internal sealed class CacheWarming : IAsyncDisposable
 
     private async Task TrackAsync(CancellationToken stop)
     {
+        await Task.Delay(_wasWarm ? DrainInterval : TimeSpan.Zero, stop).ConfigureAwait(false); // the client that woke it comes first
         var stored = await _store.LoadAsync(ofReplicas: _store.IsReplica, stop).ConfigureAwait(false);
-        _warming = _warmer.RunAsync(stored, stop);
+        _warming = _wasWarm ? Task.CompletedTask : _warmer.RunAsync(stored, stop);
         _metrics.Listed.Set(stored.Pages);
         _tracker.Inherit(stored);
         _stored = stored;

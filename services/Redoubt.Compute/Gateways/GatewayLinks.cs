@@ -1,0 +1,270 @@
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Gateways.Login;
+using Redoubt.Compute.Life;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Compute.Gateways;
+
+/// <summary>A primary's links to its gateways: tells them every change of state, answers their questions, and drains them.</summary>
+internal sealed class GatewayLinks : IAsyncDisposable
+{
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ActivityTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(200);
+
+    private readonly ComputeOptions _options;
+    private readonly AgentStatus _status;
+    private readonly ILogger _logger;
+    private readonly GatewayDialer _dialer;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Nudge _look = new();
+    private readonly Lock _gate = new();
+    private readonly List<GatewayConnection> _linked = [];
+    private readonly Task _running;
+    private volatile GatewaySettings _settings = GatewayFile.None;
+    private ComputeState _told;
+    private LoginReader? _reader;
+    private Logins? _logins;
+    private int _connections;
+    private bool _isHeld;
+    private bool _isDraining;
+    private string? _loginProblem;
+
+    public GatewayLinks(ComputeOptions options, AgentStatus status, ILogger logger)
+    {
+        (_options, _status, _logger) = (options, status, logger);
+        _dialer = new GatewayDialer(options.Tls, ServeAsync, logger);
+        _told = Current();
+        status.Changed += Publish;
+        _running = options.GatewayFile is { } path ? Task.Run(() => RunAsync(new GatewayFile(path))) : Task.CompletedTask;
+    }
+
+    public GatewaySettings Settings => _settings;
+
+    /// <summary>See <see cref="ComputeState.Connections"/>.</summary>
+    public int Connections
+    {
+        get => _connections;
+        set
+        {
+            _connections = value;
+            Publish();
+        }
+    }
+
+    /// <summary>Reads the gateway file now.</summary>
+    public void Reread() => _look.Set();
+
+    /// <summary>Sets who answers logins: null unless PostgreSQL admits clients. Without one the compute is never told as ready.</summary>
+    public void Serve(LoginReader? reader)
+    {
+        _reader = reader;
+        Publish();
+    }
+
+    /// <summary>Sets what precedes the state <c>sleeping</c>.</summary>
+    public void KeepLogins(Logins? logins) => _logins = logins;
+
+    /// <summary>Tells no change of state until <see cref="Release"/>: a new state ends a drain, or keeps clients out too early.</summary>
+    public void Hold()
+    {
+        lock (_gate)
+        {
+            _isHeld = true;
+        }
+    }
+
+    /// <summary>Ends a hold or a drain by telling the current state.</summary>
+    public void Release()
+    {
+        lock (_gate)
+        {
+            bool wasDraining = _isDraining;
+            _isHeld = _isDraining = false;
+            Tell(wasDraining);
+        }
+    }
+
+    /// <summary>One answer for each linked gateway; null for one that gives none in time.</summary>
+    public async Task<ActivityAnswer?[]> AskActivityAsync(CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ActivityTimeout);
+        return await AskAllAsync<ActivityAnswer>(id => new ActivityQuery(id), timeout.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Drains all linked gateways, until <see cref="Release"/>. The answer is null for one that gives none in time.</summary>
+    /// <param name="deadlineMs">For open transactions.</param>
+    /// <param name="force">See <see cref="DrainRequest"/>.</param>
+    /// <param name="timeoutMs">For the answers.</param>
+    /// <param name="cancellation">Ends the wait as the timeout does.</param>
+    public async Task<DrainAnswer?[]> DrainAsync(int deadlineMs, bool force, int timeoutMs, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            _isHeld = _isDraining = true;
+        }
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(timeoutMs);
+        return await AskAllAsync<DrainAnswer>(id => new DrainRequest(id, deadlineMs, force), timeout.Token).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _status.Changed -= Publish;
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
+        lock (_gate)
+        {
+            _linked.ForEach(connection => connection.Complete());
+        }
+
+        await _dialer.Ended.WaitAsync(FlushTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _dialer.UpdateAsync([], LookPeriod, _stop.Token).ConfigureAwait(false);
+        _stop.Dispose();
+    }
+
+    private Task<T?[]> AskAllAsync<T>(Func<long, LinkMessage> request, CancellationToken giveUp)
+        where T : LinkMessage
+    {
+        lock (_gate)
+        {
+            return Task.WhenAll(_linked.Select(connection => connection.AskAsync<T>(request, giveUp)).ToArray());
+        }
+    }
+
+    private async Task RunAsync(GatewayFile file)
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            file.Read();
+            if (file.Problem != _status.GatewayProblem && (_status.GatewayProblem = file.Problem).Length > 0)
+            {
+                _logger.Warn(file.Problem);
+            }
+
+            Take(file.Settings);
+            await _dialer.UpdateAsync(file.Gateways, LookPeriod, _stop.Token).ConfigureAwait(false);
+            await _look.WaitAsync(LookPeriod, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void Take(GatewaySettings settings)
+    {
+        var before = _settings;
+        if (ReferenceEquals(before, settings))
+        {
+            return;
+        }
+
+        _settings = settings;
+        _status.HasGateways = settings.Gateways.Count > 0;
+        if (!_status.HasGateways || (before.SleepAfterMs is not null && settings.SleepAfterMs is null))
+        {
+            _status.Sleep.Wake("changed gateway settings");
+        }
+
+        _status.Sleep.Changed.Set();
+    }
+
+    private ComputeState Current()
+    {
+        string state = _status.State == ProcessStates.Ready && _reader is null ? ProcessStates.Recovering : _status.State;
+        return new ComputeState(_options.Name, (long)_status.Epoch, state, _options.Port)
+        {
+            Message = state != ProcessStates.Ready && _status.Message is { Length: > 0 } message ? message : null,
+            Connections = _connections,
+        };
+    }
+
+    private void Publish()
+    {
+        lock (_gate)
+        {
+            if (!_isHeld)
+            {
+                Tell(isDue: false);
+            }
+        }
+    }
+
+    private void Tell(bool isDue)
+    {
+        if (Current() is var state && (isDue || state != _told))
+        {
+            _told = state;
+            _linked.ForEach(connection => Post(connection, state));
+        }
+    }
+
+    private void Post(GatewayConnection connection, ComputeState state)
+    {
+        if (state.State == ProcessStates.Sleeping && _logins is { } logins)
+        {
+            connection.Post(logins);
+        }
+
+        connection.Post(state);
+    }
+
+    private async Task ServeAsync(GatewayConnection connection, CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            _linked.Add(connection);
+            Post(connection, _isDraining ? _told with { State = ProcessStates.Stopping } : _told);
+        }
+
+        _status.Sleep.Changed.Set();
+        try
+        {
+            await connection.RunAsync(Take, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _linked.Remove(connection);
+            }
+        }
+
+        void Take(LinkMessage message)
+        {
+            if (message is WakeRequest)
+            {
+                _status.Sleep.Wake("a client of the gateway");
+            }
+            else if (message is LoginQuery query)
+            {
+                _ = AnswerAsync(connection, query, cancellation);
+            }
+        }
+    }
+
+    private async Task AnswerAsync(GatewayConnection connection, LoginQuery query, CancellationToken cancellation)
+    {
+        RoleLogin? login = null;
+        var reader = _reader;
+        try
+        {
+            if (reader is not null && query.Role is not null)
+            {
+                login = await reader.ReadAsync(query.Role, cancellation).ConfigureAwait(false);
+                _loginProblem = null;
+            }
+        }
+        catch (Exception e) when (KeptSession.IsFailure(e))
+        {
+            if (reader == _reader && Interlocked.Exchange(ref _loginProblem, e.Message) is null)
+            {
+                _logger.LoginNotRead(e.Message);
+            }
+        }
+        finally
+        {
+            connection.Post(new LoginAnswer(query.Id, login));
+        }
+    }
+}

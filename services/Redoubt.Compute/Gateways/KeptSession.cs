@@ -1,0 +1,127 @@
+using System.Net.Sockets;
+using Npgsql;
+using Redoubt.Compute.Postgres;
+
+namespace Redoubt.Compute.Gateways;
+
+/// <summary>The connection for frequent, short questions to PostgreSQL. Questions take turns.</summary>
+/// <remarks>
+/// It is a WAL sender that streams nothing, so it takes none of <c>max_connections</c> and is not counted in <c>pg_stat_database</c>.
+/// Only when <c>max_wal_senders</c> is used up is it an ordinary session.
+/// </remarks>
+internal sealed class KeptSession(ServerFiles files, AgentLogin login) : IDisposable
+{
+    /// <summary>DROP DATABASE and CREATE DATABASE … TEMPLATE wait five seconds for other sessions to end.</summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
+    private readonly SemaphoreSlim _turn = new(1);
+    private SimpleSession? _session;
+    private bool _isWalSender = true;
+    private volatile bool _isDisposed;
+
+    /// <summary>Whether an exception means that PostgreSQL cannot be asked now.</summary>
+    public static bool IsFailure(Exception e) => e is NpgsqlException or IOException or SocketException or TimeoutException
+        or UnauthorizedAccessException or LockedOutException or Postgres.PostgresException or Pages.PageUnavailableException;
+
+    /// <summary>Runs statements that change nothing; see <see cref="SimpleSession.QueryAsync"/> and <see cref="IsFailure"/>.</summary>
+    public async Task<List<List<string?[]>>> QueryAsync(string sql, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(QueryTimeout);
+        try
+        {
+            await _turn.WaitAsync(timeout.Token).ConfigureAwait(false);
+            try
+            {
+                return await AskAsync(sql, timeout.Token).ConfigureAwait(false);
+            }
+            finally
+            {
+                _turn.Release();
+            }
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new TimeoutException("PostgreSQL does not answer");
+        }
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _ = CloseAsync(null, TimeSpan.Zero);
+    }
+
+    private async Task<List<List<string?[]>>> AskAsync(string sql, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            bool wasKept = _session is not null;
+            var session = _session ??= await OpenAsync(cancellation).ConfigureAwait(false);
+            if (!wasKept)
+            {
+                _ = CloseAsync(session, Lifetime);
+            }
+
+            try
+            {
+                return await session.QueryAsync(sql, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                session.Dispose();
+                _session = null;
+                if (!wasKept || !IsFailure(e))
+                {
+                    throw; // a kept one may just have been terminated
+                }
+            }
+        }
+    }
+
+    private async Task<SimpleSession> OpenAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await Open().ConfigureAwait(false);
+        }
+        catch (Npgsql.PostgresException e) when (e.SqlState == PostgresErrorCodes.TooManyConnections)
+        {
+            _isWalSender = !_isWalSender;
+        }
+        catch (Npgsql.PostgresException e) when (!e.IsTransient || e.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)
+        {
+            // Finds out what the superuser and a database are called now.
+            await (await login.OpenAsync(cancellation).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        }
+
+        return await Open().ConfigureAwait(false);
+
+        async Task<SimpleSession> Open()
+        {
+            if (_isDisposed)
+            {
+                throw new IOException("PostgreSQL is stopping");
+            }
+
+            var opening = () => SimpleSession.OpenAsync(files.ServerSocket, login.Role, login.Database, _isWalSender, cancellation);
+            return await (_isWalSender ? opening() : files.OwnSessions.CountAsync(opening)).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="session">Null: whichever is open.</param>
+    /// <param name="delay">Before that.</param>
+    private async Task CloseAsync(SimpleSession? session, TimeSpan delay)
+    {
+        await Task.Delay(delay).ConfigureAwait(false);
+        await _turn.WaitAsync().ConfigureAwait(false);
+        if (session is null || session == _session)
+        {
+            _session?.Dispose();
+            _session = null;
+        }
+
+        _turn.Release();
+    }
+}

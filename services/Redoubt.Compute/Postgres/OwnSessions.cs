@@ -1,0 +1,24 @@
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>Counts the agent's sessions in one run of PostgreSQL, to tell them from others in <c>pg_stat_database</c>.</summary>
+internal sealed class OwnSessions
+{
+    private long _count;
+
+    /// <summary>Includes logins under way, so PostgreSQL has never counted more of them.</summary>
+    public long Count => Volatile.Read(ref _count);
+
+    public async Task<T> CountAsync<T>(Func<Task<T>> open)
+    {
+        Interlocked.Increment(ref _count);
+        try
+        {
+            return await open().ConfigureAwait(false);
+        }
+        catch
+        {
+            Interlocked.Decrement(ref _count);
+            throw;
+        }
+    }
+}

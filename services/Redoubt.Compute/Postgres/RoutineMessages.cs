@@ -1,0 +1,57 @@
+using System.Text;
+
+namespace Redoubt.Compute.Postgres;
+
+/// <summary>Recognizes what PostgreSQL logs at every start and clean stop, for leaving it out of a wake and a sleep.</summary>
+internal sealed class RoutineMessages
+{
+    private const string Ready = "database system is ready to accept connections";
+
+    private static readonly string[] OfStart =
+    [
+        "starting PostgreSQL ", "listening on ", "database system was shut down at ", "redirecting log output to ",
+        "ending log output to stderr", "Future log output will ", Ready,
+    ];
+
+    private static readonly string[] OfStop =
+    [
+        "received fast shutdown request", "aborting any active transactions", "background worker \"logical replication launcher\" ",
+        "shutting down", "checkpoint starting: shutdown ", "checkpoint complete: ", "database system is shut down",
+    ];
+
+    /// <summary>The messages of the start are left out; it ends with the last of them.</summary>
+    public bool OmitsStart { get; set; }
+
+    /// <summary>The messages of the stop are left out.</summary>
+    public bool OmitsStop { get; set; }
+
+    /// <summary>Whether a message is left out.</summary>
+    public bool Omits(string severity, string message)
+    {
+        bool isOmitted = severity is "LOG" or "HINT" && ((OmitsStart && IsIn(OfStart)) || (OmitsStop && IsIn(OfStop)));
+        OmitsStart &= !message.StartsWith(Ready, StringComparison.Ordinal);
+        return isOmitted;
+
+        bool IsIn(string[] routine) => Array.Exists(routine, start => message.StartsWith(start, StringComparison.Ordinal));
+    }
+
+    /// <summary>Copies a piece of standard error without the lines that are left out.</summary>
+    public void Copy(ReadOnlySpan<byte> output, Stream to)
+    {
+        while ((OmitsStart || OmitsStop) && output.IndexOf((byte)'\n') + 1 is > 0 and var length)
+        {
+            if (!Omits(Encoding.UTF8.GetString(output[..length])))
+            {
+                to.Write(output[..length]);
+            }
+
+            output = output[length..];
+        }
+
+        to.Write(output);
+    }
+
+    /// <summary>Whether a line of standard error is left out.</summary>
+    public bool Omits(string line) => (OmitsStart || OmitsStop) && line.Split(":  ", 2) is [var head, var message]
+        && Omits(head.EndsWith("LOG", StringComparison.Ordinal) ? "LOG" : head[Math.Max(0, head.Length - 4)..], message);
+}

@@ -1,0 +1,270 @@
+using System.Diagnostics;
+using Redoubt.Compute.Gateways;
+using Redoubt.Compute.Postgres;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Values;
+using Redoubt.Processes;
+
+namespace Redoubt.Compute.Sleep;
+
+/// <summary>Decides when one run of PostgreSQL ends in a sleep.</summary>
+/// <param name="sleeper">What outlives the run.</param>
+/// <param name="gateways">The run's service to the gateways.</param>
+/// <param name="files">Refuses clients.</param>
+/// <param name="login">The way into databases.</param>
+/// <param name="postmaster">Its process id.</param>
+/// <param name="obstacle">What in the agent itself prevents a sleep; null: nothing.</param>
+/// <param name="checkpoint">Writes a checkpoint.</param>
+internal sealed class IdleWatch(
+    Sleeper sleeper,
+    GatewayService gateways,
+    ServerFiles files,
+    AgentLogin login,
+    int postmaster,
+    Func<string?> obstacle,
+    Func<CancellationToken, Task> checkpoint)
+{
+    private const int ShortestPauseMs = 50;
+    private const int LongestPauseMs = 5_000;
+    private const int DrainDeadlineMs = 1_000;
+    private const int DrainTimeoutMs = 5_000;
+
+    /// <summary>For the backends that the gateways have closed to exit.</summary>
+    private const int ExitTimeoutMs = 1_000;
+
+    /// <summary>So many rules of all roles together fit into one message of the link.</summary>
+    private const int MaxRules = 200_000;
+
+    private const string ClientsOfGateway = "clients of the gateway were active recently";
+    private const string SilentGateway = "a gateway does not answer";
+    private const string Vacuuming = "tables are being vacuumed or analyzed";
+    private const string MuchToWrite = "SELECT FROM pg_control_checkpoint() WHERE pg_current_wal_lsn() - redo_lsn > 16777216";
+
+    /// <summary>The first statements after a wake have the processor to themselves.</summary>
+    private static readonly TimeSpan AfterWake = TimeSpan.FromMilliseconds(250);
+
+    private readonly SleepControl _control = sleeper.Control;
+    private readonly GatewayLinks _links = sleeper.Links;
+    private readonly ServerActivity _activity = new(gateways.Session, files.OwnSessions);
+    private readonly Lock _admission = new();
+    private long _activeAt = Environment.TickCount64;
+    private string? _activeBy;
+
+    /// <summary>Returns when PostgreSQL is to stop: the gateways are drained, clients are refused, and no session is left.</summary>
+    /// <exception cref="OperationCanceledException">Cancelled; clients are admitted as before.</exception>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        _control.Rearm();
+        if (_links.Connections > 0 && !_control.IsRequested)
+        {
+            await Task.Delay(AfterWake, cancellation).ConfigureAwait(false);
+        }
+
+        while (true)
+        {
+            if (_control.Rearm())
+            {
+                NoteActivity(0, "it was asked to stay awake recently");
+            }
+
+            bool isRequested = _control.IsRequested;
+            long? after = _links.Settings is { Gateways.Count: > 0 } settings ? settings.SleepAfterMs : null;
+            string? reason = null;
+            try
+            {
+                await gateways.TellConnectionsAsync(cancellation).ConfigureAwait(false);
+                if ((isRequested || after is not null)
+                    && (reason = await TryAsync(isRequested, after ?? 0, cancellation).ConfigureAwait(false)) is null)
+                {
+                    return;
+                }
+            }
+            catch (Exception e) when (KeptSession.IsFailure(e))
+            {
+                reason = $"PostgreSQL cannot be asked: {e.Message}";
+            }
+
+            // The look that a new request has overtaken does not say why that fails.
+            bool isWanted = isRequested || (after is not null && !_control.IsRequested);
+            _control.KeptAwakeBy = isWanted && reason is { Length: > 0 } ? reason : null;
+            long left = (after ?? 0) - (Environment.TickCount64 - _activeAt);
+            long pause = isRequested ? ShortestPauseMs : after is null ? LongestPauseMs
+                : left > 0 ? Math.Min(left, Period(after.Value)) : Period(after.Value);
+            await _control.Changed.WaitAsync(TimeSpan.FromMilliseconds(pause), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static long Period(long sleepAfterMs) => Math.Clamp(sleepAfterMs / 5, ShortestPauseMs, LongestPauseMs);
+
+    private static string Sessions(int count) =>
+        $"the gateway has {Plural.Of(count, "session")} that {(count == 1 ? "is" : "are")} busy or cannot move";
+
+    private void NoteActivity(long agoMs, string by)
+    {
+        if (Environment.TickCount64 - Math.Max(0, agoMs) is var at && at >= _activeAt)
+        {
+            (_activeAt, _activeBy) = (at, by);
+        }
+    }
+
+    /// <returns>Null when PostgreSQL is to stop; otherwise why not, which is empty when only the idle time is not over.</returns>
+    private async Task<string?> TryAsync(bool isRequested, long afterMs, CancellationToken cancellation)
+    {
+        if (await LookAsync(isRequested, afterMs, cancellation).ConfigureAwait(false) is { } reason)
+        {
+            return reason;
+        }
+
+        if (await sleeper.Vacuum.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false))
+        {
+            _control.KeptAwakeBy = Vacuuming;
+            if (await sleeper.Vacuum.RunAsync(gateways.Session, login, cancellation).ConfigureAwait(false))
+            {
+                _control.Changed.Set();
+            }
+
+            return Vacuuming;
+        }
+
+        if (sleeper.Vacuum.AwaitsAutovacuum is { } database)
+        {
+            return $"database {UserText.Quote(database)} waits for autovacuum to prevent wraparound";
+        }
+
+        // A client that comes during the stop waits for the shutdown checkpoint.
+        if ((await gateways.Session.QueryAsync(MuchToWrite, cancellation).ConfigureAwait(false))[0].Count > 0)
+        {
+            await checkpoint(cancellation).ConfigureAwait(false);
+            if (await LookAsync(isRequested, afterMs, cancellation).ConfigureAwait(false) is { } meanwhile)
+            {
+                return meanwhile;
+            }
+        }
+
+        return await CloseUnlessWokenAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<string?> LookAsync(bool isRequested, long afterMs, CancellationToken cancellation)
+    {
+        var answers = await _links.AskActivityAsync(cancellation).ConfigureAwait(false);
+        var known = answers.OfType<ActivityAnswer>().ToList();
+        if (known.Count == 0 || known.Count < answers.Length)
+        {
+            return _links.Settings.Gateways.Count == 0 ? "there is no gateway to wake it"
+                : answers.Length == 0 ? "no gateway is linked" : SilentGateway;
+        }
+
+        int busy = known.Sum(answer => answer.Busy);
+        long idleMs = busy > 0 ? 0 : known.Min(answer => answer.IdleMs);
+        NoteActivity(idleMs, ClientsOfGateway);
+        if (busy > 0 || (!isRequested && idleMs < Period(afterMs)))
+        {
+            return busy > 0 ? Sessions(busy) : ClientsOfGateway;
+        }
+
+        string? reason = await _activity.LookAsync(known.SelectMany(a => a.Backends ?? []).ToHashSet(), cancellation).ConfigureAwait(false);
+        if (_activity.HadSessions || reason is not (null or ServerActivity.Autovacuum))
+        {
+            // The count of sessions includes the gateways'.
+            NoteActivity(0, idleMs <= 3 * Period(afterMs) ? ClientsOfGateway : _activity.IsFirstLook ? "" : "a client connected recently");
+        }
+
+        return reason ?? obstacle() ?? (isRequested || Environment.TickCount64 - _activeAt >= afterMs ? null : _activeBy ?? "");
+    }
+
+    private async Task<string?> CloseUnlessWokenAsync(CancellationToken cancellation)
+    {
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var woken = _control.Woken;
+        if (woken.IsCompleted)
+        {
+            return ClientsOfGateway;
+        }
+
+        var closing = CloseAsync(giveUp.Token);
+        string? reason = ClientsOfGateway;
+        try
+        {
+            if (await Task.WhenAny(closing, woken).ConfigureAwait(false) == closing)
+            {
+                reason = await closing.ConfigureAwait(false) ?? (woken.IsCompleted ? ClientsOfGateway : null);
+            }
+
+            return reason;
+        }
+        finally
+        {
+            if (reason is not null)
+            {
+                // Clients first: cancelling a statement takes a while. After the cancellation nothing refuses them again.
+                lock (_admission)
+                {
+                    giveUp.Cancel();
+                    files.AdmitClients();
+                }
+
+                _links.Release();
+                await ((Task)closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private async Task<string?> CloseAsync(CancellationToken cancellation)
+    {
+        string? configuration = sleeper.AppliedConfiguration;
+        var answers = await _links.DrainAsync(DrainDeadlineMs, force: false, DrainTimeoutMs, cancellation).ConfigureAwait(false);
+        if (answers.Length == 0 || answers.Contains(null))
+        {
+            return SilentGateway;
+        }
+
+        if (answers.Sum(answer => answer!.Remaining) is > 0 and var remaining)
+        {
+            return Sessions(remaining);
+        }
+
+        lock (_admission)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            files.RefuseClients();
+        }
+
+        if (await WaitUntilEmptyAsync(cancellation).ConfigureAwait(false) is { } reason)
+        {
+            return reason;
+        }
+
+        // An idle backend reports its changes up to ten seconds late, or when it exits.
+        if (await sleeper.Vacuum.FindAsync(gateways.Session, login, cancellation).ConfigureAwait(false))
+        {
+            _control.Changed.Set();
+            return Vacuuming;
+        }
+
+        var logins = await gateways.Logins.ReadAllAsync(cancellation).ConfigureAwait(false);
+        if (logins.Roles.Sum(role => 2L + role.Rules.Count) > MaxRules)
+        {
+            return "there are too many roles for a gateway to keep their logins";
+        }
+
+        sleeper.Remember(logins, configuration);
+        return null;
+    }
+
+    /// <summary>New connections are refused, so whoever is not there now never gets a session.</summary>
+    private async Task<string?> WaitUntilEmptyAsync(CancellationToken cancellation)
+    {
+        var nobody = new HashSet<int>();
+        for (long began = Stopwatch.GetTimestamp(), pause = 2; ; pause = Math.Min(2 * pause, ShortestPauseMs))
+        {
+            string? reason = await _activity.LookAsync(nobody, cancellation).ConfigureAwait(false)
+                ?? (_activity.HasUnseenChild(postmaster) ? "a client is logging in directly" : null);
+            if (reason is null || Stopwatch.GetElapsedTime(began).TotalMilliseconds > ExitTimeoutMs)
+            {
+                return reason;
+            }
+
+            await Task.Delay((int)pause, cancellation).ConfigureAwait(false);
+        }
+    }
+}
