@@ -63,6 +63,7 @@ public static class StatusEndpoints
             Role = status.IsReplica ? ProcessRoles.Replica : ProcessRoles.Primary,
             State = state,
             SleepingMs = state == ProcessStates.Sleeping ? status.Sleep.SleepingMs ?? 0 : null,
+            Drained = status.IsDrained ? true : null,
             KeptAwakeBy = status.Sleep.KeptAwakeBy,
             Message = Reason(status, parameters),
             Epoch = (long)status.Epoch,

@@ -28,6 +28,9 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>Whether a primary's gateway file names any.</summary>
     public bool HasGateways { get; set; }
 
+    /// <summary>The primary stops for good, and no gateway's session has a backend on it any more.</summary>
+    public bool IsDrained { get; set; }
+
     /// <summary>Why the gateway file is not in force; empty when it is.</summary>
     public string GatewayProblem { get; set; } = string.Empty;
 

@@ -60,6 +60,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         }
         finally
         {
+            status.IsDrained |= stop.IsCancellationRequested;
             foreach (var process in processes)
             {
                 process.Dispose();

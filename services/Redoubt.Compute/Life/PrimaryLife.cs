@@ -654,6 +654,7 @@ internal sealed class PrimaryLife(
             await _gateways!.DrainAsync(Task.WhenAny(_fenced.Task, _server.Exited)).ConfigureAwait(false);
         }
 
+        status.IsDrained = true;
         return await ShutDownAsync(savingWorkingSet, began, LifeEnd.Stopped).ConfigureAwait(false);
     }
 

@@ -3,7 +3,6 @@ using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Values;
-using Redoubt.Processes;
 
 namespace Redoubt.Compute.Sleep;
 
@@ -36,6 +35,7 @@ internal sealed class IdleWatch(
     private const int MaxRules = 200_000;
 
     private const string ClientsOfGateway = "clients of the gateway were active recently";
+    private const string BusySession = "a session of the gateway is busy, is in a transaction or cannot move";
     private const string SilentGateway = "a gateway does not answer";
     private const string Vacuuming = "tables are being vacuumed or analyzed";
     private const string MuchToWrite = "SELECT FROM pg_control_checkpoint() WHERE pg_current_wal_lsn() - redo_lsn > 16777216";
@@ -95,9 +95,6 @@ internal sealed class IdleWatch(
     }
 
     private static long Period(long sleepAfterMs) => Math.Clamp(sleepAfterMs / 5, ShortestPauseMs, LongestPauseMs);
-
-    private static string Sessions(int count) =>
-        $"the gateway has {Plural.Of(count, "session")} that {(count == 1 ? "is" : "are")} busy or cannot move";
 
     private void NoteActivity(long agoMs, string by)
     {
@@ -159,7 +156,7 @@ internal sealed class IdleWatch(
         NoteActivity(idleMs, ClientsOfGateway);
         if (busy > 0 || (!isRequested && idleMs < Period(afterMs)))
         {
-            return busy > 0 ? Sessions(busy) : ClientsOfGateway;
+            return busy > 0 ? BusySession : ClientsOfGateway;
         }
 
         string? reason = await _activity.LookAsync(known.SelectMany(a => a.Backends ?? []).ToHashSet(), cancellation).ConfigureAwait(false);
@@ -218,9 +215,9 @@ internal sealed class IdleWatch(
             return SilentGateway;
         }
 
-        if (answers.Sum(answer => answer!.Remaining) is > 0 and var remaining)
+        if (answers.Sum(answer => answer!.Remaining) > 0)
         {
-            return Sessions(remaining);
+            return BusySession;
         }
 
         lock (_admission)
