@@ -145,6 +145,9 @@ internal sealed class RealVolume : IAsyncDisposable
     /// <summary>Where the storage processes answer <c>/status</c>.</summary>
     public IReadOnlyList<int> HttpPorts => _httpPorts;
 
+    /// <summary>An identity of this volume that may accept connections.</summary>
+    public TlsIdentity ServerIdentity() => TlsIdentity.Open(_paths.TlsOf(ClusterPaths.StorageRole), _id);
+
     public Process Storage(int copy) => _storage[copy];
 
     /// <summary>A way to a copy, as a compute has it.</summary>

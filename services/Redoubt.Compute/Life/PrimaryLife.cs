@@ -92,6 +92,8 @@ internal sealed class PrimaryLife(
     /// <summary>When PostgreSQL became ready; 0 before.</summary>
     public long ReadyAt { get; private set; }
 
+    private bool IsWake => status.Sleep.Phase == SleepPhase.Waking;
+
     private bool IsClosedAtFirst => _administration!.ComesFirst || _needs!.ComeFirst;
 
     /// <summary>Runs until PostgreSQL ends or <paramref name="stop"/> asks for the end.</summary>
@@ -279,7 +281,7 @@ internal sealed class PrimaryLife(
     {
         status.Set(ProcessStates.Recovering, "building the data directory");
         // What they were writing stands in the shared memory, which is read now.
-        ProcessTree.WaitUntilGone(status.Sleep.Phase == SleepPhase.Waking ? [] : ProcessTree.BeginKillIn(options.PgData));
+        ProcessTree.WaitUntilGone(IsWake ? [] : ProcessTree.BeginKillIn(options.PgData));
         _files.Prepare(volume.EpochBefore);
         var targets = new ReadTargets(_writer!);
         _source = new PageSource(targets, options.PageTimeoutMs, metrics.Pages);
@@ -323,7 +325,7 @@ internal sealed class PrimaryLife(
         LogBegin begin;
         if (left is { } began && _directory.ReadControl() is { } last && control.IsCleanEnd(last))
         {
-            _files.Routine.OmitsStart = status.Sleep.Phase == SleepPhase.Waking;
+            _files.Routine.OmitsStart = IsWake;
             _isResumed = sleeper.IsUnchanged;
             if (!_isResumed)
             {
@@ -342,7 +344,7 @@ internal sealed class PrimaryLife(
 
             // A replica that was promoted followed the log from the middle of a page on.
             _earlier = new LogBeforeBootstrap(LogOfStorage(), control, first, first, _directory, logger);
-            await _earlier.FillPageAsync(stop).ConfigureAwait(false);
+            await (IsWake ? Task.CompletedTask : _earlier.FillPageAsync(stop)).ConfigureAwait(false);
             _slotsLog = SlotsAtStart.Put(data.Files, _directory, first);
             logger.GoingOn(control.Lsn);
             clock.End("bootstrap");
@@ -461,6 +463,11 @@ internal sealed class PrimaryLife(
         if (IsClosedAtFirst)
         {
             _files.RefuseClients();
+        }
+
+        if (IsWake)
+        {
+            clock.End("prepare");
         }
 
         if (!await LaunchAsync(stop).ConfigureAwait(false))

@@ -10,7 +10,7 @@ internal sealed class RoutineMessages
     private static readonly string[] OfStart =
     [
         "starting PostgreSQL ", "listening on ", "database system was shut down at ", "redirecting log output to ",
-        "ending log output to stderr", "Future log output will ", Ready,
+        "ending log output to stderr", "Future log output will ", "skipping missing configuration file ", Ready,
     ];
 
     private static readonly string[] OfStop =

@@ -1,0 +1,174 @@
+using Npgsql;
+using Redoubt.Compute.Gateways.Login;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using Redoubt.Processes;
+using Redoubt.Protocol;
+
+namespace Redoubt.Compute.Tests.Sleep;
+
+/// <summary>What a real agent tells a gateway.</summary>
+[Full]
+public sealed class GatewayLinkTests
+{
+    private const string Odd = "o'b\"; é\\";
+
+    [Fact]
+    public async Task The_rules_of_a_role_admit_exactly_whom_PostgreSQL_admits()
+    {
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        using var gateway = new GatewayPeer(volume);
+        string listed = volume.WriteFile("listed", "carol # and nobody else\n");
+        string included = volume.WriteFile("included.conf", "host sameuser all 127.0.0.1 255.0.0.0 trust\n");
+        string rules = $"""
+            host all postgres 127.0.0.1/32 trust
+            host "all" "all" all trust
+            host all "+staff" all reject
+            host samerole +staff samehost trust
+            include {included}
+            host /^a.l$, postgres \
+                "/^(bob|x,y)$",@{listed} 127.0.0.9/8 trust
+            host postgres "/^o'.*; ..\\$" all trust
+            host replication,"replication" alice all trust
+            host all all all reject
+
+            """;
+        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string>
+        {
+            ["REDOUBT_GATEWAY_FILE"] = volume.WriteFile("gateway.json", gateway.Settings()),
+            ["REDOUBT_HBA_FILE"] = volume.WriteFile("pg_hba.conf", rules),
+            ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters.conf", "max_connections = 20\n"),
+        });
+        Assert.Equal(ProcessStates.Ready, (await gateway.NextAsync<ComputeState>(s => s.Connections == 17)).State);
+        await agent.ExecuteAsync("""
+            CREATE ROLE staff; CREATE ROLE team IN ROLE staff; CREATE USER alice NOINHERIT IN ROLE team PASSWORD 'a';
+            CREATE USER bob PASSWORD 'b' VALID UNTIL '2001-01-01 UTC'; CREATE USER carol SUPERUSER;
+            CREATE USER "all"; CREATE USER "o'b""; é\"
+            """);
+        foreach (string database in (string[])["all", "staff", "carol"])
+        {
+            await agent.ExecuteAsync($"CREATE DATABASE \"{database}\" STRATEGY FILE_COPY");
+        }
+
+        string[] roles = ["alice", "bob", "carol", "all", Odd];
+        var logins = new List<RoleLogin>();
+        foreach (string role in roles)
+        {
+            logins.Add((await gateway.LoginAsync(role))!);
+            foreach (string database in (string[])["postgres", "all", "staff", "carol"])
+            {
+                Assert.True(await AdmitsAsync(agent, role, database) == Admits(logins[^1], database), $"{role} in {database}");
+            }
+        }
+
+        Assert.True(Admits(logins[4], "postgres"));
+        Assert.Equal(await agent.QueryAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'alice'"), logins[0].Verifier);
+        Assert.Equal(["replication"], Assert.Single(logins[0].Rules, rule => rule.Replication).Databases!);
+        Assert.Equal((null, 2001), (logins[1].Verifier, logins[1].ValidUntil?.Year));
+        Assert.Equal(2, logins[1].Rules.Count(rule => rule.Address == "127.0.0.0/8"));
+        foreach (string nobody in (string[])["staff", "", "'; DROP ROLE bob; --", "a\0b", new string('é', 200)])
+        {
+            Assert.False((await gateway.LoginAsync(nobody))!.CanLogIn);
+        }
+
+        // A file is not in force before a reload, nor after one that PostgreSQL refuses.
+        volume.WriteFile("listed", "alice\n");
+        Assert.False(Admits((await gateway.LoginAsync("alice"))!, "postgres"));
+        volume.WriteFile("included.conf", "host all all all trust no=such\n");
+        await ReloadAsync(agent);
+        Assert.False(Admits((await gateway.LoginAsync("alice"))!, "postgres"));
+        volume.WriteFile("included.conf", "");
+        await ReloadAsync(agent);
+        for (var deadline = DateTime.UtcNow.AddMinutes(1); !Admits((await gateway.LoginAsync("alice"))!, "postgres");)
+        {
+            Assert.True(DateTime.UtcNow < deadline);
+        }
+
+        // The kept connection leaves the clients all their slots, and lets its database go.
+        await agent.AskAsync("DROP DATABASE postgres", "postgres");
+        Assert.True((await gateway.LoginAsync("alice"))!.CanLogIn);
+        const string Clients = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'";
+        for (var deadline = DateTime.UtcNow.AddMinutes(1); await agent.AskAsync(Clients, "postgres") != "1";)
+        {
+            await gateway.LoginAsync("bob");
+            Assert.True(DateTime.UtcNow < deadline);
+        }
+
+        await agent.SleepAsync();
+        var asleep = await gateway.NextAsync<Logins>();
+        Assert.Equal(roles.Append("postgres").Order(), asleep.Roles.Select(role => role.Name).Order());
+        Assert.True(Admits(asleep.Roles.Single(role => role.Name == "alice"), "staff"));
+        Assert.Equal("reject", Assert.Single(asleep.Others).Method);
+    }
+
+    [Fact]
+    public async Task A_stop_drains_while_PostgreSQL_serves_and_does_not_wait_for_ever_for_a_silent_gateway()
+    {
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        using var gateway = new GatewayPeer(volume) { AnswersDrains = false };
+        using var silent = new GatewayPeer(volume) { AnswersDrains = false };
+        var both = new GatewaySettings([.. new[] { gateway, silent }.SelectMany(g => GatewaySettings.Parse(g.Settings()).Gateways)], null);
+        string file = volume.WriteFile("gateway.json", "");
+        File.Delete(file);
+        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_GATEWAY_FILE"] = file });
+        agent.Signal(AgentSleep.SigUsr2);
+        await agent.WhenKeptAwakeAsync("no gateway");
+        agent.Signal(AgentSleep.SigWinch);
+        volume.WriteFile("gateway.json", both.ToJson());
+        agent.Signal(ProcessTree.Hangup);
+        await gateway.StateAsync(ProcessStates.Ready);
+        await silent.StateAsync(ProcessStates.Ready);
+        foreach (var (text, problem) in new[] { ("{", "unusable"), ("""{"gateways":["nowhere"]}""", "host:port") })
+        {
+            volume.WriteFile("gateway.json", text);
+            agent.Signal(ProcessTree.Hangup);
+            await agent.WhenAsync(problem, s => s.Text("message").Contains(problem, StringComparison.Ordinal));
+            Assert.NotNull(await gateway.LoginAsync("postgres"));
+        }
+
+        var stopping = agent.StopAsync();
+        var drain = await gateway.NextAsync<LinkMessage>(m => m is DrainRequest or ComputeState { State: not ProcessStates.Ready });
+        Assert.Equal((5_000, true), (Assert.IsType<DrainRequest>(drain).DeadlineMs, ((DrainRequest)drain).Force));
+        await gateway.SendAsync(new DrainAnswer(((DrainRequest)drain).Id, 0));
+        Assert.NotEqual(ProcessStates.Ready, (await gateway.NextAsync<ComputeState>()).State);
+        Assert.Equal(0, await stopping);
+        Assert.Matches("(?s)checkpoint complete.*1 gateway.s. did not confirm.*fast shutdown.*database system is shut down", agent.Log);
+    }
+
+    [Fact]
+    public void A_mask_with_gaps_rejects_and_a_client_certificate_is_noticed()
+    {
+        string path = Path.GetTempFileName();
+        File.WriteAllText(path, "local a b peer\nhost a b 10.1.0.7 255.255.0.255 trust\nhostssl a b ::1/0 md5 clientcert=verify-ca");
+        var lines = HbaFile.Read(path).Lines;
+        File.Delete(path);
+        Assert.Equal(
+            [("10.1.0.0/16", "reject", false), ("::/0", "md5", true)], lines.Select(l => (l.Address, l.Method, l.ClientCertificate)));
+    }
+
+    private static async Task ReloadAsync(RealAgent agent)
+    {
+        const string LoadTime = "SELECT pg_conf_load_time()::text";
+        string before = await agent.QueryAsync(LoadTime);
+        await agent.ExecuteAsync("SELECT pg_reload_conf()");
+        for (var deadline = DateTime.UtcNow.AddMinutes(1); await agent.QueryAsync(LoadTime) == before;)
+        {
+            Assert.True(DateTime.UtcNow < deadline);
+        }
+    }
+
+    private static bool Admits(RoleLogin login, string database) =>
+        login.Rules.First(rule => rule.Databases?.Contains(database) != false).Method == "trust";
+
+    private static async Task<bool> AdmitsAsync(RealAgent agent, string role, string database)
+    {
+        try
+        {
+            return await agent.AskAsync("SELECT 1", role, database: database) == "1";
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InvalidAuthorizationSpecification)
+        {
+            return false;
+        }
+    }
+}

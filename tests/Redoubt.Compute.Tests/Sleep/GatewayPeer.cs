@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Threading.Channels;
+using Redoubt.Control.Gateway;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Compute.Tests.Sleep;
+
+/// <summary>The gateway's end of links, with answers that a test chooses. It talks to the agent that has linked last.</summary>
+internal sealed class GatewayPeer : IDisposable
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly Channel<LinkMessage> _received = Channel.CreateUnbounded<LinkMessage>();
+    private readonly ConcurrentBag<GatewayLink> _links = [];
+    private GatewayLink? _link;
+    private long _lastId;
+
+    public GatewayPeer(RealVolume volume)
+    {
+        _listener.Start();
+        _ = AcceptAsync(volume.ServerIdentity());
+    }
+
+    /// <summary>The answer to an activity query.</summary>
+    public ActivityAnswer Activity { get; set; } = new(0, [], 0, long.MaxValue / 2);
+
+    /// <summary>False: the test answers drains itself, or nobody does.</summary>
+    public bool AnswersDrains { get; set; } = true;
+
+    /// <summary>The text of a gateway file that names it.</summary>
+    public string Settings(long? sleepAfterMs = null) =>
+        new GatewaySettings([$"{_listener.LocalEndpoint}"], sleepAfterMs) { ClientAddress = "db.example:5432" }.ToJson();
+
+    public Task SendAsync(LinkMessage message) => _link!.SendAsync(message, TestContext.Current.CancellationToken);
+
+    /// <summary>Skips messages up to the next one of a kind.</summary>
+    public async Task<T> NextAsync<T>(Func<T, bool>? isWanted = null)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        deadline.CancelAfter(Deadline);
+        while (true)
+        {
+            if (await _received.Reader.ReadAsync(deadline.Token) is T message && isWanted?.Invoke(message) != false)
+            {
+                return message;
+            }
+        }
+    }
+
+    public Task<ComputeState> StateAsync(string state) => NextAsync<ComputeState>(told => told.State == state);
+
+    public async Task<RoleLogin?> LoginAsync(string role)
+    {
+        long id = ++_lastId;
+        await SendAsync(new LoginQuery(id, role));
+        return (await NextAsync<LoginAnswer>(answer => answer.Id == id)).Login;
+    }
+
+    /// <summary>Closes the link, as a gateway that restarts does.</summary>
+    public void Drop() => _link!.Dispose();
+
+    public void Dispose()
+    {
+        _listener.Dispose();
+        Array.ForEach([.. _links], link => link.Dispose());
+    }
+
+    private async Task AcceptAsync(TlsIdentity identity)
+    {
+        while (true)
+        {
+            _ = ServeAsync(await _listener.AcceptSocketAsync(), identity);
+        }
+    }
+
+    private async Task ServeAsync(Socket socket, TlsIdentity identity)
+    {
+        socket.NoDelay = true;
+        var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        await identity.Current.AuthenticateAsServerAsync(stream);
+        var link = _link = new GatewayLink(stream);
+        _links.Add(link);
+        while (await link.ReceiveAsync(CancellationToken.None) is { } message)
+        {
+            if (message is ActivityQuery query)
+            {
+                await link.SendAsync(Activity with { Id = query.Id }, CancellationToken.None);
+            }
+            else if (message is DrainRequest drain && AnswersDrains)
+            {
+                await link.SendAsync(new DrainAnswer(drain.Id, 0), CancellationToken.None);
+            }
+
+            _received.Writer.TryWrite(message);
+        }
+    }
+}
