@@ -1,5 +1,5 @@
 /*
- * What skip.c knows of PostgreSQL 17 and 18, which agree on all of it: pgshim is compiled without PostgreSQL's headers, once for both.
+ * What skip.c and session.c know of PostgreSQL 17 and 18: pgshim is compiled without PostgreSQL's headers, once for both.
  * tests/Redoubt.Shim.Tests/abi.c compares every line with the real headers.
  */
 #ifndef PGSHIM_POSTGRES_ABI_H
@@ -128,5 +128,52 @@ struct abi_heap_visible { uint32_t snapshotConflictHorizon; uint8_t flags; };
 #define ABI_XLOG_BTREE_VACUUM 0xC0
 
 struct abi_btree_delete { uint32_t snapshotConflictHorizon; uint16_t ndeleted, nupdated; _Bool isCatalogRel; };
+
+/* utils/guc_tables.h: config_generic, and the two members that follow it in config_bool, config_int and the others. utils/guc.h. */
+struct abi_setting
+{
+    const char *name;
+    int context;
+    uint64_t before[2];
+    int flags, vartype, status, source;
+    uint64_t between[12];
+    void *variable;
+    union { _Bool flag; int number; double real; const char *text; } boot_val;
+};
+#define ABI_PGC_BOOL 0
+#define ABI_PGC_INT 1
+#define ABI_PGC_REAL 2
+#define ABI_PGC_STRING 3
+#define ABI_PGC_ENUM 4
+#define ABI_PGC_INTERNAL 0
+#define ABI_PGC_SUSET 5
+#define ABI_PGC_USERSET 6
+#define ABI_PGC_S_DEFAULT 0
+#define ABI_PGC_S_GLOBAL 5
+#define ABI_PGC_S_CLIENT 9
+#define ABI_PGC_S_SESSION 13
+#define ABI_GUC_NO_SHOW_ALL 0x04
+#define ABI_GUC_NO_RESET 0x08
+#define ABI_GUC_NOT_IN_SAMPLE 0x80
+#define ABI_GUC_DISALLOW_IN_FILE 0x100
+#define ABI_GUC_CUSTOM_PLACEHOLDER 0x200
+
+/* nodes/parsenodes.h: the beginning of Query, and RawStmt. utils/acl.h. parser/parse_node.h: p_coerce_param_hook in ParseState. */
+struct abi_query { int type, commandType; };
+struct abi_raw_statement { uint64_t before[2]; int stmt_location, stmt_len; };
+#define ABI_CMD_UTILITY 6
+#define ABI_ACL_SET (1 << 12)
+#define ABI_ACLCHECK_OK 0
+#define ABI_COERCE_PARAM_HOOK_AT(major) ((major) == 17 ? 208 : 216)
+
+/* utils/plancache.h: the beginning of CachedPlanSource; 18 has one more member before query_string. commands/prepare.h. */
+struct abi_plan_source { int magic; struct abi_raw_statement *raw_parse_tree; };
+#define ABI_QUERY_STRING_AT(major) ((major) == 17 ? 16 : 24)
+struct abi_prepared { char stmt_name[64]; struct abi_plan_source *plansource; _Bool from_sql; int64_t prepare_time; };
+
+/* executor/spi.h: the beginning of SPITupleTable. lib/stringinfo.h. */
+struct abi_rows { void *tupdesc, **vals; uint64_t numvals; };
+#define ABI_SPI_OK_SELECT 5
+struct abi_text { char *data; int len, rest[2]; };
 
 #endif

@@ -9,8 +9,20 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
+#include "catalog/namespace.h"
+#include "commands/prepare.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "parser/analyze.h"
+#include "replication/origin.h"
 #include "storage/buf_internals.h"
+#include "storage/ipc.h"
 #include "storage/standby.h"
+#include "tcop/pquery.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
+#include "utils/guc_tables.h"
+#include "utils/memutils.h"
 #include "utils/wait_event.h"
 
 #include "postgres_abi.h"
@@ -101,6 +113,43 @@ IS(visibilitymap_set, set_result (Relation, uint32, int, uint64, int, uint32, ui
 IS(XLogReadBufferForRedoExtended, XLogRedoAction (XLogReaderState *, uint8, ReadBufferMode, bool, int *));
 IS(PageInit, void (Page, size_t, size_t)); IS(LockBuffer, void (int, int));
 IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
+
+/* session.c */
+FIELD(abi_setting, struct config_generic, name); FIELD(abi_setting, struct config_generic, context);
+FIELD(abi_setting, struct config_generic, flags); FIELD(abi_setting, struct config_generic, vartype);
+FIELD(abi_setting, struct config_generic, source); FIELD(abi_setting, struct config_real, variable);
+FIELD_AS(abi_setting, boot_val.flag, struct config_bool, boot_val); FIELD_AS(abi_setting, boot_val.number, struct config_int, boot_val);
+FIELD_AS(abi_setting, boot_val.real, struct config_real, boot_val); FIELD_AS(abi_setting, boot_val.text, struct config_string, boot_val);
+FIELD_AS(abi_setting, boot_val.number, struct config_enum, boot_val);
+VALUE(PGC_BOOL); VALUE(PGC_INT); VALUE(PGC_REAL); VALUE(PGC_STRING); VALUE(PGC_ENUM); VALUE(PGC_INTERNAL); VALUE(PGC_SUSET);
+VALUE(PGC_USERSET); VALUE(PGC_S_DEFAULT); VALUE(PGC_S_GLOBAL); VALUE(PGC_S_CLIENT); VALUE(PGC_S_SESSION); VALUE(GUC_NO_SHOW_ALL);
+VALUE(GUC_NO_RESET); VALUE(GUC_NOT_IN_SAMPLE); VALUE(GUC_DISALLOW_IN_FILE); VALUE(GUC_CUSTOM_PLACEHOLDER);
+FIELD(abi_query, Query, commandType); FIELD(abi_raw_statement, RawStmt, stmt_location); FIELD(abi_raw_statement, RawStmt, stmt_len);
+VALUE(CMD_UTILITY); VALUE(ACL_SET); VALUE(ACLCHECK_OK); VALUE(SPI_OK_SELECT);
+CHECK(ABI_COERCE_PARAM_HOOK_AT(EXPECTED_MAJOR) == offsetof(ParseState, p_coerce_param_hook));
+CHECK(ABI_QUERY_STRING_AT(EXPECTED_MAJOR) == offsetof(CachedPlanSource, query_string));
+FIELD(abi_plan_source, CachedPlanSource, raw_parse_tree); FIELD(abi_prepared, PreparedStatement, plansource);
+FIELD(abi_prepared, PreparedStatement, from_sql); FIELD(abi_prepared, PreparedStatement, prepare_time);
+FIELD(abi_rows, SPITupleTable, tupdesc); FIELD(abi_rows, SPITupleTable, vals); FIELD(abi_rows, SPITupleTable, numvals);
+SIZE(abi_text, StringInfoData); FIELD(abi_text, StringInfoData, data); FIELD(abi_text, StringInfoData, len);
+IS(shmem_request_hook, void (*)(void)); IS(post_parse_analyze_hook, void (*)(ParseState *, Query *, JumbleState *));
+IS(CurrentMemoryContext, MemoryContext); IS(MessageContext, MemoryContext); IS(ActivePortal, Portal);
+IS(replorigin_session_origin, uint16); IS(SPI_tuptable, SPITupleTable *);
+IS(DefineCustomStringVariable, void (const char *, const char *, const char *, char **, const char *, GucContext, int, GucStringCheckHook,
+                                     GucStringAssignHook, const char *(*)(void)));
+IS(DefineCustomBoolVariable, void (const char *, const char *, const char *, bool *, bool, GucContext, int, GucBoolCheckHook,
+                                   GucBoolAssignHook, GucShowHook));
+IS(GetConfigOption, const char *(const char *, bool, bool)); IS(find_option, struct config_generic *(const char *, bool, bool, int));
+IS(get_guc_variables, struct config_generic **(int *)); IS(ShowGUCOption, char *(struct config_generic *, bool));
+IS(ConfigOptionIsVisible, bool (struct config_generic *)); IS(config_enum_lookup_by_value, const char *(struct config_enum *, int));
+IS(pg_parameter_aclcheck, AclResult (const char *, uint32, uint64)); IS(GetAuthenticatedUserId, uint32 (void));
+IS(GetOuterUserId, uint32 (void)); IS(GetTempNamespaceState, void (uint32 *, uint32 *));
+IS(FetchPreparedStatement, PreparedStatement *(const char *, bool)); IS(GetCurrentStatementStartTimestamp, int64 (void));
+IS(CreateCommandTag, CommandTag (Node *)); IS(GetCommandTagName, const char *(CommandTag));
+IS(SPI_connect, int (void)); IS(SPI_finish, int (void)); IS(SPI_keepplan, int (SPIPlanPtr));
+IS(SPI_prepare, SPIPlanPtr (const char *, int, uint32 *)); IS(SPI_execute_plan, int (SPIPlanPtr, Datum *, const char *, bool, long));
+IS(SPI_getvalue, char *(HeapTuple, TupleDesc, int)); IS(initStringInfo, void (StringInfo));
+IS(appendStringInfoChar, void (StringInfo, char)); IS(appendStringInfoString, void (StringInfo, const char *));
 
 /* Bit fields have no offset that a constant expression could name. */
 int main(void)

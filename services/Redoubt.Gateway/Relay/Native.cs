@@ -10,7 +10,6 @@ internal static unsafe partial class Native
     public const uint Readable = 0x001; // EPOLLIN
     public const uint Writable = 0x004; // EPOLLOUT
     public const uint Broken = 0x008 | 0x010; // EPOLLERR | EPOLLHUP
-    public const uint PeerClosed = 0x2000; // EPOLLRDHUP
     public const uint OneShot = 1u << 30; // EPOLLONESHOT
 
     private const int Interrupted = -4; // EINTR
@@ -42,6 +41,8 @@ internal static unsafe partial class Native
             return Result((int)Send(socket, bytes, (nuint)buffer.Length, DontWait | NoSignal));
         }
     }
+
+    public static void EndSending(int socket) => _ = Shutdown(socket, 1 /* SHUT_WR */);
 
     public static int CreateEpoll() => Check(Result(EpollCreate(CloseOnExec)));
 
@@ -91,6 +92,9 @@ internal static unsafe partial class Native
 
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     private static partial nint Send(int socket, byte* buffer, nuint length, int flags);
+
+    [LibraryImport("libc", EntryPoint = "shutdown")]
+    private static partial int Shutdown(int socket, int how);
 
     [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]
     private static partial int EpollCreate(int flags);

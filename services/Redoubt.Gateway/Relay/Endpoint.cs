@@ -1,0 +1,267 @@
+using System.Security.Authentication;
+using System.Threading.Tasks.Sources;
+
+namespace Redoubt.Gateway.Relay;
+
+/// <summary>
+/// A connection on the <see cref="EventLoop"/>: one <c>recv</c> for each event, and one <c>send</c> for each write. With TLS, the stream
+/// always has a read pending on this object, which the loop completes in place with what it has received.
+/// </summary>
+internal sealed class Endpoint : IWireTap, IValueTaskSource<int>, IDisposable
+{
+    private readonly EventLoop _loop;
+    private readonly Connection _connection;
+    private readonly int _descriptor;
+    private readonly ByteQueue _unsent = new();
+    private ManualResetValueTaskSourceCore<int> _tapRead;
+    private Memory<byte>? _tapBuffer;
+    private ReadOnlyMemory<byte> _encrypted;
+    private ValueTask<int>? _decryption;
+    private uint _watched;
+    private bool _paused;
+    private bool _closed;
+
+    /// <summary>Takes over a connection; only in work that was posted to the loop. Nothing arrives before <see cref="Start"/>.</summary>
+    public Endpoint(EventLoop loop, Connection connection, IEndpointOwner owner)
+    {
+        (_loop, _connection, _descriptor, Owner) = (loop, connection, connection.Transport.Descriptor, owner);
+        connection.Transport.Divert(this);
+    }
+
+    public IEndpointOwner Owner { get; set; }
+
+    /// <summary>Whether bytes wait for the socket. Their source should pause until <see cref="IEndpointOwner.OnFlushed"/>.</summary>
+    public bool IsCongested => !_unsent.IsEmpty;
+
+    /// <summary>Whether a write has failed. What the peer sent before is still delivered.</summary>
+    public bool IsBroken { get; private set; }
+
+    /// <summary>Whether the input has ended.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>Begins to read, first what the TLS stream has read ahead.</summary>
+    public void Start()
+    {
+        Watch();
+        if (_connection.Tls is not null)
+        {
+            Decrypt();
+        }
+    }
+
+    public void Pause(bool paused)
+    {
+        if (_paused != paused)
+        {
+            _paused = paused;
+            Watch();
+        }
+    }
+
+    public void Send(ReadOnlySpan<byte> bytes)
+    {
+        if (_closed || IsBroken || bytes.IsEmpty)
+        {
+            return;
+        }
+
+        if (_connection.Tls is not { } tls)
+        {
+            Write(bytes);
+            return;
+        }
+
+        try
+        {
+            tls.Write(bytes);
+        }
+        catch (Exception e) when (e is IOException or AuthenticationException or InvalidOperationException)
+        {
+            IsBroken = true;
+        }
+    }
+
+    /// <summary>Tells the peer that nothing follows. Call it when the endpoint is not congested.</summary>
+    public void EndSending()
+    {
+        if (_closed || IsBroken)
+        {
+            return;
+        }
+
+        // The tap takes the alert at once. A stream that has failed cannot send one, which changes nothing for the peer.
+        _ = _connection.Tls?.ShutdownAsync().Exception;
+        IsBroken = true;
+        Native.EndSending(_descriptor);
+    }
+
+    public void Dispose()
+    {
+        if (!_closed)
+        {
+            _closed = true;
+            _unsent.Clear();
+            Watch();
+            _connection.Dispose();
+        }
+    }
+
+    /// <summary>Handles the events of one wait.</summary>
+    public void Handle(uint events)
+    {
+        try
+        {
+            if (IsCongested && (events & (Native.Writable | Native.Broken)) != 0)
+            {
+                Flush();
+            }
+
+            if ((_watched & Native.Readable) != 0 && (events & (Native.Readable | Native.Broken)) != 0)
+            {
+                Receive();
+            }
+        }
+        catch (Exception e)
+        {
+            Owner.OnFault(e);
+        }
+    }
+
+    public void Write(ReadOnlySpan<byte> bytes)
+    {
+        int sent = IsCongested || _closed ? 0 : Native.Send(_descriptor, bytes);
+        if (sent < 0 && sent != Native.WouldBlock)
+        {
+            IsBroken = true;
+        }
+        else if (sent < bytes.Length && !_closed)
+        {
+            _unsent.Append(bytes[Math.Max(sent, 0)..]);
+            Watch();
+        }
+    }
+
+    ValueTask<int> IWireTap.ReadAsync(Memory<byte> buffer)
+    {
+        if (!_encrypted.IsEmpty)
+        {
+            return new ValueTask<int>(TakeEncrypted(buffer));
+        }
+
+        _tapRead.Reset();
+        _tapBuffer = buffer;
+        return new ValueTask<int>(this, _tapRead.Version);
+    }
+
+    int IValueTaskSource<int>.GetResult(short token) => _tapRead.GetResult(token);
+
+    ValueTaskSourceStatus IValueTaskSource<int>.GetStatus(short token) => _tapRead.GetStatus(token);
+
+    void IValueTaskSource<int>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+    {
+        _tapRead.OnCompleted(continuation, state, token, ValueTaskSourceOnCompletedFlags.None);
+    }
+
+    private void Flush()
+    {
+        int sent = Native.Send(_descriptor, _unsent.Span);
+        if (sent == Native.WouldBlock)
+        {
+            return;
+        }
+
+        IsBroken |= sent < 0;
+        _unsent.Consume(sent < 0 ? _unsent.Length : sent);
+        if (!IsCongested)
+        {
+            Watch();
+            Owner.OnFlushed(this);
+        }
+    }
+
+    private void Receive()
+    {
+        int count = Native.Receive(_descriptor, _loop.Received);
+        if (count <= 0)
+        {
+            if (count != Native.WouldBlock)
+            {
+                End();
+            }
+        }
+        else if (_connection.Tls is null)
+        {
+            Owner.OnData(this, _loop.Received.AsSpan(0, count));
+        }
+        else
+        {
+            _encrypted = _loop.Received.AsMemory(0, count);
+            if (_tapBuffer is { } buffer)
+            {
+                _tapBuffer = null;
+                _tapRead.SetResult(TakeEncrypted(buffer));
+            }
+
+            Decrypt();
+        }
+    }
+
+    // Ends with all input consumed and a read pending, so nothing of this connection stays in the loop's buffers.
+    private void Decrypt()
+    {
+        while (!_closed && !HasEnded)
+        {
+            int count;
+            try
+            {
+#pragma warning disable CA2012 // The task is polled until it is complete, and its result is taken once.
+                var read = _decryption ?? _connection.Tls!.ReadAsync(_loop.Decrypted);
+#pragma warning restore CA2012
+                _decryption = read.IsCompleted ? null : read;
+                if (_decryption is not null)
+                {
+                    return;
+                }
+
+                count = read.Result;
+            }
+            catch (Exception e) when (e is IOException or AuthenticationException or InvalidOperationException)
+            {
+                count = 0;
+            }
+
+            if (count == 0)
+            {
+                End();
+                return;
+            }
+
+            Owner.OnData(this, _loop.Decrypted.AsSpan(0, count));
+        }
+    }
+
+    private int TakeEncrypted(Memory<byte> buffer)
+    {
+        int count = Math.Min(buffer.Length, _encrypted.Length);
+        _encrypted[..count].CopyTo(buffer);
+        _encrypted = _encrypted[count..];
+        return count;
+    }
+
+    private void End()
+    {
+        HasEnded = true;
+        Watch();
+        Owner.OnEnd(this);
+    }
+
+    private void Watch()
+    {
+        uint events = _closed ? 0 : (_paused || HasEnded ? 0 : Native.Readable) | (IsCongested ? Native.Writable : 0);
+        if (events != _watched)
+        {
+            _watched = events;
+            _loop.Watch(_descriptor, this, events);
+        }
+    }
+}

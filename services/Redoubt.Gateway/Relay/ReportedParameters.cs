@@ -1,0 +1,33 @@
+namespace Redoubt.Gateway.Relay;
+
+/// <summary>The last ParameterStatus for each parameter, as message bodies: a name, a zero, a value and a zero.</summary>
+internal sealed class ReportedParameters
+{
+    private const int MaxCount = 128;
+
+    private readonly List<byte[]> _bodies = new(16);
+
+    public IReadOnlyList<byte[]> Bodies => _bodies;
+
+    /// <returns>Whether the value is new.</returns>
+    public bool Set(byte[] body)
+    {
+        var name = body.AsSpan(0, body.AsSpan().IndexOf((byte)0) + 1);
+        for (int i = 0; i < _bodies.Count; i++)
+        {
+            if (_bodies[i].AsSpan().StartsWith(name))
+            {
+                bool changed = !_bodies[i].AsSpan().SequenceEqual(body);
+                _bodies[i] = body;
+                return changed;
+            }
+        }
+
+        if (_bodies.Count < MaxCount)
+        {
+            _bodies.Add(body);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,217 @@
+namespace Redoubt.Gateway.Relay;
+
+/// <summary>
+/// Matches the server's answers with the client's requests, by message type alone, as <c>PostgresMain</c> in postgres.c handles them.
+/// An answer that fits no request makes the session busy for the rest of its life.
+/// </summary>
+internal sealed class RequestLedger
+{
+    /// <summary>Stands for a Parse of the unnamed statement.</summary>
+    public const char ParseUnnamed = 'p';
+
+    /// <summary>Stands for a Close of the unnamed statement.</summary>
+    public const char CloseUnnamed = 'u';
+
+    private const char None = '\0';
+    private const int MaxRequests = 1 << 21;
+
+    private readonly Queue<byte> _requests = new();
+    private char _current;
+    private bool _isReady = true;
+    private bool _lastWasSync = true;
+    private bool _skipsToSync;
+    private bool _copiesIn;
+    private bool _inTransaction;
+
+    // A COPY FROM STDIN that fails may have read and ignored this many of the queued Syncs.
+    private int _doubtfulSyncs;
+
+    // Whether the server still skips to a Sync depends on those.
+    private bool _needsSync;
+
+    public UnnamedStatement Unnamed { get; } = new();
+
+    /// <summary>Whether the requests and answers no longer match.</summary>
+    public bool IsLost { get; private set; }
+
+    /// <summary>Whether everything is answered, and no transaction is open.</summary>
+    public bool IsIdle => _isReady && !_inTransaction && !IsWaiting && !IsLost;
+
+    /// <summary>Whether further requests can be held back without keeping an open transaction or a COPY from its end.</summary>
+    public bool CanHold => IsIdle || (_lastWasSync && IsWaiting && !_copiesIn && _doubtfulSyncs == 0 && !IsLost);
+
+    private bool IsWaiting => _current != None || _requests.Count > 0;
+
+    /// <summary>Notes a client's message.</summary>
+    /// <returns>Whether it awaits an answer.</returns>
+    public bool Request(char type)
+    {
+        bool endsCopy = type is 'c' or 'f';
+        if (IsLost || type is 'd' or 'H' or 'X' || (endsCopy && !IsWaiting))
+        {
+            return false;
+        }
+
+        _lastWasSync = type is 'S' or 'Q' or 'F';
+        if (_skipsToSync && type != 'S')
+        {
+            return false;
+        }
+
+        if ((_needsSync && type != 'S' && !endsCopy) || _requests.Count == MaxRequests)
+        {
+            IsLost = true;
+            return false;
+        }
+
+        _skipsToSync = false;
+        _needsSync &= endsCopy;
+        _requests.Enqueue((byte)type);
+        return true;
+    }
+
+    /// <summary>Notes a server's message other than ReadyForQuery.</summary>
+    public void Answer(char type)
+    {
+        // Rows, notices, notifications and parameters say nothing about a request's end.
+        if (type is 'D' or 'd' or 'N' or 'A' or 'S' || IsLost)
+        {
+            return;
+        }
+
+        // An answer to a later request shows that the Syncs before it were ignored.
+        for (Advance(); _current == 'S' && _doubtfulSyncs > 0; Advance())
+        {
+            _doubtfulSyncs--;
+            Complete();
+        }
+
+        _doubtfulSyncs = 0;
+        switch (type, _current)
+        {
+            case ('E', not None):
+                Fail();
+                break;
+            case ('1', ParseUnnamed):
+                Unnamed.Confirm();
+                Complete();
+                break;
+            case ('3', CloseUnnamed):
+                Unnamed.Drop();
+                Complete();
+                break;
+            case ('1', 'P') or ('2', 'B') or ('3', 'C') or ('T' or 'n', 'D') or ('I' or 's', 'E'):
+                Complete();
+                break;
+            case ('C', 'E' or 'Q'):
+                EndCopy();
+                if (_current == 'E')
+                {
+                    Complete();
+                }
+
+                break;
+            case ('G', 'E' or 'Q'):
+                _copiesIn = true;
+                break;
+            case ('t', 'D') or ('T' or 'I', 'Q') or ('H' or 'c', 'E' or 'Q') or ('V', 'F'):
+                break;
+            default:
+                IsLost = true;
+                break;
+        }
+    }
+
+    /// <summary>Notes ReadyForQuery with its transaction status.</summary>
+    public void Ready(char status)
+    {
+        if (IsLost)
+        {
+            return;
+        }
+
+        Advance();
+        IsLost = _current is not ('S' or 'Q' or 'F') || _copiesIn;
+        if (_current == 'Q')
+        {
+            Unnamed.Drop();
+        }
+
+        Complete();
+        (_isReady, _inTransaction, _needsSync) = (true, status != 'I', false);
+        _doubtfulSyncs = IsWaiting ? _doubtfulSyncs : 0;
+    }
+
+    public void TrimExcess()
+    {
+        _requests.TrimExcess();
+        Unnamed.TrimExcess();
+    }
+
+    private void Advance()
+    {
+        if (_current == None && _requests.TryDequeue(out byte next))
+        {
+            (_current, _isReady) = ((char)next, false);
+        }
+    }
+
+    // Outside a COPY the server ignores CopyDone and CopyFail.
+    private void Complete()
+    {
+        _current = None;
+        while (_requests.TryPeek(out byte next) && (char)next is 'c' or 'f')
+        {
+            _requests.Dequeue();
+        }
+    }
+
+    // A COPY that succeeds has read up to its CopyDone, and has ignored the Syncs on the way.
+    private void EndCopy()
+    {
+        while (_copiesIn)
+        {
+            char next = _requests.TryDequeue(out byte request) ? (char)request : None;
+            _copiesIn = next == 'S';
+            IsLost |= next is not ('S' or 'c');
+        }
+    }
+
+    private void Fail()
+    {
+        bool isExtended = _current is not ('S' or 'Q' or 'F');
+        if (_copiesIn)
+        {
+            _copiesIn = false;
+            _doubtfulSyncs = _requests.TakeWhile(request => request == 'S').Count();
+            if (_doubtfulSyncs > 0 && isExtended)
+            {
+                char next = (char)_requests.Skip(_doubtfulSyncs).FirstOrDefault(request => (char)request is not ('c' or 'f'));
+                _needsSync = next == None;
+                IsLost = next is not (None or 'S');
+            }
+        }
+
+        if (!isExtended)
+        {
+            return;
+        }
+
+        if (_current == ParseUnnamed)
+        {
+            Unnamed.Reject();
+            Unnamed.Drop();
+        }
+
+        _current = None;
+        while (_requests.TryPeek(out byte next) && next != 'S')
+        {
+            if (_requests.Dequeue() == ParseUnnamed)
+            {
+                Unnamed.Reject();
+            }
+        }
+
+        _skipsToSync = _requests.Count == 0;
+    }
+}
