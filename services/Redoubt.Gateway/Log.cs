@@ -29,6 +29,9 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Information, "Stopping with {Sessions} sessions")]
     public static partial void Stopping(this ILogger logger, int sessions);
 
+    [LoggerMessage(LogLevel.Information, "Ended a session that cannot move: {Reason}")]
+    public static partial void SessionCannotMove(this ILogger logger, string reason);
+
     [LoggerMessage(LogLevel.Error, "A connection ended with an unexpected error; please report it")]
     public static partial void Unexpected(this ILogger logger, Exception exception);
 }

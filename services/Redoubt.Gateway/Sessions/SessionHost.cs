@@ -1,50 +1,111 @@
-using System.Collections.Concurrent;
 using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Sessions;
 
-/// <summary>Copies bytes between each client and its backend. No session moves.</summary>
-internal sealed class SessionHost : ISessions
+/// <summary>All sessions of the gateway. It hands each call over to their <see cref="EventLoop"/>.</summary>
+internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics, ILogger logger) : ISessions
 {
-    private readonly ConcurrentDictionary<CancelKey, Backend> _backends = new();
+    private const int StopPollMs = 10;
 
-    public SessionHost(GatewayOptions options, GatewayMetrics metrics, ILogger logger) => _ = (options, metrics, logger);
+    private readonly Dictionary<Route, RouteSessions> _routes = [];
+    private readonly Dictionary<CancelKey, Session> _byKey = [];
+    private readonly HashSet<Session> _sessions = [];
+    private readonly LogLimit _logLimit = new();
+    private int _count;
 
-    public int Count => _backends.Count;
+    public int Count => Volatile.Read(ref _count);
 
-    public void Adopt(LoggedInClient client, Backend backend) => _ = CopyAsync(client, backend);
+    public EventLoop Loop { get; } = new();
 
-    public void PrimaryChanged(Route route)
+    public GatewayOptions Options => options;
+
+    public ILogger Logger => logger;
+
+    public bool IsStopping { get; private set; }
+
+    public void Adopt(LoggedInClient client, Backend backend)
     {
+        Interlocked.Increment(ref _count);
+        Loop.Post(() =>
+        {
+            var group = Of(client.Connector.Route);
+            var session = new Session(group, client);
+            _sessions.Add(session);
+            _byKey[client.Key] = session;
+            group.Add(session);
+            try
+            {
+                session.Start(backend);
+                session.CheckPrimary();
+            }
+            catch (Exception e)
+            {
+                session.OnFault(e);
+            }
+        });
     }
+
+    public void PrimaryChanged(Route route) => Loop.Post(() => Of(route).PrimaryChanged());
 
     public Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query) =>
-        Task.FromResult(new ActivityAnswer(query.Id, [.. _backends.Values.Select(b => b.ProcessId)], Count, Count > 0 ? 0 : int.MaxValue));
+        Loop.RunAsync(() => Task.FromResult(Of(route).GetActivity(query)));
 
-    public Task<int> DrainAsync(Route route, DrainRequest request, CancellationToken cancellation) => Task.FromResult(Count);
+    public Task<int> DrainAsync(Route route, DrainRequest request, CancellationToken cancellation) =>
+        Loop.RunAsync(() => Of(route).DrainAsync(request, cancellation));
 
-    public async Task<bool> CancelAsync(CancelKey key)
+    public Task<bool> CancelAsync(CancelKey key) => Loop.RunAsync(async () =>
     {
-        await (_backends.TryGetValue(key, out var backend) ? backend.CancelAsync() : Task.CompletedTask);
-        return backend is not null;
+        await (_byKey.TryGetValue(key, out var session) ? session.CancelAsync() : Task.CompletedTask);
+        return session is not null;
+    });
+
+    public Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation) =>
+        Loop.RunAsync(() => Of(route).MakeRoomAsync(cancellation));
+
+    public Task StopAsync(TimeSpan timeout) => Loop.RunAsync(async () =>
+    {
+        IsStopping = true;
+        long deadline = Loop.Now + (long)timeout.TotalMilliseconds;
+        _sessions.ToList().ForEach(session => session.Advance());
+        while (_sessions.Count > 0 && Loop.Now < deadline)
+        {
+            await Task.Delay(StopPollMs);
+        }
+
+        _sessions.ToList().ForEach(session => session.Expel());
+        return true;
+    });
+
+    public ValueTask DisposeAsync()
+    {
+        Loop.Post(() => _sessions.ToList().ForEach(session => session.Dispose()));
+        Loop.Dispose();
+        return ValueTask.CompletedTask;
     }
 
-    public Task<bool> MakeRoomAsync(Route route, CancellationToken cancellation) => Task.FromResult(false);
-
-    public Task StopAsync(TimeSpan timeout) => Task.CompletedTask;
-
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-
-    private async Task CopyAsync(LoggedInClient client, Backend backend)
+    public void Remove(Session session)
     {
-        _backends[client.Key] = backend;
-        var (front, back) = (client.Connection.Stream, backend.Connection.Stream);
-        await Task.WhenAny(front.CopyToAsync(back), back.CopyToAsync(front));
-        _backends.TryRemove(client.Key, out _);
-        client.Connection.Dispose();
-        backend.Dispose();
+        _sessions.Remove(session);
+        _byKey.Remove(session.Key);
+        Interlocked.Decrement(ref _count);
     }
+
+    public void NoteMoved() => metrics.Moves.WithLabels("moved").Inc();
+
+    public void NoteRefused() => metrics.Moves.WithLabels("refused").Inc();
+
+    public void NoteEnded(string reason)
+    {
+        metrics.Moves.WithLabels("ended").Inc();
+        if (_logLimit.Allows())
+        {
+            logger.SessionCannotMove(reason);
+        }
+    }
+
+    private RouteSessions Of(Route route) => _routes.TryGetValue(route, out var group) ? group : _routes[route] = new(this, route);
 }

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
-using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Sessions.State;
 
@@ -106,7 +106,7 @@ internal sealed class RequestBatch
 
     private void End(char type)
     {
-        _bytes.Write(Frames.Message(type, _body.WrittenSpan));
+        _bytes.Write(new MessageBuilder(type).Bytes(_body.WrittenSpan).ToArray());
         _body.ResetWrittenCount();
     }
 }

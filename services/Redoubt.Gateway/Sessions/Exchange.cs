@@ -1,0 +1,38 @@
+using System.Buffers.Binary;
+using Redoubt.Gateway.Sessions.State;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions;
+
+/// <summary>Collects the answers to a <see cref="RequestBatch"/>.</summary>
+internal sealed class Exchange(int steps)
+{
+    private readonly TaskCompletionSource<List<StepResult>> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<StepResult> _results = [];
+    private StepResult _step;
+
+    /// <summary>Fails with an <see cref="IOException"/> if the backend goes first.</summary>
+    public Task<List<StepResult>> Results => _done.Task;
+
+    /// <returns>Whether that was the last answer.</returns>
+    public bool Receive(Message message)
+    {
+        switch (message.Type)
+        {
+            case 'V' when BinaryPrimitives.ReadInt32BigEndian(message.Body) >= 0:
+                _step = _step with { Value = message.Body[sizeof(int)..].ToArray() };
+                break;
+            case 'E':
+                _step = _step with { Error = ErrorResponse.Field(message.Body, 'M') ?? "" };
+                break;
+            case 'Z':
+                _results.Add(_step);
+                _step = default;
+                break;
+        }
+
+        return _results.Count == steps && _done.TrySetResult(_results);
+    }
+
+    public void Abandon() => _done.TrySetException(new IOException("the backend is gone"));
+}

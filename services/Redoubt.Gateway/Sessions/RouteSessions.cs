@@ -1,0 +1,161 @@
+using Redoubt.Control.Gateway;
+using Redoubt.Gateway.Routing;
+
+namespace Redoubt.Gateway.Sessions;
+
+/// <summary>The sessions of one route: when they are saved, which of them give up their backends, and drains. On the loop only.</summary>
+internal sealed class RouteSessions(SessionHost host, Route route)
+{
+    private const int SweepMs = 50;
+    private const int SavesPerSweep = 32;
+    private const int DrainPollMs = 2;
+
+    // After a drain's deadline, for the saves that are under way.
+    private const int GraceMs = 500;
+
+    // How long a session must have been idle to lose its backend: to a session that PostgreSQL refused, to one that took this gateway
+    // above its share, and to nobody in particular.
+    private const int IdleWhenFullMs = 10;
+    private const int IdleWhenCrowdedMs = 100;
+    private const int IdleWhenAboveShareMs = 1000;
+
+    private readonly HashSet<Session> _sessions = [];
+    private readonly HashSet<Session> _withBackend = [];
+    private bool _isSweeping;
+    private int _releasing;
+
+    public SessionHost Host => host;
+
+    /// <summary>From a drain request until the primary is ready again or is replaced.</summary>
+    public bool IsDraining { get; private set; }
+
+    /// <summary>When a session last logged in or was used, on the loop's clock.</summary>
+    public long LastActive { get; set; } = host.Loop.Now - int.MaxValue;
+
+    /// <summary>Sessions that wait for a backend, or whose state is being restored.</summary>
+    public int Attaching { get; set; }
+
+    // One gateway cannot close another's idle backends, so it leaves a fifth of the connections to the others and to direct clients.
+    private int Excess => route.Primary?.State.Connections is > 0 and var all ? _withBackend.Count - _releasing - (all - (all / 5)) : 0;
+
+    public void Add(Session session)
+    {
+        _sessions.Add(session);
+        LastActive = host.Loop.Now;
+    }
+
+    public void Remove(Session session)
+    {
+        _sessions.Remove(session);
+        _withBackend.Remove(session);
+        host.Remove(session);
+    }
+
+    public void AddBackend(Session session)
+    {
+        _withBackend.Add(session);
+        if (Excess > 0 && LongestIdle(IdleWhenCrowdedMs) is { } idle && idle != session)
+        {
+            _ = ReleaseAsync(idle);
+        }
+    }
+
+    public void RemoveBackend(Session session) => _withBackend.Remove(session);
+
+    public void PrimaryChanged()
+    {
+        IsDraining &= route.Primary?.Link.Drain is not null;
+        foreach (var session in _withBackend.ToList())
+        {
+            session.CheckPrimary();
+            session.Advance();
+        }
+    }
+
+    public ActivityAnswer GetActivity(ActivityQuery query) => new(
+        query.Id,
+        [.. _withBackend.Select(session => session.ProcessId)],
+        _sessions.Count(session => !session.IsIdle || session.Obstacle is not null),
+        Math.Min(host.Loop.Now - LastActive, int.MaxValue));
+
+    /// <returns>How many sessions keep their backend or wait for one.</returns>
+    public async Task<int> DrainAsync(DrainRequest request, CancellationToken cancellation)
+    {
+        long deadline = host.Loop.Now + request.DeadlineMs;
+        IsDraining = route.Primary?.Link.Drain is not null;
+        _withBackend.ToList().ForEach(session => session.Advance());
+
+        // The others are held meanwhile, so nothing is waited for that will not change.
+        while (IsDraining && !_withBackend.All(session => IsStuck(session, request.Force))
+            && host.Loop.Now < deadline + (_withBackend.Any(session => session.IsWorking) ? GraceMs : 0))
+        {
+            await Task.Delay(DrainPollMs, cancellation);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        if (request.Force && IsDraining)
+        {
+            _withBackend.ToList().ForEach(session => session.ForceOff());
+        }
+
+        return _withBackend.Count + Attaching;
+    }
+
+    /// <summary>Closes the backend of the longest-idle session that can move.</summary>
+    public async Task<bool> MakeRoomAsync(CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested && LongestIdle(IdleWhenFullMs) is { } idle)
+        {
+            if (await ReleaseAsync(idle))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Makes sure that idle sessions are looked at soon. No timer runs while there is nothing to do.</summary>
+    public void Sweep()
+    {
+        if (!_isSweeping)
+        {
+            _isSweeping = true;
+            host.Loop.Post(() => _ = SweepAsync());
+        }
+    }
+
+    private static bool IsStuck(Session session, bool force) =>
+        !session.IsWorking && session.Obstacle is { } obstacle
+        && (!force || (obstacle.IsLasting && (session.IsIdle || obstacle == State.Obstacle.Replication)));
+
+    private Session? LongestIdle(int atLeastMs) =>
+        _withBackend.Where(session => session.MayRelease && host.Loop.Now - session.LastActive >= atLeastMs).MinBy(s => s.LastActive);
+
+    private async Task<bool> ReleaseAsync(Session session)
+    {
+        _releasing++;
+        bool released = await session.ReleaseAsync();
+        _releasing--;
+        return released;
+    }
+
+    private async Task SweepAsync()
+    {
+        do
+        {
+            await Task.Delay(SweepMs);
+            while (Excess > 0 && LongestIdle(IdleWhenAboveShareMs) is { } idle)
+            {
+                _ = ReleaseAsync(idle);
+            }
+
+            foreach (var session in _withBackend.Where(s => s.SaveAt <= host.Loop.Now).OrderBy(s => s.SaveAt).Take(SavesPerSweep))
+            {
+                session.Save();
+            }
+        }
+        while (_withBackend.Any(session => session.SaveAt is not null || (session.MayRelease && Excess > 0) || session.IsWorking));
+        _isSweeping = false;
+    }
+}

@@ -1,0 +1,331 @@
+using System.Net;
+using Redoubt.Gateway.Login;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Sessions.State;
+using Redoubt.Gateway.Startup;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions;
+
+/// <summary>
+/// A client that has logged in, and its backend if it has one. Bytes pass straight through unless the gateway is at work on the backend
+/// (Session.Moves.cs) or a drain is on; then the client's are held, and <see cref="Advance"/> decides what happens next.
+/// Everything runs on the <see cref="EventLoop"/>.
+/// </summary>
+internal sealed partial class Session : IEndpointOwner, IDisposable
+{
+    private const int MaxHeldBytes = 64 << 10;
+
+    // pgshim's limit for the state, and some to spare.
+    private const int MaxCollectedBytes = 9 << 20;
+
+    private static readonly TimeSpan ClientCloseTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan BackendCloseTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly RouteSessions _group;
+    private readonly BackendConnector _connector;
+    private readonly MessageTracker _tracker;
+    private readonly Endpoint _client;
+    private readonly ByteQueue _held = new();
+
+    // A message of the backend that answers no request of the client is looked at whole before it is passed on.
+    private readonly ByteQueue _collected = new();
+
+    private Endpoint? _server;
+    private Backend? _backend;
+    private bool _isEnded;
+
+    public Session(RouteSessions group, LoggedInClient client)
+    {
+        (_group, _connector, Key) = (group, client.Connector, client.Key);
+        _tracker = new MessageTracker(group.Host.Options.MaxMessageBytes);
+        _client = new Endpoint(Loop, client.Connection, this);
+        _birthObstacle = _connector.Startup.Replication != ReplicationMode.None ? Obstacle.Replication
+            : _connector.CanReconnect ? null : Obstacle.RelayedLogin;
+        LastActive = Loop.Now;
+    }
+
+    public CancelKey Key { get; }
+
+    /// <summary>When bytes last passed for a request, on the loop's clock.</summary>
+    public long LastActive { get; private set; }
+
+    /// <summary>Of its present or its last backend.</summary>
+    public int ProcessId { get; private set; }
+
+    /// <summary>Whether nothing is under way for the client, and no transaction is open.</summary>
+    public bool IsIdle => _tracker.IsIdle && _held.IsEmpty;
+
+    private EventLoop Loop => _group.Host.Loop;
+
+    /// <summary>Begins to relay. The client has seen the backend's greeting.</summary>
+    public void Start(Backend backend)
+    {
+        foreach (var message in backend.Greeting.Where(message => message.Type == 'S'))
+        {
+            _tracker.Parameters.Set(message.Body.ToArray());
+        }
+
+        Connect(backend);
+        _client.Start();
+        Advance();
+    }
+
+    /// <summary>Cancels the client's statement. One that is still held is answered here, and never reaches a backend.</summary>
+    /// <returns>Completes when PostgreSQL has taken the request.</returns>
+    public Task CancelAsync()
+    {
+        if (!_tracker.IsIdle)
+        {
+            return _backend?.CancelAsync() ?? Task.CompletedTask;
+        }
+
+        var rest = _held.Span;
+        for (int size; (size = Frames.SizeOfFirst(rest)) > 0;)
+        {
+            bool isFirst = rest.Length == _held.Length;
+            char type = (char)rest[0];
+            rest = rest[size..];
+            if (isFirst ? type is 'Q' or 'F' : type == 'S')
+            {
+                _held.Consume(_held.Length - rest.Length);
+                _client.Send([.. ErrorResponse.Build("ERROR", "57014", "canceling statement due to user request"), .. Frames.ReadyIdle]);
+                StopWaitingIfIdle();
+                Advance();
+                break;
+            }
+
+            if (type is not ('P' or 'B' or 'D' or 'E' or 'C'))
+            {
+                break;
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public void OnData(Endpoint source, ReadOnlySpan<byte> data)
+    {
+        if (source != _client)
+        {
+            FromServer(data);
+        }
+        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !_group.IsDraining)
+        {
+            ToServer(data, holding: false);
+            SetPauses();
+        }
+        else
+        {
+            _held.Append(data);
+            _group.LastActive = Loop.Now;
+            Advance();
+        }
+    }
+
+    public void OnEnd(Endpoint source)
+    {
+        if (source != _client)
+        {
+            LoseBackend();
+        }
+        else if ((_server is null || _isAttaching) && !_held.Span.EndsWith(Frames.Terminate))
+        {
+            // The client has given up waiting: its statement must not run later.
+            Dispose();
+        }
+        else
+        {
+            Advance();
+        }
+    }
+
+    public void OnFlushed(Endpoint source) => Advance();
+
+    public void OnFault(Exception exception)
+    {
+        _group.Host.Logger.Unexpected(exception);
+        Dispose();
+    }
+
+    /// <summary>Does what the session's state asks for; called after everything that may have changed it.</summary>
+    public void Advance()
+    {
+        if (_isEnded)
+        {
+            return;
+        }
+
+        bool isIdle = _tracker.IsIdle;
+        if (_client.IsBroken || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))
+        {
+            Dispose();
+        }
+        else if (isIdle && _group.Host.IsStopping && (_held.IsEmpty || _server is null))
+        {
+            Expel();
+        }
+        else if (_isWorking || !_collected.IsEmpty)
+        {
+            // Both end in another call.
+        }
+        else if (_server is null)
+        {
+            AttachIfWanted();
+        }
+        else if (isIdle && _group.IsDraining && Obstacle is null)
+        {
+            Work(DrainAsync);
+        }
+        else if (!_held.IsEmpty)
+        {
+            _held.Consume(ToServer(_held.Span, holding: _group.IsDraining && !isIdle));
+        }
+        else if (isIdle && !_isSaved)
+        {
+            _group.Sweep();
+        }
+
+        // As with a direct connection, the backend finishes what it has got, and then finds the end.
+        if (_client.HasEnded && _held.IsEmpty && _server is { IsCongested: false })
+        {
+            _server.EndSending();
+        }
+
+        SetPauses();
+    }
+
+    /// <summary>Ends the session with 57P01, because the gateway stops.</summary>
+    public void Expel() => End(ErrorResponse.Fatal(SqlStates.AdminShutdown, "terminating connection because the gateway is shutting down"));
+
+    /// <summary>Ends the session without a word.</summary>
+    public void Dispose()
+    {
+        if (_isEnded)
+        {
+            return;
+        }
+
+        _isEnded = true;
+        _waiting?.Cancel();
+        _idleTimer?.Dispose();
+        _ = Disconnect(politely: _tracker.IsIdle && _exchange is null);
+        _held.Clear();
+        _group.Remove(this);
+        _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
+    }
+
+    // A message that has passed in part cannot be followed by another.
+    private void End(ReadOnlySpan<byte> fatal)
+    {
+        if (_isEnded)
+        {
+            return;
+        }
+
+        if (_tracker.IsServerBetweenMessages)
+        {
+            _client.Send(fatal);
+        }
+
+        if (!_tracker.IsIdle)
+        {
+            _ = _backend?.CancelAsync();
+        }
+
+        Dispose();
+    }
+
+    private void Connect(Backend backend)
+    {
+        (_backend, ProcessId) = (backend, backend.ProcessId);
+        backend.Greeting.Clear();
+        backend.Greeting.TrimExcess();
+        _server = new Endpoint(Loop, backend.Connection, this);
+        _group.AddBackend(this);
+        _server.Start();
+    }
+
+    /// <returns>Completes when the backend has closed its socket, which it does last.</returns>
+    private Task Disconnect(bool politely)
+    {
+        var server = _server;
+        (_server, _backend) = (null, null);
+        _collected.Clear();
+        _exchange?.Abandon();
+        _exchange = null;
+        if (server is null || !politely)
+        {
+            server?.Dispose();
+            _group.RemoveBackend(this);
+            return Task.CompletedTask;
+        }
+
+        server.Send(Frames.Terminate);
+        return LingeringClose.CloseAsync(Loop, server, BackendCloseTimeout);
+    }
+
+    private int ToServer(ReadOnlySpan<byte> data, bool holding)
+    {
+        int count;
+        try
+        {
+            count = _tracker.FromClient(data, holding);
+        }
+        catch (ProtocolViolationException e)
+        {
+            End(ErrorResponse.Fatal(SqlStates.ProtocolViolation, e.Message));
+            return 0;
+        }
+
+        if (count > 0)
+        {
+            NoteRequest();
+            _server!.Send(data[..count]);
+        }
+
+        return count;
+    }
+
+    private void FromServer(ReadOnlySpan<byte> data)
+    {
+        if (_exchange is null && !_isAttaching && !_tracker.IsIdle && _collected.IsEmpty)
+        {
+            _group.LastActive = LastActive = Loop.Now;
+            ToClient(data);
+            Advance();
+            return;
+        }
+
+        _collected.Append(data);
+        for (int size; (size = Frames.SizeOfFirst(_collected.Span)) > 0;)
+        {
+            var message = new Message(_collected.Span[..size].ToArray());
+            _collected.Consume(size);
+            Receive(message);
+        }
+
+        if (_collected.Length > MaxCollectedBytes)
+        {
+            End(ErrorResponse.Fatal(SqlStates.ProtocolViolation, "the server sent a message that is too long for an idle session"));
+        }
+
+        Advance();
+    }
+
+    private void ToClient(ReadOnlySpan<byte> data)
+    {
+        _tracker.FromServer(data);
+        _client.Send(data);
+    }
+
+    // Each direction waits for its own receiver only, so a client that writes while the server does cannot deadlock here.
+    private void SetPauses()
+    {
+        if (!_isEnded)
+        {
+            _client.Pause(_held.Length >= MaxHeldBytes || _server is { IsCongested: true });
+            _server?.Pause(_client.IsCongested && _exchange is null);
+        }
+    }
+}
