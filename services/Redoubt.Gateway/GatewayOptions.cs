@@ -49,6 +49,9 @@ internal sealed record GatewayOptions
     /// <summary>The default is <c>PG_MAX_AUTH_TOKEN_LENGTH</c>, libpq/auth.h.</summary>
     public int MaxAuthenticationBytes { get; init; } = 65_535;
 
+    /// <summary>The longest message of a client that has logged in. The default is <c>PQ_LARGE_MESSAGE_LIMIT</c>, libpq/libpq.h.</summary>
+    public int MaxMessageBytes { get; init; } = Relay.MessageTracker.LargeMessageLimit;
+
     /// <summary>For the startup packet, for each answer of a client, and for each login to PostgreSQL.</summary>
     public TimeSpan LoginTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -89,6 +92,8 @@ internal sealed record GatewayOptions
                 MaxStartupBytes = settings.Number("REDOUBT_GATEWAY_MAX_STARTUP_BYTES", 512, defaults.MaxStartupBytes, defaults.MaxStartupBytes),
                 MaxAuthenticationBytes = settings.Number(
                     "REDOUBT_GATEWAY_MAX_AUTH_BYTES", 512, defaults.MaxAuthenticationBytes, defaults.MaxAuthenticationBytes),
+                MaxMessageBytes = settings.Number(
+                    "REDOUBT_GATEWAY_MAX_MESSAGE_BYTES", 1024, defaults.MaxMessageBytes, defaults.MaxMessageBytes),
                 LoginTimeout = Time("REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS", 1, defaults.LoginTimeout),
                 WaitTimeout = Time("REDOUBT_GATEWAY_WAIT_TIMEOUT_MS", 1, defaults.WaitTimeout),
                 StopDelay = Time("REDOUBT_GATEWAY_STOP_DELAY_MS", 0, defaults.StopDelay),
