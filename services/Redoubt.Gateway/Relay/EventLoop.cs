@@ -15,7 +15,7 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
     private readonly ConcurrentQueue<(SendOrPostCallback Work, object? State)> _posted = new();
     private readonly Lock _stopping = new();
     private readonly Thread _thread;
-    private Endpoint?[] _endpoints = new Endpoint?[1024];
+    private RelaySocket?[] _sockets = new RelaySocket?[1024];
     private bool _stopped;
 
     public EventLoop()
@@ -62,15 +62,15 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
 
     public override SynchronizationContext CreateCopy() => this;
 
-    /// <summary>Sets the events that an endpoint waits for. Without any it leaves the set, which would still report its errors.</summary>
-    public void Watch(int descriptor, Endpoint endpoint, uint events)
+    /// <summary>Sets the events that a socket waits for. Without any it leaves the set, which would still report its errors.</summary>
+    public void Watch(int descriptor, RelaySocket socket, uint events)
     {
-        if (descriptor >= _endpoints.Length)
+        if (descriptor >= _sockets.Length)
         {
-            Array.Resize(ref _endpoints, descriptor * 2);
+            Array.Resize(ref _sockets, descriptor * 2);
         }
 
-        _endpoints[descriptor] = events == 0 ? null : endpoint;
+        _sockets[descriptor] = events == 0 ? null : socket;
         if (events == 0)
         {
             Native.Unwatch(_epoll, descriptor);
@@ -81,7 +81,7 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
         }
     }
 
-    /// <summary>Ends the thread after the work that is posted, and closes the endpoints that are still watched.</summary>
+    /// <summary>Ends the thread after the work that is posted, and closes the sockets that are still watched.</summary>
     public void Dispose() => Post(() =>
     {
         lock (_stopping)
@@ -106,8 +106,8 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
                 }
                 else
                 {
-                    // Endpoints are made only in posted work, so a descriptor that was closed in this round has no new owner yet.
-                    _endpoints[descriptor]?.Handle(ready);
+                    // Sockets are made only in posted work, so a descriptor that was closed in this round has no new owner yet.
+                    _sockets[descriptor]?.Handle(ready);
                 }
             }
 
@@ -117,7 +117,7 @@ internal sealed class EventLoop : SynchronizationContext, IDisposable
             }
         }
 
-        Array.ForEach(_endpoints, endpoint => endpoint?.Dispose());
+        Array.ForEach(_sockets, socket => socket?.Dispose());
         Native.Close(_epoll);
         Native.Close(_signal);
     }

@@ -1,7 +1,7 @@
 namespace Redoubt.Gateway.Relay;
 
-/// <summary>An endpoint's last owner: sends what is left, discards what arrives, and closes when the peer does or time is up.</summary>
-internal sealed class LingeringClose : IEndpointOwner
+/// <summary>A socket's last owner: sends what is left, discards what arrives, and closes when the peer does or time is up.</summary>
+internal sealed class LingeringClose : ISocketOwner
 {
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -10,34 +10,34 @@ internal sealed class LingeringClose : IEndpointOwner
     }
 
     /// <summary>Closing a socket with unread input would reset it, and the peer could lose the last message.</summary>
-    /// <param name="loop">The endpoint's loop, on which this is called.</param>
-    /// <param name="endpoint">Is closed in any case.</param>
+    /// <param name="loop">The socket's loop, on which this is called.</param>
+    /// <param name="socket">Is closed in any case.</param>
     /// <param name="timeout">The longest wait.</param>
-    public static async Task CloseAsync(EventLoop loop, Endpoint endpoint, TimeSpan timeout)
+    public static async Task CloseAsync(EventLoop loop, RelaySocket socket, TimeSpan timeout)
     {
-        if (endpoint.IsBroken || (endpoint.HasEnded && !endpoint.IsCongested))
+        if (socket.IsBroken || (socket.HasEnded && !socket.IsCongested))
         {
-            endpoint.Dispose();
+            socket.Dispose();
             return;
         }
 
         var closing = new LingeringClose();
-        endpoint.Owner = closing;
-        endpoint.Pause(false);
-        if (!endpoint.IsCongested)
+        socket.Owner = closing;
+        socket.Pause(false);
+        if (!socket.IsCongested)
         {
-            endpoint.EndSending();
+            socket.EndSending();
         }
 
         await closing._over.Task.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        loop.Post(endpoint.Dispose);
+        loop.Post(socket.Dispose);
     }
 
-    public void OnData(Endpoint source, ReadOnlySpan<byte> data)
+    public void OnData(RelaySocket source, ReadOnlySpan<byte> data)
     {
     }
 
-    public void OnEnd(Endpoint source)
+    public void OnEnd(RelaySocket source)
     {
         if (!source.IsCongested)
         {
@@ -45,7 +45,7 @@ internal sealed class LingeringClose : IEndpointOwner
         }
     }
 
-    public void OnFlushed(Endpoint source)
+    public void OnFlushed(RelaySocket source)
     {
         source.EndSending();
         if (source.HasEnded)

@@ -12,7 +12,7 @@ namespace Redoubt.Gateway.Sessions;
 /// (Session.Moves.cs) or a drain is on; then the client's are held, and <see cref="Advance"/> decides what happens next.
 /// Everything runs on the <see cref="EventLoop"/>.
 /// </summary>
-internal sealed partial class Session : IEndpointOwner, IDisposable
+internal sealed partial class Session : ISocketOwner, IDisposable
 {
     private const int MaxHeldBytes = 64 << 10;
 
@@ -25,13 +25,13 @@ internal sealed partial class Session : IEndpointOwner, IDisposable
     private readonly RouteSessions _group;
     private readonly BackendConnector _connector;
     private readonly MessageTracker _tracker;
-    private readonly Endpoint _client;
+    private readonly RelaySocket _client;
     private readonly ByteQueue _held = new();
 
     // A message of the backend that answers no request of the client is looked at whole before it is passed on.
     private readonly ByteQueue _collected = new();
 
-    private Endpoint? _server;
+    private RelaySocket? _server;
     private Backend? _backend;
     private bool _isEnded;
 
@@ -39,7 +39,7 @@ internal sealed partial class Session : IEndpointOwner, IDisposable
     {
         (_group, _connector, Key) = (group, client.Connector, client.Key);
         _tracker = new MessageTracker(group.Host.Options.MaxMessageBytes);
-        _client = new Endpoint(Loop, client.Connection, this);
+        _client = new RelaySocket(Loop, client.Connection, this);
         _birthObstacle = _connector.Startup.Replication != ReplicationMode.None ? Obstacle.Replication
             : _connector.CanReconnect ? null : Obstacle.RelayedLogin;
         LastActive = Loop.Now;
@@ -104,7 +104,7 @@ internal sealed partial class Session : IEndpointOwner, IDisposable
         return Task.CompletedTask;
     }
 
-    public void OnData(Endpoint source, ReadOnlySpan<byte> data)
+    public void OnData(RelaySocket source, ReadOnlySpan<byte> data)
     {
         if (source != _client)
         {
@@ -123,7 +123,7 @@ internal sealed partial class Session : IEndpointOwner, IDisposable
         }
     }
 
-    public void OnEnd(Endpoint source)
+    public void OnEnd(RelaySocket source)
     {
         if (source != _client)
         {
@@ -140,7 +140,7 @@ internal sealed partial class Session : IEndpointOwner, IDisposable
         }
     }
 
-    public void OnFlushed(Endpoint source) => Advance();
+    public void OnFlushed(RelaySocket source) => Advance();
 
     public void OnFault(Exception exception)
     {
@@ -241,7 +241,7 @@ internal sealed partial class Session : IEndpointOwner, IDisposable
         (_backend, ProcessId) = (backend, backend.ProcessId);
         backend.Greeting.Clear();
         backend.Greeting.TrimExcess();
-        _server = new Endpoint(Loop, backend.Connection, this);
+        _server = new RelaySocket(Loop, backend.Connection, this);
         _group.AddBackend(this);
         _server.Start();
     }

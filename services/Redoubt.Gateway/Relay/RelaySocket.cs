@@ -7,7 +7,7 @@ namespace Redoubt.Gateway.Relay;
 /// A connection on the <see cref="EventLoop"/>: one <c>recv</c> for each event, and one <c>send</c> for each write. With TLS, the stream
 /// always has a read pending on this object, which the loop completes in place with what it has received.
 /// </summary>
-internal sealed class Endpoint : IWireTap, IValueTaskSource<int>, IDisposable
+internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
 {
     private readonly EventLoop _loop;
     private readonly Connection _connection;
@@ -22,15 +22,15 @@ internal sealed class Endpoint : IWireTap, IValueTaskSource<int>, IDisposable
     private bool _closed;
 
     /// <summary>Takes over a connection; only in work that was posted to the loop. Nothing arrives before <see cref="Start"/>.</summary>
-    public Endpoint(EventLoop loop, Connection connection, IEndpointOwner owner)
+    public RelaySocket(EventLoop loop, Connection connection, ISocketOwner owner)
     {
         (_loop, _connection, _descriptor, Owner) = (loop, connection, connection.Transport.Descriptor, owner);
         connection.Transport.Divert(this);
     }
 
-    public IEndpointOwner Owner { get; set; }
+    public ISocketOwner Owner { get; set; }
 
-    /// <summary>Whether bytes wait for the socket. Their source should pause until <see cref="IEndpointOwner.OnFlushed"/>.</summary>
+    /// <summary>Whether bytes wait for the socket. Their source should pause until <see cref="ISocketOwner.OnFlushed"/>.</summary>
     public bool IsCongested => !_unsent.IsEmpty;
 
     /// <summary>Whether a write has failed. What the peer sent before is still delivered.</summary>
@@ -81,7 +81,7 @@ internal sealed class Endpoint : IWireTap, IValueTaskSource<int>, IDisposable
         }
     }
 
-    /// <summary>Tells the peer that nothing follows. Call it when the endpoint is not congested.</summary>
+    /// <summary>Tells the peer that nothing follows. Call it when the socket is not congested.</summary>
     public void EndSending()
     {
         if (_closed || IsBroken)
