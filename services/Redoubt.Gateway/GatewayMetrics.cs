@@ -21,7 +21,9 @@ public sealed class GatewayMetrics
             "result");
         Cancels = factory.CreateCounter(
             "redoubt_gateway_cancel_requests_total", "Cancel requests by result: matched, forwarded or unknown.", "result");
-        Moves = factory.CreateCounter("redoubt_gateway_moves_total", "Moves of sessions to another backend, by result.", "result");
+        Moves = factory.CreateCounter(
+            "redoubt_gateway_moves_total", "Moves of sessions to another backend by result: moved, ended or refused.", "result");
+        Saves = factory.CreateCounter("redoubt_gateway_saves_total", "Times that the state of an idle session was read.");
         Wakes = factory.CreateCounter("redoubt_gateway_wakes_total", "Times that a client of this gateway woke a sleeping database.");
         WakeSeconds = factory.CreateHistogram(
             "redoubt_gateway_wake_duration_seconds", "Time from a wake request to a ready primary.", seconds);
@@ -47,6 +49,8 @@ public sealed class GatewayMetrics
     internal Counter Cancels { get; }
 
     internal Counter Moves { get; }
+
+    internal Counter Saves { get; }
 
     internal Counter Wakes { get; }
 

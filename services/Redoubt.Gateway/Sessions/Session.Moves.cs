@@ -235,6 +235,7 @@ internal sealed partial class Session
         string? timeout = parsed.Settings.GetValueOrDefault("idle_session_timeout").Value;
         _idleTimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
         _tracker.Ledger.TrimExcess();
+        _group.Host.NoteSaved();
     }
 
     private async Task DrainAsync()

@@ -94,6 +94,8 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         Interlocked.Decrement(ref _count);
     }
 
+    public void NoteSaved() => metrics.Saves.Inc();
+
     public void NoteMoved() => metrics.Moves.WithLabels("moved").Inc();
 
     public void NoteRefused() => metrics.Moves.WithLabels("refused").Inc();

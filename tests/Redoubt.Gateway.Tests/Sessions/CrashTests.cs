@@ -1,0 +1,72 @@
+using System.Globalization;
+using Redoubt.Gateway.Tests.Harness;
+using Redoubt.Processes;
+using static Redoubt.Gateway.Tests.Sessions.Requests;
+
+namespace Redoubt.Gateway.Tests.Sessions;
+
+/// <summary>Backends that end without a drain.</summary>
+public abstract class CrashTests(ShimDatabases databases, int major) : SessionTestBase(databases, major)
+{
+    [Theory]
+    [InlineData("backend")]
+    [InlineData("server")]
+    [InlineData("successor")]
+    public async Task Idle_sessions_live_on_and_nothing_under_way_is_repeated(string lost)
+    {
+        var (fresh, idle, open, running) = (await LogInAsync(), await LogInAsync(tls: true), await LogInAsync(), await LogInAsync());
+        await open.ScalarAsync("begin");
+        await running.SendAsync(Query("select pg_sleep(1000)"));
+        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy == 2);
+        string? pid = await idle.ScalarAsync(
+            "set app.tenant = a; prepare p as select current_setting('app.tenant'); select pg_backend_pid()");
+        await SavedAsync();
+
+        using var successor = lost == "successor" ? await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2) : null;
+        if (lost == "backend")
+        {
+            ProcessTree.Signal(int.Parse(pid!, CultureInfo.InvariantCulture), ProcessTree.Kill);
+        }
+        else if (lost == "server")
+        {
+            await Database.StopAsync(fast: false);
+            await Database.StartAsync();
+        }
+
+        Assert.DoesNotContain('Z', (await running.ReadUntilReadyAsync()).Types());
+        Assert.DoesNotContain('Z', (await open.ReadUntilReadyAsync()).Types());
+        await Eventually.TrueAsync(async () => (await (successor ?? Agent).GetActivityAsync()).Backends.Count == 0);
+        Assert.Equal("TDCZ", (await fresh.AskAsync(Query("select 1"))).Types());
+        Assert.Equal("a", await idle.ScalarAsync("execute p"));
+        await Database.ExecuteAsync("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
+    }
+
+    [Fact]
+    public async Task A_terminated_backend_ends_its_session()
+    {
+        var client = await LogInAsync();
+        string? pid = await client.ScalarAsync("select pg_backend_pid()");
+        await SavedAsync();
+        Assert.Equal("select pg_backend_pid()", await Database.ScalarAsync($"select query from pg_stat_activity where pid = {pid}"));
+        await Database.ExecuteAsync($"select pg_terminate_backend({pid})");
+        await AssertEndedAsync(client, "administrator command");
+    }
+
+    [Fact]
+    public async Task The_idle_timeout_ends_a_session_with_or_without_a_backend()
+    {
+        foreach (bool drained in new[] { false, true })
+        {
+            var client = await LogInAsync();
+            await client.ScalarAsync("set idle_session_timeout = 300");
+            await (drained ? Agent.DrainAsync() : Task.CompletedTask);
+            Assert.Equal("57P05", await client.OutcomeAsync());
+        }
+    }
+
+    private Task SavedAsync() => Eventually.TrueAsync(() => Gateway.Metrics.Saves.Value > 0);
+
+    public sealed class On17(ShimDatabases databases) : CrashTests(databases, 17);
+
+    public sealed class On18(ShimDatabases databases) : CrashTests(databases, 18);
+}

@@ -1,0 +1,31 @@
+using Redoubt.Cli.Toolchain;
+using Redoubt.Gateway.Tests.Harness;
+
+namespace Redoubt.Gateway.Tests.Sessions;
+
+/// <summary>A PostgreSQL with pgshim for each major version, started on first use. The tests of the collection run one at a time.</summary>
+[CollectionDefinition(nameof(ShimDatabases))]
+public sealed class ShimDatabases : IAsyncDisposable, ICollectionFixture<ShimDatabases>
+{
+    public const int MaxConnections = 20;
+
+    private readonly Dictionary<int, TestDatabase> _databases = [];
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var database in _databases.Values)
+        {
+            await database.DisposeAsync();
+        }
+    }
+
+    internal async Task<TestDatabase> GetAsync(int major)
+    {
+        string shim = await PgShim.EnsureAsync(default);
+        return _databases.GetValueOrDefault(major) ?? (_databases[major] = await TestDatabase.CreateAsync(major, database =>
+        {
+            database.Server.ServerEnvironment["LD_PRELOAD"] = shim;
+            database.Settings["max_connections"] = $"{MaxConnections}";
+        }, hba: "host all trusted all trust"));
+    }
+}
