@@ -25,7 +25,7 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
         using var successor = lost == "successor" ? await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2) : null;
         if (lost == "backend")
         {
-            ProcessTree.Signal(int.Parse(pid!, CultureInfo.InvariantCulture), ProcessTree.Kill);
+            ProcessTree.Signal(int.Parse(pid!, CultureInfo.InvariantCulture), ProcessTree.SigKill);
         }
         else if (lost == "server")
         {

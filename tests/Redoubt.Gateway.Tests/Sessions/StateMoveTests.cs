@@ -21,9 +21,9 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
             create function enter(t text) returns text language plpgsql as $$ begin return set_config('app.tenant', t, false); end $$
             """);
         string[] tenants = ["a", "b", "c", "d", "", "42704"];
-        string[] ways = ["set app.tenant = 'a'", "select set_config('App.Tenant', 'b', false)", "select enter('c')", "select"];
+        string[] ways = ["set app.tenant = 'a'", "select set_config('App.Tenant', 'b', false)", "select enter('c')", "select 1"];
         var clients = new List<RawClient>();
-        foreach (string way in ways.Append("begin; set local app.tenant = 'a'; commit").Append("select"))
+        foreach (string way in ways.Append("begin; set local app.tenant = 'a'; commit").Append("select 1"))
         {
             clients.Add(await LogInAsync("app", clients.Count == 1, clients.Count is 2 or 3 ? ["options", "-c app.tenant=d"] : []));
             await clients[^1].ScalarAsync(way);
@@ -63,7 +63,8 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
         await MoveAsync();
 
         Assert.DoesNotContain('S', (await client.AskAsync(Query("select"))).Types());
-        Assert.Equal(before, [await client.ScalarAsync(AllSettings), await client.ScalarAsync(Who)]);
+        Assert.Equal(before[0], await client.ScalarAsync(AllSettings));
+        Assert.Equal(before[1], await client.ScalarAsync(Who));
         Assert.NotEqual(pid, await client.ScalarAsync("select pg_backend_pid()"));
         Assert.Contains(" 1.2345678", await client.ScalarAsync("show redoubt.session_state"), StringComparison.Ordinal);
         Assert.Equal("postgres", await client.ScalarAsync("reset session authorization; select current_user"));
@@ -198,7 +199,7 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
     public async Task A_parameter_that_the_server_has_changed_is_reported()
     {
         var client = await LogInAsync();
-        await client.ScalarAsync("select");
+        await client.ScalarAsync("select 1");
         await MoveAsync();
         await Database.ExecuteAsync("alter system set intervalstyle = iso_8601");
         try
