@@ -1691,6 +1691,7 @@ spec:
                   description: Whether the primary sleeps. Absent if the cluster has no gateway.
                   type: object
                   properties:
+                    state: {description: "Awake, Sleeping, Released (sleeping without a pod) or Waking.", type: string}
                     since: {description: When the primary fell asleep. Absent while it is awake., type: string, format: date-time}
                     keptAwakeBy: {description: What keeps the primary from sleeping., type: string}
                     podKeptBy: {description: What keeps the pod of a sleeping primary from being deleted., type: string}

@@ -1,6 +1,8 @@
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Retention;
+using Redoubt.Operator.Planning.Sleep;
 
 namespace Redoubt.Operator.Planning;
 
@@ -45,6 +47,7 @@ public static class ClusterPlanner
         }
 
         UpkeepPlan.Plan(draft);
+        GatewayPlan.Plan(draft);
         if (RestorePlan.Plan(draft))
         {
             StoragePlan.Plan(draft);
@@ -63,6 +66,7 @@ public static class ClusterPlanner
         draft.Apply(ServiceBuilder.ReadOnly(draft.Cluster));
         draft.Apply(ServiceBuilder.Read(draft.Cluster));
         ReplicaPlan.Plan(draft);
+        SleepPlan.Plan(draft);
         PodMetadataPlan.Plan(draft);
         RetentionPlan.Plan(draft);
         NodeOpinionPlan.Check(draft);

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning;
@@ -50,6 +51,9 @@ public sealed record ClusterSnapshot
 
     /// <summary>By name of the pod.</summary>
     public IReadOnlyDictionary<string, PodReport> Reports { get; init; } = new Dictionary<string, PodReport>();
+
+    /// <summary>By name of the gateway's pod; they are asked only while <see cref="ClusterPlan.WatchesGateways"/>.</summary>
+    public IReadOnlyDictionary<string, GatewayAnswer> Gateways { get; init; } = new Dictionary<string, GatewayAnswer>();
 
     /// <summary>Storage pods of any cluster that answer, but late, by name of their node: witnesses of a node that starves.</summary>
     public IReadOnlyDictionary<string, int> SlowStorage { get; init; } = new Dictionary<string, int>();

@@ -4,6 +4,8 @@ using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning;
@@ -53,7 +55,17 @@ internal static class ComputePlan
             return;
         }
 
-        StartNext(draft, images);
+        if (ReleasePlan.IsReleased(draft))
+        {
+            if (ReleasePlan.ReasonToWake(draft) is { } why)
+            {
+                Start(draft, images, 0, $"the primary wakes: {why}", 0, new PlannedEvent(false, "Woken", $"The primary wakes, because {why}"));
+            }
+        }
+        else if (!SessionDrainPlan.IsAwaited(draft))
+        {
+            StartNext(draft, images);
+        }
     }
 
     /// <summary>Deletes earlier primaries. It comes after the Service has left them, and spares one whose successor has not begun.</summary>
@@ -85,6 +97,8 @@ internal static class ComputePlan
             pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.CopyId, copy));
         }
 
+        // After the hash too, and on every pod: the file appears when the cluster gets gateways, and no pod is replaced for that.
+        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.GatewayFile, "/etc/redoubt/postgres/" + PostgresConfigBuilder.GatewayKey));
         SuccessorParts.AddTurn(draft, pod, isReplica ? null : generation);
         SuccessorParts.AvoidSilentNodes(draft, pod);
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
@@ -97,7 +111,8 @@ internal static class ComputePlan
 
     private static void StartNext(PlanDraft draft, ComputeImages images)
     {
-        var ended = draft.ComputePods.LastOrDefault(p => p.IsTerminal());
+        // Behind gateways a primary is deleted before its successor comes, and that it has ended then is no failure.
+        var ended = draft.ComputePods.LastOrDefault(p => p.IsTerminal() && !(p.IsTerminating() && draft.Spec.GatewayInForce() is not null));
         if (draft.ComputePods.Count == 0 && !MayStartFirst(draft))
         {
             return;
@@ -130,7 +145,20 @@ internal static class ComputePlan
         var why = $"it replaces {current.Metadata.Name}";
         var silences = reason.Reason == SilencePlan.Reason ? SilencePlan.Count(draft, current) + 1 : 0;
         images = reason.Reason == "ComputeImageFailed" ? ImageFallback.Choose(draft) : images;
-        if (ReplicaPlan.Successor(draft) is not { } replica)
+        if (!reason.Warning && SessionDrainPlan.GoesFirst(draft, current))
+        {
+            if (ReplicaPlan.Successor(draft) is { } next && !HandoverPlan.Prepare(draft, next))
+            {
+                return false;
+            }
+
+            draft.DeletePod(current, reason.Message, told);
+            if (draft.IsDeletionRefused(current))
+            {
+                return false;
+            }
+        }
+        else if (ReplicaPlan.Successor(draft) is not { } replica)
         {
             // First, as the new pod may need its place in a quota or on a node.
             draft.DeletePod(current, reason.Message, told);
@@ -244,7 +272,7 @@ internal static class ComputePlan
         }
 
         draft.ComputeMayRoll = true;
-        if (!PlanDraft.IsCurrent(pod, wanted))
+        if (!draft.IsCurrentCompute(pod, wanted))
         {
             // While storage is being upgraded `wanted` has the old image; compute follows when storage is through.
             draft.ComputeMayRoll = draft.IsDown(pod) || (draft.StorageIsCurrent && draft.WouldBeTaken(wanted, pod));
@@ -267,7 +295,7 @@ internal static class ComputePlan
         }
 
         var report = draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
-        draft.RestartFor = report is { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
+        draft.RestartFor = report is { IsReachable: true, Compute: { State: ProcessStates.Ready or ProcessStates.Sleeping } compute } ? ParametersPlan.NeedsRestart(draft, pod, compute) : null;
         return draft.RestartFor is { } pending && !ReplicaPlan.GoFirst(draft) && MayMakeWay(draft, pod)
             && (ReplicaPlan.Successor(draft) is not null || draft.WouldBeTaken(wanted, pod))
             ? ("ParametersNeedRestart", $"a restart is required to change {string.Join(", ", pending)}", false)

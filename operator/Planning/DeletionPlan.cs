@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
@@ -26,6 +27,13 @@ internal static class DeletionPlan
         draft.ChosenComputeImages = draft.OldComputeImages;
         var storagePods = draft.Snapshot.Pods.Where(p => p.Role() == Names.Storage).ToList();
         List<V1Pod> computePods = [.. draft.ComputePods, .. draft.Replicas];
+
+        // Nothing waits for them: they hold no data, and garbage collection finds what a lost node keeps.
+        foreach (var pod in draft.Gateways)
+        {
+            GatewayPlan.DeleteAtOnce(draft, pod, "the cluster is deleted");
+        }
+
         foreach (var pod in computePods)
         {
             Remove(draft, pod);

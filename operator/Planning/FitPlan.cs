@@ -13,6 +13,7 @@ internal static class FitPlan
     {
         [Names.Compute] = ("128Mi", "20m"),
         [Names.Storage] = ("64Mi", "20m"),
+        [Names.Gateway] = ("32Mi", "20m"),
     };
 
     /// <summary>What is wrong with it, with the way back; null when nothing is, or when nodes cannot be seen.</summary>

@@ -73,6 +73,9 @@ public static class Names
     /// <summary>Role of a compute pod that follows the log and answers reads. It becomes the primary when this changes.</summary>
     public const string Replica = "replica";
 
+    /// <summary>Role of a pod that holds clients' sessions in front of the primary.</summary>
+    public const string Gateway = "gateway";
+
     /// <summary>Container that brings the agent to an image that somebody else has built.</summary>
     public const string Agent = "agent";
 
@@ -125,14 +128,28 @@ public static class Names
     /// <summary>Leads to every PostgreSQL, the primary's too.</summary>
     public static string ReadService(string cluster) => cluster + "-r";
 
+    /// <summary>Leads to the gateways; also the name of their budget and their NetworkPolicy.</summary>
+    public static string GatewayService(string cluster) => cluster + "-gateway";
+
+    /// <summary>Names every gateway, for the agents and for other gateways.</summary>
+    public static string GatewayLinkService(string cluster) => cluster + "-gateway-links";
+    public static string GatewayPod(string cluster, int number) => $"{cluster}-gateway-{number.ToString(CultureInfo.InvariantCulture)}";
+
+    /// <summary>The host that the Secrets lead to: the gateways' where the cluster has them.</summary>
+    public static string ClientHost(Control.Resources.DatabaseCluster cluster) =>
+        $"{(cluster.Spec.GatewayInForce() is null ? ReadWriteService(cluster.Metadata.Name) : GatewayService(cluster.Metadata.Name))}.{cluster.Metadata.NamespaceProperty}.svc";
+
     /// <summary>The budget of the replicas.</summary>
     public static string ReplicaBudget(string cluster) => cluster + "-replica";
     public static string SuperuserSecret(string cluster) => cluster + "-superuser";
     public static string AppSecret(string cluster) => cluster + "-app";
     /// <summary>By what clients reach the database: inside Kubernetes, and through <c>kubectl port-forward</c>.</summary>
     public static IReadOnlyList<string> Hosts(string cluster, string ns) =>
-        [.. ((string[])[ReadWriteService(cluster), ReadOnlyService(cluster), ReadService(cluster)]).SelectMany(s => (string[])[$"{s}.{ns}.svc", s, $"{s}.{ns}", $"{s}.{ns}.svc.cluster.local"]),
+        [.. ((string[])[ReadWriteService(cluster), ReadOnlyService(cluster), ReadService(cluster)]).SelectMany(s => ServiceHosts(s, ns)),
             "localhost", "127.0.0.1", "::1"];
+
+    /// <summary>The names of a Service.</summary>
+    public static string[] ServiceHosts(string service, string ns) => [$"{service}.{ns}.svc", service, $"{service}.{ns}", $"{service}.{ns}.svc.cluster.local"];
 
     public static string RolesSecret(string cluster) => cluster + "-roles";
     public static string AuthoritySecret(string cluster) => cluster + "-ca";

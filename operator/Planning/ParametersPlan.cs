@@ -36,7 +36,7 @@ internal static class ParametersPlan
     public static IReadOnlyList<RejectedParameter>? Rejected(PlanDraft draft, PodReport? report)
     {
         var own = ParameterText.Of(draft.Spec.Postgres).Rejected;
-        if (report is { IsReachable: true, Compute: { } compute } && IsAboutThese(draft, compute) && (compute.ParametersRejected is not null || compute.State == ProcessStates.Ready))
+        if (report is { IsReachable: true, Compute: { } compute } && IsAboutThese(draft, compute) && (compute.ParametersRejected is not null || compute.State is ProcessStates.Ready or ProcessStates.Sleeping))
         {
             return [.. own, .. compute.ParametersRejected ?? []];
         }

@@ -21,6 +21,7 @@ public static class Phases
         ["DeclarationFailed"] = "databases",
         ["FollowBehind"] = "archive",
         ["FollowSuperseded"] = "archive",
+        ["GatewayUnavailable"] = "gateway",
         ["ImagePullFailed"] = "image",
         ["LimitRange"] = "limits",
         ["NameTaken"] = "name taken",

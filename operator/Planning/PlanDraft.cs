@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
@@ -54,6 +55,7 @@ public sealed class PlanDraft
             .. snapshot.Pods.Where(p => p.Role() == Names.Compute).OrderBy(p => Names.Turn(Name, p)).ThenBy(p => p.Metadata.Name, StringComparer.Ordinal),
         ];
         Replicas = [.. snapshot.Pods.Where(p => p.Role() == Names.Replica).OrderBy(p => Names.ComputeGeneration(Name, p.Metadata.Name))];
+        Gateways = [.. snapshot.Pods.Where(p => p.Role() == Names.Gateway)];
 
         LastGoodComputeImages = ComputeImages.From(OldStatus.LastGoodComputeImage, OldStatus.LastGoodAgentImage);
 
@@ -93,6 +95,9 @@ public sealed class PlanDraft
 
     /// <summary>All pods of replicas, oldest first.</summary>
     public IReadOnlyList<V1Pod> Replicas { get; }
+
+    /// <summary>All pods of gateways.</summary>
+    public IReadOnlyList<V1Pod> Gateways { get; }
 
     public string StorageImage => Spec.Images.Storage ?? Snapshot.Options.StorageImage;
 
@@ -157,6 +162,16 @@ public sealed class PlanDraft
 
     /// <summary>Filled in by <see cref="ComputePlan"/>: parameters of the primary that wait for a restart; null when there are none.</summary>
     public IReadOnlyList<string>? RestartFor { get; set; }
+
+    /// <summary>Filled in by the plans of the gateways and of sleep; null where those have not run.</summary>
+    public int? OutdatedGateways { get; set; }
+    public SleepStatus? Sleep { get; set; }
+
+    /// <inheritdoc cref="ClusterPlan.Draining"/>
+    public string? Draining { get; set; }
+
+    /// <inheritdoc cref="ClusterPlan.WatchesGateways"/>
+    public bool WatchesGateways { get; set; }
 
     /// <summary>Whether the cluster follows an archive: then its first pod does, and there is no primary.</summary>
     public bool IsFollowing => OldStatus.Restore?.Follows == true;
@@ -294,6 +309,10 @@ public sealed class PlanDraft
     public bool NodeIsGone(V1Pod pod) => pod.Spec?.NodeName is { Length: > 0 } name && NodeTrouble(pod) is not null && !nodes.ContainsKey(name);
 
     private bool IsHere(string name) => Names.StorageGeneration(Name, name) == StorageGeneration;
+
+    /// <summary>The same for a compute pod. One that an operator without gateways has made would never find them.</summary>
+    public bool IsCurrentCompute(V1Pod pod, V1Pod wanted) => IsCurrent(pod, wanted)
+        && (Spec.GatewayInForce() is null || pod.Spec.Containers.Any(c => c.Env?.Any(e => e.Name == Variables.GatewayFile) == true));
 
     /// <summary>Whether a pod is what the builder would make today.</summary>
     public static bool IsCurrent(V1Pod pod, V1Pod wanted) =>

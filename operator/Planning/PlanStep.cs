@@ -17,8 +17,11 @@ public abstract record PlanStep(string Why)
     /// </summary>
     public bool? IfPreviousDone { get; init; }
 
-    /// <summary>Send an order to the agent of a replica. One that does not arrive is no refusal: the next plan repeats it.</summary>
+    /// <summary>Send an order to an agent. One that does not arrive is no refusal: the next plan repeats it.</summary>
     public sealed record Order(V1Pod Pod, AgentOrder What) : PlanStep("");
+
+    /// <summary>Ask a primary's agent once more. The step counts as done only if the primary still sleeps.</summary>
+    public sealed record ConfirmAsleep(V1Pod Pod) : PlanStep("");
 
     /// <summary>Make the object be like this, by server-side apply, unless it is already.</summary>
     /// <param name="Object">Holds only the fields that the operator owns.</param>

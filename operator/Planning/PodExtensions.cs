@@ -45,7 +45,7 @@ public static class PodExtensions
     public static DateTime? RunsSince(this V1Pod pod) => pod.OwnState()?.Running?.StartedAt;
 
     private static V1ContainerState? OwnState(this V1Pod pod) =>
-        pod.Status?.ContainerStatuses?.FirstOrDefault(s => s.Name is Names.Compute or Names.Storage or Names.Restore)?.State;
+        pod.Status?.ContainerStatuses?.FirstOrDefault(s => s.Name is Names.Compute or Names.Storage or Names.Restore or Names.Gateway)?.State;
 
     private static IEnumerable<(V1ContainerStateWaiting State, string Image, V1ContainerStatus Status)> Waiting(this V1Pod pod) =>
         (pod.Status?.InitContainerStatuses ?? []).Concat(pod.Status?.ContainerStatuses ?? []).Where(s => s.State?.Waiting?.Reason is not null)

@@ -6,5 +6,7 @@ public static class Ports
     public const int StorageGrpc = 7000;
     public const int StorageHttp = 7001;
     public const int ComputeHttp = 7101;
+    public const int GatewayLink = 7200;
+    public const int GatewayHttp = 7201;
     public const int Postgres = 5432;
 }

@@ -13,6 +13,8 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     /// <summary>Subject of the label that makes a replica the primary.</summary>
     public const string Promotion = "promotion";
 
+    private const string Resources = "spec.compute.resources and spec.storage.resources";
+
     /// <summary>Subject of the deletion of an object.</summary>
     public static string DeletionOf(ResourceType type, string name) => $"deletion of {type.Kind} {name}";
 
@@ -26,7 +28,7 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     public bool IsAboutPods => Subject.StartsWith("Pod ", StringComparison.Ordinal);
 
     /// <summary>What no pod can be without.</summary>
-    private bool PodsNeedIt => Subject == Promotion || (IsAboutPods && Subject != PodsOf(Names.Replica)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
+    private bool PodsNeedIt => Subject == Promotion || (IsAboutPods && Subject != PodsOf(Names.Replica) && Subject != PodsOf(Names.Gateway)) || Subject.Split(' ')[0] is "PersistentVolumeClaim" or "ServiceAccount" or "Secret" or "ConfigMap";
 
     /// <summary>Reason in one word and a sentence that says the way back.</summary>
     public Problem ToProblem(DatabaseClusterSpec spec)
@@ -34,6 +36,7 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
         var blocks = PodsNeedIt;
         var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not rolled out, because a new pod would be refused: {Error.Message}"
             : Subject == Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
+        var resources = Subject.EndsWith(PodsOf(Names.Gateway), StringComparison.Ordinal) ? "spec.gateway.resources" : null;
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Error.IsNotFound && Subject.StartsWith(ResourceType.Certificates.Kind + " ", StringComparison.Ordinal)
                 ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef requires: install it, or remove issuerRef", blocks)
@@ -41,12 +44,12 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
             : Error.Causes.Contains("NamespaceTerminating") || Says("because it is being terminated")
                 ? new Problem("NamespaceTerminating", "The namespace is being deleted, so nothing can be created in it", blocks)
             : Says("exceeded quota") || Says("failed quota")
-                ? new Problem("QuotaExceeded", $"{message}: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources", blocks)
+                ? new Problem("QuotaExceeded", $"{message}: raise the quota, or set requests and limits that fit it in {resources ?? Resources}", blocks)
             : Says("must be less than or equal to") && Says(".resources.requests") && !RequestsMoreThanItsLimit(spec)
                 ? new Problem("LimitRange", $"{message}: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); "
-                    + "set a limit of at least the request in spec.compute.resources and spec.storage.resources", blocks)
+                    + $"set a limit of at least the request in {resources ?? Resources}", blocks)
             : Says(" usage per ") || Says(" ratio per ")
-                ? new Problem("LimitRange", $"{message}: set spec.compute.resources, spec.storage.resources and spec.storage.size within the namespace's LimitRange", blocks)
+                ? new Problem("LimitRange", $"{message}: set {resources ?? "spec.compute.resources, spec.storage.resources and spec.storage.size"} within the namespace's LimitRange", blocks)
             : Says("violates PodSecurity") ? new Problem("PodSecurity", $"{message}: allow pods of the restricted Pod Security level in the namespace", blocks)
             : Says("admission webhook") || Says("failed calling webhook") ? new Problem("WebhookRefused", $"{message}: ask the webhook's administrator", blocks)
             : Says("ValidatingAdmissionPolicy") ? new Problem("WebhookRefused", message, blocks)
@@ -59,6 +62,6 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
     /// <summary>Whether the spec itself has a request above its limit, for which the server has the same words as for a limit that a LimitRange adds.</summary>
     private static bool RequestsMoreThanItsLimit(DatabaseClusterSpec spec) =>
         new[] { spec.Compute.PodTemplate, spec.Storage.PodTemplate }.SelectMany(t => (t?.Containers ?? []).Concat(t?.InitContainers ?? [])).Select(c => (V1ResourceRequirements?)c.Resources)
-            .Concat([Builders.PodParts.Resources(spec.Compute.Resources), Builders.PodParts.Resources(spec.Storage.Resources)])
+            .Concat([Builders.PodParts.Resources(spec.Compute.Resources), Builders.PodParts.Resources(spec.Storage.Resources), Builders.PodParts.Resources(spec.Gateway?.Resources)])
             .Any(r => r?.Requests?.Any(request => r.Limits?.TryGetValue(request.Key, out var limit) == true && limit.ToDecimal() < request.Value.ToDecimal()) == true);
 }

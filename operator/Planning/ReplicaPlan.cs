@@ -160,7 +160,7 @@ internal static class ReplicaPlan
     private static PodReport? Report(PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
 
     private static bool IsOutdated(PlanDraft draft, V1Pod pod) =>
-        (draft.ComputeMayRoll && draft.NextCompute is { } next && !PlanDraft.IsCurrent(pod, next))
+        (draft.ComputeMayRoll && draft.NextCompute is { } next && !draft.IsCurrentCompute(pod, next))
         || (draft.RestartFor is not null && pod.Metadata.Annotation(Names.StartConfigAnnotation) != draft.ConfigHash);
 
     private static bool IsAsked(PlanDraft draft, V1Pod pod) => draft.Cluster.Metadata.Annotation(Names.PrimaryAnnotation) == pod.Metadata.Name;

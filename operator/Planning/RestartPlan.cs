@@ -20,7 +20,8 @@ internal static class RestartPlan
             return told; // an epoch that is new by itself is that of a new primary
         }
 
-        var reopened = report.State == ProcessStates.Ready && draft.OldStatus.Epoch is { } before && report.Epoch > before
+        // Every wake begins an epoch too.
+        var reopened = draft.OldStatus.Sleep is null && report.State == ProcessStates.Ready && draft.OldStatus.Epoch is { } before && report.Epoch > before
             && draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         if (reopened || words != told)
         {

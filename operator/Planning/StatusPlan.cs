@@ -4,6 +4,8 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
@@ -19,6 +21,7 @@ internal static class StatusPlan
         var report = draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
         var deleting = draft.Cluster.Metadata.DeletionTimestamp is not null;
         var ready = !deleting && primaryPod is not null && draft.Serves(primaryPod) && !draft.IsPromoting && !HandoverPlan.IsPending(draft, primaryPod);
+        ready = draft.Spec.GatewayInForce() is null ? ready : !deleting && IsReadyBehindGateways(draft, ready);
         var restart = RestartPlan.Tell(draft, report);
         var rejected = ParametersPlan.Rejected(draft, draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary));
         if (!deleting)
@@ -27,12 +30,13 @@ internal static class StatusPlan
             AddProblems(draft, rejected, report);
         }
 
+        var gateway = GatewayPlan.Tell(draft);
         var archive = ArchivePlan.Status(draft);
         var replicas = ReplicaPlan.Status(draft);
         var conditions = new Conditions(draft);
         var sentence = Sentence(draft, ready, complete, segments.Count);
-        conditions.Set(ConditionTypes.Ready, ready, ready ? "AcceptingConnections" : ReasonNotReady(draft, deleting), ready
-            ? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections{(draft.IsFollowing ? ", and is read-only" : " and commits")}"
+        conditions.Set(ConditionTypes.Ready, ready, ready ? SleepPhase(draft) ?? "AcceptingConnections" : ReasonNotReady(draft, deleting), ready
+            ? SleepSentence(draft) ?? $"PostgreSQL {draft.Spec.Postgres.Version} in {draft.Primary} accepts connections{(draft.IsFollowing ? ", and is read-only" : " and commits")}"
             : sentence);
         conditions.SetParameters(rejected, report?.ParameterWarnings ?? []);
 
@@ -67,6 +71,12 @@ internal static class StatusPlan
                 behind?.Message ?? (archive.Lsn is null ? "WAL archiving is starting" : $"Commits are archived to {draft.Spec.ObjectStore!.Url} within seconds"));
         }
 
+        if (gateway is not null && draft.Spec.GatewayInForce() is { } gateways)
+        {
+            var (reason, message) = GatewayPlan.Describe(draft, gateway, gateways);
+            conditions.Set(ConditionTypes.GatewayReady, gateway.ReadyInstances > 0, reason, message);
+        }
+
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
 
@@ -98,6 +108,8 @@ internal static class StatusPlan
             RestoredTo = draft.RestoredTo ?? draft.OldStatus.RestoredTo,
             StorageGeneration = draft.OldStatus.StorageGeneration,
             Service = Names.ReadWriteService(draft.Name),
+            Gateway = gateway,
+            Sleep = draft.Spec.GatewayInForce() is null ? null : draft.Sleep ?? SleepPlan.Awake(draft),
             Replicas = replicas.Count,
             Selector = string.Join(',', Names.Selector(draft.Name, Names.Replica).Select(l => $"{l.Key}={l.Value}")),
             ReplicasReady = $"{replicas.Count(r => r.State is ProcessStates.Ready or ProcessStates.Lagging)}/{draft.Spec.Replicas}",
@@ -105,8 +117,27 @@ internal static class StatusPlan
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
         };
-        return new ClusterPlan(draft.Steps, status, [.. draft.Events, .. conditions.Events], draft.CheckAgainAfter);
+        return new ClusterPlan(draft.Steps, status, [.. draft.Events, .. conditions.Events], draft.CheckAgainAfter)
+        {
+            Draining = draft.Draining,
+            WatchesGateways = draft.WatchesGateways,
+        };
     }
+
+    /// <summary>A cluster that sleeps is ready while a client could wake it. A new one waits for the gateway that its Secrets lead to.</summary>
+    private static bool IsReadyBehindGateways(PlanDraft draft, bool primaryServes) => SleepPhase(draft) is null
+        ? primaryServes && (!draft.IsFirstStart || GatewayPlan.Ready(draft).Count > 0)
+        : (primaryServes || SleepPlan.IsOnDemand(draft)) && GatewayPlan.Ready(draft).Count > 0 && !LacksQuorum(draft);
+
+    private static string? SleepPhase(PlanDraft draft) =>
+        draft.Sleep?.Since is not null ? ClusterPhases.Sleeping : draft.Sleep?.WakingSince is not null ? ClusterPhases.Waking : null;
+
+    private static string? SleepSentence(PlanDraft draft) => SleepPhase(draft) switch
+    {
+        null => null,
+        ClusterPhases.Waking => $"Waking: PostgreSQL starts in {draft.Primary}, and the gateways hold its clients",
+        _ => $"Sleeping{(draft.Primary is null ? " without a pod" : "")}; a client of Service {Names.GatewayService(draft.Name)} wakes it",
+    };
 
     private static List<SegmentStatus> Segments(PlanDraft draft) =>
     [
@@ -146,7 +177,8 @@ internal static class StatusPlan
             draft.Activities.Add($"Creating storage ({draft.Copies.Count(c => c.IsReady)} of {Plural.Of(draft.Shape.Copies, "pod")} ready)");
         }
 
-        if (!ready && draft.Primary is not null)
+        // A primary that serves or sleeps waits for a gateway or for storage.
+        if (!ready && draft.Primary is not null && (draft.Sleep is null || !draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.Serves(p) && !draft.IsPromoting)))
         {
             var detail = string.IsNullOrEmpty(report?.Message) ? report?.State : report.Message;
             var isSilent = draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.IsSilent(p));
@@ -208,7 +240,7 @@ internal static class StatusPlan
                 : incomplete ? Phases.Of(ClusterPhases.Degraded, "SegmentsIncomplete")
                 : draft.Problems.Count > 0 ? Phases.Of(ClusterPhases.Degraded, draft.Problems[0].Reason)
                 : draft.IsFollowing ? ClusterPhases.Following
-                : ClusterPhases.Ready;
+                : SleepPhase(draft) ?? ClusterPhases.Ready;
         }
 
         if (Hindrance(draft) is { } hindrance && (hindrance.Blocks || !LacksQuorum(draft)))
@@ -249,7 +281,7 @@ internal static class StatusPlan
                 : complete < all ? $"Ready, {complete} of {Plural.Of(all, "segment")} complete{(RestorePlan.Seeding(draft) is { } seeding ? $"; {seeding}" : "")}"
                 : RestorePlan.Progress(draft) is { } copying ? $"Ready; {copying}"
                 : draft.IsFollowing ? $"Standby cluster of {RestorePlan.SourceOf(draft)}; read-only until it is promoted"
-                : "Ready";
+                : SleepSentence(draft) ?? "Ready";
         }
 
         if (draft.WasOpened && draft.GroupsWithoutWriteQuorum().ToList() is [{ Count: var count }, ..])
@@ -319,6 +351,9 @@ internal static class StatusPlan
                         break;
                     case ConditionTypes.StorageHealthy:
                         Events.Add(new PlannedEvent(!good, good ? "StorageHealed" : "StorageDegraded", message));
+                        break;
+                    case ConditionTypes.GatewayReady:
+                        Events.Add(new PlannedEvent(!good, good ? "GatewayReady" : "GatewayNotReady", message));
                         break;
                     case ConditionTypes.Degraded when value && reason is not ("SegmentsIncomplete" or "NotReady" or "ParametersInvalid"):
                         Events.Add(new PlannedEvent(true, reason, told ?? message));

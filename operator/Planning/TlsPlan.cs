@@ -47,9 +47,19 @@ internal static class TlsPlan
 
         trusted = isTrusted ? trusted : authority.Certificate + "\n" + trusted;
         Show(draft, trusted);
+        var kept = SecretBuilder.TlsKeys.ToDictionary(k => k, k => k == TlsIdentity.AuthoritiesFile ? trusted : Text(existing, k)!);
+        try
+        {
+            AddGateway(draft, authority, kept, existing);
+        }
+        catch (TlsFilesException e)
+        {
+            TellDamaged(draft, e);
+        }
+
         draft.Apply(SecretBuilder.Tls(
             draft.Cluster,
-            SecretBuilder.TlsKeys.ToDictionary(k => k, k => k == TlsIdentity.AuthoritiesFile ? trusted : Text(existing, k)!),
+            kept,
             existing.Metadata.Annotation(Names.SignerAnnotation) ?? "",
             existing.Metadata.Annotation(Names.RenewAnnotation) ?? "",
             isTrusted ? existing.Metadata.Annotation(Names.TrustedAnnotation) : Text(due)));
@@ -97,11 +107,11 @@ internal static class TlsPlan
 
             var server = draft.Snapshot.NewServerCertificate(authority, SecretBuilder.Hosts(draft.Cluster));
             (values["server.crt"], values["server.key"]) = (server.Certificate, server.Key);
+            AddGateway(draft, authority, values, existing: null);
         }
         catch (TlsFilesException e)
         {
-            string from = Names.AuthoritySecret(draft.Name);
-            draft.Problems.Add(new Problem("AuthorityDamaged", $"Secret {from} is invalid ({e.Message}); delete it, and the operator creates a new one"));
+            TellDamaged(draft, e);
             return;
         }
 
@@ -116,6 +126,21 @@ internal static class TlsPlan
             draft.Event("CertificatesRenewed", $"The processes' certificates in Secret {name} are renewed; the processes reload them automatically");
         }
     }
+
+    /// <summary>Adds the certificate that gateways show to agents, where the cluster has gateways: the one that there is, or a new one.</summary>
+    private static void AddGateway(PlanDraft draft, IssuedCertificate authority, Dictionary<string, string> values, V1Secret? existing)
+    {
+        const string Certificate = Names.Gateway + ".crt", Key = Names.Gateway + ".key";
+        if (draft.Spec.GatewayInForce() is not null)
+        {
+            var issued = Text(existing, Certificate) is { } certificate && Text(existing, Key) is { } key
+                ? new IssuedCertificate(certificate, key) : draft.Snapshot.NewCertificate(authority, Names.Gateway, draft.VolumeId);
+            (values[Certificate], values[Key]) = (issued.Certificate, issued.Key);
+        }
+    }
+
+    private static void TellDamaged(PlanDraft draft, TlsFilesException error) => draft.Problems.Add(new Problem(
+        "AuthorityDamaged", $"Secret {Names.AuthoritySecret(draft.Name)} is invalid ({error.Message}); delete it, and the operator creates a new one"));
 
     /// <summary>The Secret of the user or of cert-manager whose certificate clients are shown; null: they are shown the cluster's own.</summary>
     private static string? Given(PlanDraft draft)

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
@@ -43,6 +44,26 @@ public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneM
             {
                 Log.OrderFailed(log, cluster, pod.Metadata.Name, order.Action, e.Message, times);
             }
+        }
+    }
+
+    /// <summary>Whether a primary answers now that it sleeps; the monitor's report may be seconds old.</summary>
+    public async Task<bool> IsAsleepAsync(V1Pod pod, CancellationToken cancel)
+    {
+        try
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            limit.CancelAfter(Timeout);
+            var report = await http.GetFromJsonAsync($"http://{pod.Host()}:{Ports.ComputeHttp}/status", StatusJson.Compute, limit.Token);
+            monitor.Ordered(pod, report);
+
+            // At the beginning of a wake it still says so, with no time.
+            return report is { State: ProcessStates.Sleeping, SleepingMs: > 0 };
+        }
+        catch (Exception e) when (e is HttpRequestException or JsonException
+            || (e is OperationCanceledException && !cancel.IsCancellationRequested))
+        {
+            return false;
         }
     }
 

@@ -31,6 +31,7 @@ public sealed class ClusterController(
         using var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(1), PooledConnectionLifetime = TimeSpan.FromMinutes(2), UseProxy = false };
         using var http = new HttpClient(pods ?? handler, disposeHandler: false);
         using var monitor = new DataPlaneMonitor(http, time);
+        var gateways = new GatewayWatcher(http, time, stop.Token);
         var caches = new ObjectCaches(api, options.WatchNamespace, options.ClusterSelector, log, metrics);
         var expectations = new Expectations(time);
         var refusals = new Refusals(time);
@@ -38,9 +39,10 @@ public sealed class ClusterController(
         var orders = new AgentOrders(http, caches, monitor, repeats, log);
         var reconciler = new ClusterReconciler(
             options, caches, new PlanExecutor(api, caches, expectations, refusals, orders, repeats, log), refusals, new StatusWriter(api, time),
-            events, monitor, expectations, metrics, time, log);
+            events, monitor, gateways, expectations, metrics, time, log);
         caches.OnChange(queue.Add);
         monitor.Changed += queue.Add;
+        gateways.Changed += queue.Add;
 
         var definitions = Definitions.RenewAsync(api, log, stop.Token);
         var tasks = caches.All.Select(i => i.RunAsync(stop.Token)).ToList();

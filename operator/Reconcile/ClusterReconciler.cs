@@ -16,9 +16,12 @@ namespace Redoubt.Operator.Reconcile;
 /// <summary>Brings one cluster a step further: observe, plan, do, tell.</summary>
 public sealed class ClusterReconciler(
     OperatorOptions options, ObjectCaches caches, PlanExecutor executor, Refusals refusals, StatusWriter statusWriter, EventRecorder events,
-    DataPlaneMonitor monitor, Expectations expectations, OperatorMetrics metrics, TimeProvider time, ILogger log)
+    DataPlaneMonitor monitor, GatewayWatcher gateways, Expectations expectations, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
     public static readonly ActivitySource Tracing = new("Redoubt.Operator");
+
+    /// <summary>Storage has reported and archived the last commits of a primary that has slept for so long.</summary>
+    private static readonly TimeSpan Settled = TimeSpan.FromSeconds(15);
 
     /// <returns>When to look again though nothing changes; null: only on a change.</returns>
     /// <exception cref="KubeApiException">The caches are behind, or the server failed; try again soon.</exception>
@@ -61,7 +64,8 @@ public sealed class ClusterReconciler(
             NewCertificate = (authority, role, volume) =>
             {
                 using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
-                return signer.Issue(role, volume, serves: role == Names.Storage, time.GetUtcNow(), CertificateAuthority.Lifetime);
+                return role == Names.Gateway ? signer.IssueServerOnly(role, volume, time.GetUtcNow(), CertificateAuthority.Lifetime)
+                    : signer.Issue(role, volume, serves: role == Names.Storage, time.GetUtcNow(), CertificateAuthority.Lifetime);
             },
             NewServerCertificate = (authority, hosts) =>
             {
@@ -74,6 +78,7 @@ public sealed class ClusterReconciler(
             Nodes = [.. caches.Nodes.All],
             StorageClasses = [.. caches.StorageClasses.All],
             Reports = monitor.Reports(key),
+            Gateways = gateways.Answers(key),
             SlowStorage = monitor.SlowStorage(),
             AcceptedPods = executor.AcceptedPods,
             Refusals = refusals.Of(key),
@@ -81,7 +86,10 @@ public sealed class ClusterReconciler(
         };
         var plan = ClusterPlanner.Plan(snapshot);
         var busy = plan.Status?.Conditions?.Any(c => (c.Type == ConditionTypes.Progressing && c.Status == "True") || (c.Type == ConditionTypes.Degraded && c.Status == "True")) == true;
-        monitor.Track(key, pods, busy);
+        var asleep = snapshot.Now - plan.Status?.Sleep?.Since > Settled
+            && plan.Status!.Conditions!.All(c => c is not ({ Type: ConditionTypes.Progressing, Status: "True" } or { Type: ConditionTypes.Ready, Status: "False" }));
+        monitor.Track(key, pods, busy, asleep, plan.Draining);
+        gateways.Track(key, plan.WatchesGateways ? pods : []);
         var done = await executor.DoAsync(cluster, plan.Steps, cancel);
         var refused = refusals.Of(key);
         if (!SameFacts(refused, snapshot.Refusals))
@@ -182,11 +190,13 @@ public sealed class ClusterReconciler(
     {
         standing.TryRemove(key, out _);
         monitor.Track(key, [], busy: false);
+        gateways.Track(key, []);
         executor.Forget(key);
         statusWriter.Forget(key);
         expectations.Forget(key);
         caches.ForgetSecrets(key);
         metrics.ClusterReady.RemoveLabelled(key.Namespace, key.Name);
+        metrics.Gateways.Set(key, status: null);
         foreach (var state in SegmentStates.All)
         {
             metrics.ClusterSegments.RemoveLabelled(key.Namespace, key.Name, state);
@@ -197,6 +207,7 @@ public sealed class ClusterReconciler(
     {
         var ready = status.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         metrics.ClusterReady.WithLabels(key.Namespace, key.Name).Set(ready ? 1 : 0);
+        metrics.Gateways.Set(key, status);
         foreach (var state in SegmentStates.All)
         {
             metrics.ClusterSegments.WithLabels(key.Namespace, key.Name, state).Set(status.Segments?.Count(s => s.State == state) ?? 0);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.Json;
 using k8s.Models;
 using Redoubt.Control.Status;
@@ -20,6 +21,9 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     private static readonly TimeSpan Hurried = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Busy = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(3);
+
+    /// <summary>For the storage of a primary that sleeps.</summary>
+    private static readonly TimeSpan Drowsy = TimeSpan.FromSeconds(20);
 
     /// <summary>Of many pods each is asked less often, so that all together cost the operator a few hundred questions a second at most.</summary>
     private static readonly TimeSpan Share = TimeSpan.FromMilliseconds(2);
@@ -54,10 +58,13 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     /// <param name="cluster">The cluster.</param>
     /// <param name="pods">Its pods.</param>
     /// <param name="busy">Whether something is going on, so that answers are wanted more often.</param>
-    public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy)
+    /// <param name="asleep">Whether the primary sleeps and nothing is going on, so that storage has no news.</param>
+    /// <param name="draining">A terminating primary whose successor waits for it.</param>
+    public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy, bool asleep = false, string? draining = null)
     {
         var wanted = new Dictionary<TargetId, Target>();
-        foreach (var pod in pods.Where(p => p.Role() != Names.Restore && p.Status is { Phase: "Running", PodIP.Length: > 0 } && !p.IsTerminating()))
+        foreach (var pod in pods.Where(p => p.Role() is not (Names.Restore or Names.Gateway) && p.Status is { Phase: "Running", PodIP.Length: > 0 }
+            && (!p.IsTerminating() || p.Metadata.Name == draining)))
         {
             var port = pod.IsCompute() ? Ports.ComputeHttp : Ports.StorageHttp;
             var id = new TargetId(ObjectKey.Of(pod), pod.Metadata.Uid, pod.Host());
@@ -66,6 +73,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
 
             // Clients wait for a replica that becomes the primary.
             var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
+            target.IsDraining = pod.Metadata.Name == draining;
+            period = target.IsDraining ? Hurried : asleep && !pod.IsCompute() ? Drowsy : period;
             target.Due = period < target.Period ? default : target.Due;
             target.Period = period;
         }
@@ -174,7 +183,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         }
         finally
         {
-            target.Due = time.GetUtcNow() + (target.FailingSince is not null || target.Period != Quiet ? Busy : Durations.Max(Quiet, Share * targets.Count));
+            target.Due = time.GetUtcNow() + (target.FailingSince is not null || target.Period < Quiet ? Busy : Durations.Max(target.Period, Share * targets.Count));
             target.Asking = false;
         }
     }
@@ -202,7 +211,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     /// <summary>How soon to ask again when clients wait for the answer; null when none do.</summary>
     private static TimeSpan? Urgency(Target target)
     {
-        if (target.FailingSince is not null)
+        if (target.FailingSince is not null || target.Period == Drowsy)
         {
             return null;
         }
@@ -264,6 +273,12 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         {
             lock (target.Gate)
             {
+                if (target is { IsDraining: true, Report: { Compute: { } last } report } && e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+                {
+                    // The agent has exited, which its kubelet reports only later.
+                    target.Report = report with { Compute = last with { Drained = true } };
+                }
+
                 if (target.FailingSince is not { } since)
                 {
                     target.FailingSince = asked;
@@ -290,6 +305,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         target.Report = new PodReport(storage, compute, null, target.Report?.Compute?.Vdl, target.Acks.Milliseconds)
         {
             BackSince = target.Report is { IsReachable: false } ? now.UtcDateTime : target.Report?.BackSince,
+            AsleepAt = compute?.State == ProcessStates.Sleeping ? now.UtcDateTime : target.Report?.AsleepAt,
         };
         target.FailingSince = null;
     }
@@ -315,7 +331,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     private static string Essence(PodReport? report) => report switch
     {
         null => "",
-        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.LastWords} {string.Join(',', report.Lagging())}",
+        { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.LastWords} {string.Join(',', report.Lagging())}",
         { Storage: { } s } => $"{report.IsReachable} {s.State} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null}")),
         _ => "unreachable",
     };
@@ -337,6 +353,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         public Uri Address { get; } = address;
         public TimeSpan Period { get; set; } = Busy;
         public DateTimeOffset Due { get; set; }
+        public bool IsDraining { get; set; }
         public volatile bool Asking;
         public volatile bool IsTracked = true;
         public Lock Gate { get; } = new();

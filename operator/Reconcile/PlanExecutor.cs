@@ -52,6 +52,12 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
                 continue;
             }
 
+            if (step is PlanStep.ConfirmAsleep confirm)
+            {
+                isPreviousDone = await orders.IsAsleepAsync(confirm.Pod, cancel);
+                continue;
+            }
+
             var (subject, wish) = Identity(cluster, step);
             subjects.Add(subject);
             isPreviousDone &= step.IfPreviousDone is not null;

@@ -22,6 +22,7 @@ public sealed class OperatorMetrics
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
+        Gateways = new GatewayMetrics(factory);
     }
 
     public Counter ApiRequests { get; }
@@ -34,11 +35,12 @@ public sealed class OperatorMetrics
     public Gauge ClusterSegments { get; }
     public Gauge Leader { get; }
     public VerifyMetrics Verify { get; }
+    public GatewayMetrics Gateways { get; }
 
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, .. Verify.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

@@ -10,6 +10,13 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} is not accepting connections"
           runbook_url: RUNBOOKS/RedoubtNotReady.md
+      - alert: RedoubtGatewayDown
+        expr: redoubt_cluster_gateways_ready == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No gateway of {{ $labels.namespace }}/{{ $labels.name }} is accepting connections"
+          runbook_url: RUNBOOKS/RedoubtGatewayDown.md
       - alert: RedoubtCommitsWait
         expr: redoubt_quorum_wait_seconds > 5
         for: 30s
@@ -63,7 +70,12 @@ groups:
           summary: "Replica {{ $labels.pod }} of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind the primary"
           runbook_url: RUNBOOKS/RedoubtReplicaLags.md
       - alert: RedoubtConnectionsRunOut
-        expr: sum by (namespace, cluster, redoubt_cluster, pod) (pg_stat_activity_count) / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections > 0.85
+        # Behind gateways, idle sessions give up their backends when none is left.
+        expr: |
+          sum by (namespace, cluster, redoubt_cluster, pod) (
+            pg_stat_activity_count{state!="idle"}
+            or pg_stat_activity_count unless on (namespace, redoubt_cluster) label_replace(redoubt_cluster_gateways_ready, "redoubt_cluster", "$1", "name", "(.*)")
+          ) / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections > 0.85
         for: 5m
         labels: {severity: warning}
         annotations:

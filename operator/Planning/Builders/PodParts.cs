@@ -102,7 +102,7 @@ public static class PodParts
 
     public static V1Volume SecretFiles(string name, string secret, params string[] keys) => SecretFiles(name, secret, [.. keys.Select(k => (k, k))]);
 
-    private static V1Volume SecretFiles(string name, string secret, params (string Key, string Path)[] files) => new()
+    public static V1Volume SecretFiles(string name, string secret, params (string Key, string Path)[] files) => new()
     {
         Name = name,
         Secret = new V1SecretVolumeSource

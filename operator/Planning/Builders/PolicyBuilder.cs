@@ -95,7 +95,7 @@ public static class PolicyBuilder
         };
     }
 
-    private static V1NetworkPolicy Network(
+    internal static V1NetworkPolicy Network(
         DatabaseCluster cluster, string role, Dictionary<string, string> pods, int httpPort, string operatorNamespace, V1NetworkPolicyIngressRule service)
     {
         var status = new V1NetworkPolicyIngressRule
@@ -127,5 +127,5 @@ public static class PolicyBuilder
         PodSelector = new V1LabelSelector { MatchLabels = new Dictionary<string, string> { ["app.kubernetes.io/name"] = "redoubt-operator" } },
     };
 
-    private static V1NetworkPolicyPort Port(int port) => new() { Port = port, Protocol = "TCP" };
+    internal static V1NetworkPolicyPort Port(int port) => new() { Port = port, Protocol = "TCP" };
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Gateways;
 
 namespace Redoubt.Operator.Planning.Builders;
 
@@ -16,6 +17,9 @@ public static class PostgresConfigBuilder
 
     /// <summary>What a compute may take of its disk, MiB. No pod is replaced for it.</summary>
     public const string CacheSizeKey = "cache-size";
+
+    /// <summary>Where the gateways are, and when to sleep; absent when the cluster has none.</summary>
+    public const string GatewayKey = "gateway.json";
 
     /// <summary>PostgreSQL keeps at least 80 MiB of log files beside the pages that it uses.</summary>
     public const long LeastCacheMb = 256;
@@ -45,6 +49,11 @@ public static class PostgresConfigBuilder
         if (DeclaredObjects.Of(cluster.Spec) is { } declared)
         {
             data[DeclaredKey] = declared.ToJson();
+        }
+
+        if (cluster.Spec.GatewayInForce() is not null)
+        {
+            data[GatewayKey] = GatewayBuilder.Settings(cluster).ToJson();
         }
 
         return new V1ConfigMap { Metadata = Owners.Owned(cluster, Names.PostgresConfig(cluster.Metadata.Name), Names.Compute), Data = data };

@@ -39,7 +39,11 @@ public static class SecretBuilder
 
     /// <summary>All names and addresses in the certificate that clients are shown.</summary>
     public static IReadOnlyList<string> Hosts(DatabaseCluster cluster) =>
-        [.. Names.Hosts(cluster.Metadata.Name, cluster.Metadata.NamespaceProperty).Union(cluster.Spec.Tls.Hosts ?? [])];
+    [
+        .. Names.Hosts(cluster.Metadata.Name, cluster.Metadata.NamespaceProperty)
+            .Union(cluster.Spec.GatewayInForce() is null ? [] : Names.ServiceHosts(Names.GatewayService(cluster.Metadata.Name), cluster.Metadata.NamespaceProperty))
+            .Union(cluster.Spec.Tls.Hosts ?? []),
+    ];
 
     /// <summary>Asks cert-manager for the certificate that clients are shown. Its Secret has our labels, so that we hear of it.</summary>
     public static Certificate Requested(DatabaseCluster cluster, IssuerReference issuer)
@@ -108,7 +112,7 @@ public static class SecretBuilder
     {
         // The agent takes a file's last line end for none of the password, and a verifier for what it is: nobody can connect with it.
         var shown = password.StartsWith("SCRAM-SHA-256$", StringComparison.Ordinal) ? null : Escaped(password.TrimEnd('\r', '\n'));
-        var host = $"{Names.ReadWriteService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
+        var host = Names.ClientHost(cluster);
         var values = new Dictionary<string, string>
         {
             ["username"] = user,

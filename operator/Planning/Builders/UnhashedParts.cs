@@ -27,7 +27,7 @@ internal static class UnhashedParts
             RequestDisk(container, snapshot);
         }
 
-        if (pod.Role() != Names.Restore)
+        if (pod.Role() is not (Names.Restore or Names.Gateway))
         {
             Trace(container, pod.Metadata, snapshot);
         }

@@ -12,6 +12,9 @@ internal static class PodHealth
     /// <summary>A kubelet has probed a container that has run for so long, and reported the result.</summary>
     private static readonly TimeSpan Probed = TimeSpan.FromSeconds(20);
 
+    /// <summary>For so long after it slept, a primary that starts PostgreSQL counts as serving: the gateways hold its clients.</summary>
+    private static readonly TimeSpan Waking = TimeSpan.FromSeconds(20);
+
     private static readonly TimeSpan LostNodeWait = TimeSpan.FromMinutes(1);
 
     public static PodReport? ReportOf(this PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
@@ -79,6 +82,9 @@ internal static class PodHealth
         { IsReachable: true, Storage: { } storage } => storage.Seeding is null && storage.State != ProcessStates.Failed,
         { IsReachable: true, Compute: { State: ProcessStates.Ready } compute } =>
             (compute.Segments ?? []).GroupBy(s => s.Group).All(group => group.Count(s => s.Connected) >= draft.Shape.WriteQuorum),
+        { IsReachable: true, Compute.State: ProcessStates.Sleeping } => true,
+        { IsReachable: true, Compute.State: ProcessStates.Starting or ProcessStates.Recovering, AsleepAt: { } slept } =>
+            draft.Waits(slept + Waking - draft.Snapshot.Now),
         _ => false,
     };
 }

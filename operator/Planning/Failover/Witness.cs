@@ -2,6 +2,7 @@ using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Runtime;
 using Redoubt.Protocol;
 
 namespace Redoubt.Operator.Planning.Failover;
@@ -33,9 +34,16 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
         long epoch = segments.Select(s => s.Epoch).DefaultIfEmpty().Max();
         bool isWriter = segments.Any(s => s.Epoch == epoch && WriterId.Parse(s.Writer ?? "").Name == pod.Metadata.Name);
         var lease = LeaseOf(pod);
+        var silence = silences.Max(group => group.Count >= quorum ? group[quorum - 1] : (TimeSpan?)null);
+        if (silence is { } heard && draft.ReportOf(pod)?.AsleepAt is { } slept)
+        {
+            // A primary that sleeps sends nothing to storage; only the time since then counts against it.
+            silence = Durations.Min(heard, Durations.Max(TimeSpan.Zero, draft.Snapshot.Now - slept));
+        }
+
         return new Witness(
             isWriter,
-            silences.Max(group => group.Count >= quorum ? group[quorum - 1] : (TimeSpan?)null),
+            silence,
             lease,
             isWriter && silences.All(group => MayHear(group, lease) > copies - quorum),
             isWriter && silences.All(group => MayHear(group, Suspicion) >= quorum));

@@ -15,6 +15,10 @@ internal static class ClusterState
     public static bool IsStandby(this DatabaseCluster cluster) =>
         cluster.Status?.Restore is { } restore ? restore.Follows == true : cluster.Spec.Bootstrap.Restore?.Follow == true;
 
+    /// <summary>The Service that leads to the primary: the gateways' where there are any, because only they wake it.</summary>
+    public static string WriteService(this DatabaseCluster cluster) =>
+        $"{cluster.Name()}-{(cluster.Spec.GatewayInForce() is null || cluster.IsStandby() ? "rw" : "gateway")}";
+
     /// <summary>What the operator is doing about the cluster, or else how the cluster is.</summary>
     public static string Progress(this DatabaseCluster cluster) =>
         cluster.Is(ConditionTypes.Progressing) && !cluster.Is(ConditionTypes.Degraded)

@@ -34,6 +34,11 @@ internal static class NewClusterRestore
             Console.WriteLine($"spec.tls.secretName and spec.tls.hosts are not copied, because they name the hosts of {source.Name()}");
         }
 
+        if (source.Spec.GatewayInForce() is not null)
+        {
+            Console.WriteLine($"{name} has no gateway and does not sleep; for that, give it spec.gateway or spec.sleepAfter");
+        }
+
         var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see kubectl redoubt status {name}");
         var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
         var restore = ready.Status!.Restore;
@@ -42,7 +47,7 @@ internal static class NewClusterRestore
         ready.PrintHeld();
     }
 
-    /// <summary>The source's spec without its archive, its host names and its one-time requests.</summary>
+    /// <summary>The source's spec without its archive, its host names, its gateways and its one-time requests.</summary>
     private static DatabaseClusterSpec SpecOf(DatabaseCluster source, RestoreTarget target)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
@@ -54,6 +59,7 @@ internal static class NewClusterRestore
         };
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
+        (spec.Gateway, spec.SleepAfter) = (null, null);
         return spec;
     }
 

@@ -28,7 +28,8 @@ internal static class Switchover
 
         cluster.RequireNotPaused();
         string target = Choose(cluster, asked);
-        Console.WriteLine($"Switching {name} over from {old} to {target}; connections drop once");
+        string direct = cluster.Spec.GatewayInForce() is null ? "" : "direct ";
+        Console.WriteLine($"Switching {name} over from {old} to {target}; {direct}connections drop once");
         await api.PatchAsync(name, Request(target));
         var wait = new Wait(deadline, $"{target} to become the primary", () => Wait.WithdrawAsync(
             api, name, c => c.Status?.Primary != target && c.GetAnnotation(Annotation) == target, Request(null)));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using k8s.Models;
+using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
@@ -35,12 +36,13 @@ internal sealed class BenchVerb : Verb
             throw new PluginException("bench creates a database, which a replica cannot; leave out --replica.");
         }
 
-        string name = (await invocation.ClusterAsync()).Name();
+        var cluster = await invocation.ClusterAsync();
+        string name = cluster.Name();
         string psql = ChildProcess.Locate("psql", Remedy);
         string pgbench = ChildProcess.Locate("pgbench", Remedy);
         var deadline = invocation.Deadline;
         var api = await invocation.ApiAsync();
-        using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, $"{name}-superuser", $"{name}-rw", deadline);
+        using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, $"{name}-superuser", cluster.WriteService(), deadline);
         string database = $"redoubt_bench_{Guid.NewGuid():N}";
         string[] create = ["-qX", "-c", $"CREATE DATABASE {database}"];
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
 using Redoubt.Kubectl.Tools;
@@ -35,7 +36,7 @@ internal sealed class PsqlVerb : Verb
         }
 
         string secret = invocation.Has(Options.Superuser) ? $"{name}-superuser" : $"{name}-app";
-        string service = invocation.Has(Options.Replica) ? $"{name}-ro" : $"{name}-rw";
+        string service = invocation.Has(Options.Replica) ? $"{name}-ro" : cluster.WriteService();
         var api = await invocation.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, secret, service, invocation.Deadline);
         return await ChildProcess.RunAsync(tunnel.Client(psql, invocation.Passed), invocation.Signals);

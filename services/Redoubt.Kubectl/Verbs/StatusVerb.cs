@@ -16,7 +16,7 @@ internal sealed class StatusVerb : Verb
 
     public override string Summary => "List the clusters, or show one in detail.";
 
-    public override string Details => "With NAME: the storage copies, the primary and replicas, the archive and the last events.";
+    public override string Details => "With NAME: the storage copies, the primary, replicas and gateways, the archive and the last events.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 
@@ -45,6 +45,11 @@ internal sealed class StatusVerb : Verb
 
         Section(Copies(status));
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
+        if (cluster.Condition(ConditionTypes.GatewayReady) is { } gateways)
+        {
+            Section(string.Join('\n', [gateways.Message, .. Sleep(status.Sleep)]));
+        }
+
         if (status.Archive?.Time is { } archived)
         {
             Section($"Archived until {archived}");
@@ -79,6 +84,17 @@ internal sealed class StatusVerb : Verb
         rows.AddRange((cluster.Status?.ReplicaPods ?? []).Select(r => new[] { r.Name, "replica", r.Node, r.State, Number(r.LagMs) }));
         return Table.Format(rows);
     }
+
+    private static IEnumerable<string> Sleep(SleepStatus? sleep) => sleep switch
+    {
+        { Since: { } since } =>
+        [
+            $"Sleeping since {since.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture)}"
+            + (sleep.ReleasedPod is not null ? ", without a pod" : sleep.PodKeptBy is { } why ? $"; the pod is kept, because {why}" : ""),
+        ],
+        { KeptAwakeBy: { } reason } => [$"Kept awake: {reason}"],
+        _ => [],
+    };
 
     private static string Events(IList<Corev1Event> events) => Table.Format(
     [

@@ -81,7 +81,9 @@ data:
         {"id": 15, "title": "Top statements by total time (active sessions)", "description": "Requires pg_stat_statements in shared_preload_libraries and the extension in the database postgres. To see a statement's text: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])))", "legendFormat": "{{datname}} {{queryid}}"}]},
         {"id": 16, "title": "Mean time of the top statements", "description": "Requires pg_stat_statements in shared_preload_libraries and the extension in the database postgres. To see a statement's text: SELECT query FROM pg_stat_statements WHERE queryid = …", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 36, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "topk(10, sum by (datname, queryid) (rate(pg_stat_statements_seconds_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) / (sum by (datname, queryid) (rate(pg_stat_statements_calls_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) > 0))", "legendFormat": "{{datname}} {{queryid}}"}]},
         {"id": 17, "title": "Dead rows by table", "description": "The ten tables with the most dead rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
-        {"id": 18, "title": "Dead row ratio by table", "description": "Autovacuum starts at 20% by default. A ratio that stays higher suggests that a transaction or a replication slot retains old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]}
+        {"id": 18, "title": "Dead row ratio by table", "description": "Autovacuum starts at 20% by default. A ratio that stays higher suggests that a transaction or a replication slot retains old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
+        {"id": 19, "title": "Gateways", "description": "Zero for a cluster without spec.gateway.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 52, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_cluster_gateways_ready{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "ready"}, {"refId": "B", "expr": "max(redoubt_cluster_gateways_outdated{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "outdated"}]},
+        {"id": 20, "title": "Sleep", "description": "0: awake. 1: PostgreSQL is stopped. 2: its pod is deleted too.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 52, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_cluster_sleeping{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "depth"}]}
       ]
     }
 ---
@@ -594,6 +596,15 @@ spec:
       for: 2m
       labels:
         severity: critical
+    - alert: RedoubtGatewayDown
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtGatewayDown.md
+        summary: No gateway of {{ $labels.namespace }}/{{ $labels.name }} is accepting
+          connections
+      expr: redoubt_cluster_gateways_ready == 0
+      for: 2m
+      labels:
+        severity: critical
     - alert: RedoubtCommitsWait
       annotations:
         runbook_url: https://example.com/runbooks/RedoubtCommitsWait.md
@@ -664,9 +675,11 @@ spec:
         runbook_url: https://example.com/runbooks/RedoubtConnectionsRunOut.md
         summary: '{{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster
           }} uses {{ $value | humanizePercentage }} of max_connections'
-      expr: sum by (namespace, cluster, redoubt_cluster, pod) (pg_stat_activity_count)
-        / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections
-        > 0.85
+      expr: |
+        sum by (namespace, cluster, redoubt_cluster, pod) (
+          pg_stat_activity_count{state!="idle"}
+          or pg_stat_activity_count unless on (namespace, redoubt_cluster) label_replace(redoubt_cluster_gateways_ready, "redoubt_cluster", "$1", "name", "(.*)")
+        ) / on (namespace, cluster, redoubt_cluster, pod) pg_settings_max_connections > 0.85
       for: 5m
       labels:
         severity: warning

@@ -6,6 +6,8 @@ tests:
     input_series:
       - {series: 'redoubt_cluster_ready{namespace="n", name="bad"}', values: '1x9 0x200'}
       - {series: 'redoubt_cluster_ready{namespace="n", name="good"}', values: '1x9 0 1x200'}
+      - {series: 'redoubt_cluster_gateways_ready{namespace="n", name="bad"}', values: '2x9 0x200'}
+      - {series: 'redoubt_cluster_gateways_ready{namespace="n", name="good"}', values: '2x9 0 1x200'}
       - {series: 'redoubt_quorum_wait_seconds{namespace="n", cluster="bad"}', values: '0x9 7+60x200'}
       - {series: 'redoubt_quorum_wait_seconds{namespace="n", cluster="good"}', values: '0x9 7 0x200'}
       - {series: 'redoubt_operator_leader{pod="o"}', values: '1x9 0x200'}
@@ -23,6 +25,8 @@ tests:
       - {series: 'pg_stat_activity_count{namespace="n", cluster="bad", pod="p", state="idle"}', values: '30x9 60x200'}
       - {series: 'pg_stat_activity_count{namespace="n", cluster="bad", pod="p", state="active"}', values: '30x210'}
       - {series: 'pg_stat_activity_count{namespace="n", cluster="good", pod="q", state="active"}', values: '90x210'}
+      - {series: 'pg_settings_max_connections{namespace="n", cluster="good", redoubt_cluster="good", pod="g"}', values: '100x210'}
+      - {series: 'pg_stat_activity_count{namespace="n", cluster="good", redoubt_cluster="good", pod="g", state="idle"}', values: '97x210'}
       - {series: 'pg_database_xid_age{namespace="n", cluster="bad", datname="d"}', values: '1x9 1100000000x200'}
       - {series: 'pg_database_xid_age{namespace="n", cluster="good", datname="d"}', values: '200000000x210'}
       - {series: 'redoubt_collation_mismatch_databases{namespace="n", cluster="bad"}', values: '0x9 1x200'}
@@ -61,6 +65,7 @@ tests:
         eval_time: 2h
         exp_samples:
           - {labels: '{alertname="RedoubtNotReady"}', value: 1}
+          - {labels: '{alertname="RedoubtGatewayDown"}', value: 1}
           - {labels: '{alertname="RedoubtCommitsWait"}', value: 1}
           - {labels: '{alertname="RedoubtNoLeader"}', value: 1}
           - {labels: '{alertname="RedoubtSegmentsIncomplete"}', value: 1}

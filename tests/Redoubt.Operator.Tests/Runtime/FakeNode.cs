@@ -24,6 +24,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     private readonly ConcurrentDictionary<string, long> epochs = new();
     private readonly ConcurrentDictionary<string, bool> replicas = new();
     private int lastAddress;
+    private int longPolls;
     private long lastEpoch;
 
     public FakeNode(Registry registry)
@@ -64,6 +65,12 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
     /// <summary>What every segment reports of its archive; null: nothing.</summary>
     public JsonObject? Archive { get; set; }
+
+    /// <summary>Once it is set, the gateways say that a client waits for the primary.</summary>
+    public TaskCompletionSource ClientWaits { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Questions that the gateways hold until a client waits.</summary>
+    public int LongPolls => Volatile.Read(ref longPolls);
 
     /// <summary>Whether volumes stay on the node on which they were first used.</summary>
     public bool LocalVolumes { get; set; }
@@ -184,7 +191,18 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         }
 
         JsonObject status;
-        if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica)
+        if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway)
+        {
+            if (request.RequestUri.Query.StartsWith("?wait=", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref longPolls);
+                await ClientWaits.Task.WaitAsync(TimeSpan.FromSeconds(20), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                Interlocked.Decrement(ref longPolls);
+            }
+
+            status = new JsonObject { ["name"] = pod, ["state"] = "ready", ["wanted"] = ClientWaits.Task.IsCompleted ? new JsonArray("") : new JsonArray() };
+        }
+        else if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica)
         {
             // A replica's process needs a moment to become the primary.
             bool isReplica = value.Text("metadata", "labels", Names.RoleLabel) == Names.Replica;

@@ -3,7 +3,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 /// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
 public sealed class PluginUsageTests
 {
-    private const string Verbs = "status psql switchover promote snapshot restore bench logs report";
+    private const string Verbs = "status psql switchover promote snapshot restore bench sleep wake restart-gateways logs report";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()

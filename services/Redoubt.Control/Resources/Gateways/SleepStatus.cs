@@ -11,6 +11,10 @@ public sealed record SleepStatus
     /// <summary>On a cluster, by its users: each new value wakes the primary, once.</summary>
     public const string WakeAnnotation = "redoubt.dev/wake";
 
+    /// <summary>The rest in a word. It is always there: server-side apply turns an object that loses all its fields into null.</summary>
+    [JsonPropertyName("state")]
+    public string State => WakingSince is not null ? "Waking" : ReleasedPod is not null ? "Released" : Since is null ? "Awake" : "Sleeping";
+
     /// <summary>UTC: when it fell asleep; null while it is awake.</summary>
     [JsonPropertyName("since")] public DateTime? Since { get; init; }
 

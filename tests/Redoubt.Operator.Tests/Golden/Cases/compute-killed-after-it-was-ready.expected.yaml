@@ -551,6 +551,8 @@ objects:
               value: /etc/redoubt/postgres/cache-size
             - name: REDOUBT_VOLUME_EXISTS
               value: "1"
+            - name: REDOUBT_GATEWAY_FILE
+              value: /etc/redoubt/postgres/gateway.json
             - name: REDOUBT_TURN_FILE
               value: /etc/redoubt/pod/turn
             - name: REDOUBT_CLUSTER_UID

@@ -417,6 +417,8 @@ objects:
               value: "64"
             - name: REDOUBT_DISK_SIZE_FILE
               value: /etc/redoubt/postgres/cache-size
+            - name: REDOUBT_GATEWAY_FILE
+              value: /etc/redoubt/postgres/gateway.json
             - name: REDOUBT_TURN_FILE
               value: /etc/redoubt/pod/turn
             - name: REDOUBT_CLUSTER_UID

@@ -1,0 +1,179 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Protocol.Tls;
+
+#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
+namespace Redoubt.Operator.Planning.Gateways;
+#pragma warning restore CA1716
+
+/// <summary>A gateway's pod, and the objects around the gateways.</summary>
+public static class GatewayBuilder
+{
+    /// <summary>On a gateway: hash of what it cannot run without, and of its resources. One with another hash is replaced.</summary>
+    public const string RequiredAnnotation = "redoubt.dev/required-hash";
+
+    private const string ServerTlsFolder = "/etc/redoubt/server-tls";
+
+    /// <param name="cluster">A cluster with gateways.</param>
+    /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
+    /// <param name="name">Name of the pod.</param>
+    /// <param name="volumeId">Id of the volume.</param>
+    /// <param name="image">The image of storage.</param>
+    /// <param name="certificate">Secret with what clients are shown; null: the cluster's own.</param>
+    public static V1Pod Pod(DatabaseCluster cluster, long? userId, string name, string volumeId, string image, string? certificate)
+    {
+        var spec = cluster.Spec;
+        var resources = PodParts.Resources(spec.GatewayInForce()!.Resources);
+        var metadata = Owners.Owned(cluster, name, Names.Gateway);
+        metadata.Labels[Names.VolumeLabel] = volumeId;
+        metadata.Annotations = new Dictionary<string, string>
+        {
+            [RequiredAnnotation] = PodParts.Hash($"{volumeId} {certificate} {KubernetesJson.Serialize(resources ?? new())}"),
+        };
+        if (cluster.Metadata.Annotation(GatewayStatus.RestartAnnotation) is { } restart)
+        {
+            metadata.Annotations[GatewayStatus.RestartAnnotation] = restart;
+        }
+
+        var pod = new V1Pod
+        {
+            Metadata = metadata,
+            Spec = new V1PodSpec
+            {
+                ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
+                AutomountServiceAccountToken = false,
+                EnableServiceLinks = false,
+                RestartPolicy = "Always",
+                TerminationGracePeriodSeconds = 60,
+                SecurityContext = PodParts.PodSecurity(userId),
+                ImagePullSecrets = PodParts.PullSecrets(cluster),
+                PriorityClassName = spec.Scheduling?.PriorityClassName,
+                NodeSelector = spec.Scheduling?.NodeSelector,
+                Tolerations = spec.Scheduling?.Tolerations,
+                Affinity = PodParts.Affinity(cluster, PodParts.NodeAffinity(cluster)),
+                TopologySpreadConstraints =
+                    PodParts.Spread(cluster, Selector(cluster), given: null, spec.Storage.TopologyKey, "kubernetes.io/hostname"),
+                Containers = [Container(cluster, volumeId, image, resources)],
+                Volumes = [PodParts.TlsFiles(cluster, Names.Gateway), ServerTlsFiles(cluster, certificate)],
+            },
+        };
+        return PodParts.Hashed(cluster, pod, more: null);
+    }
+
+    /// <summary>Leads clients to the gateways that are ready.</summary>
+    public static V1Service Clients(DatabaseCluster cluster) =>
+        Service(cluster, Names.GatewayService(cluster.Metadata.Name), Port("postgres", Ports.Postgres));
+
+    /// <summary>Names every gateway, for agents and for cancel requests. One that starts or stops has sessions too.</summary>
+    public static V1Service Links(DatabaseCluster cluster)
+    {
+        var service = Service(
+            cluster, Names.GatewayLinkService(cluster.Metadata.Name), Port("link", Ports.GatewayLink), Port("postgres", Ports.Postgres));
+        (service.Spec.ClusterIP, service.Spec.PublishNotReadyAddresses) = ("None", true);
+        return service;
+    }
+
+    public static V1PodDisruptionBudget Disruptions(DatabaseCluster cluster, int minAvailable) => new()
+    {
+        Metadata = Owners.Owned(cluster, Names.GatewayService(cluster.Metadata.Name), Names.Gateway),
+        Spec = new V1PodDisruptionBudgetSpec
+        {
+            MinAvailable = minAvailable,
+            UnhealthyPodEvictionPolicy = "AlwaysAllow",
+            Selector = new V1LabelSelector { MatchLabels = Selector(cluster) },
+        },
+    };
+
+    /// <summary>Clients come from everywhere, and links only from the cluster's computes.</summary>
+    public static V1NetworkPolicy Network(DatabaseCluster cluster, string operatorNamespace)
+    {
+        var policy = PolicyBuilder.Network(
+            cluster, Names.Gateway, Selector(cluster), Ports.GatewayHttp, operatorNamespace,
+            new V1NetworkPolicyIngressRule { Ports = [PolicyBuilder.Port(Ports.Postgres)] });
+        var computes = new V1LabelSelector { MatchLabels = Names.ComputeSelector(cluster.Metadata.Name) };
+        policy.Spec.Ingress.Add(new V1NetworkPolicyIngressRule
+        {
+            FromProperty = [new V1NetworkPolicyPeer { PodSelector = computes }],
+            Ports = [PolicyBuilder.Port(Ports.GatewayLink)],
+        });
+        return policy;
+    }
+
+    /// <summary>What the computes read from their ConfigMap.</summary>
+    public static GatewaySettings Settings(DatabaseCluster cluster) =>
+        new([$"{LinkHost(cluster)}:{Ports.GatewayLink}"], (long?)cluster.Spec.SleepDelay()?.TotalMilliseconds)
+        {
+            ClientAddress = $"{Names.ClientHost(cluster)}:{Ports.Postgres}",
+        };
+
+    private static V1Container Container(DatabaseCluster cluster, string volumeId, string image, V1ResourceRequirements? resources)
+    {
+        var settings = new GatewayEnvironment
+        {
+            Volume = volumeId,
+            TlsDir = PodParts.TlsFolder,
+            ServerTlsDir = ServerTlsFolder,
+
+            // Every address: kubectl port-forward comes over loopback.
+            Listen = $"[::]:{Ports.Postgres}",
+            LinkListen = $"$(POD_IP):{Ports.GatewayLink}",
+            HttpListen = $"$(POD_IP):{Ports.GatewayHttp}",
+            Peers = $"{LinkHost(cluster)}:{Ports.Postgres}",
+            LogFormat = "json",
+        };
+        var ownName = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.name" } };
+        return new V1Container
+        {
+            Name = Names.Gateway,
+            Image = image,
+            ImagePullPolicy = cluster.Spec.Images.PullPolicy,
+            Command = ["/redoubt/Redoubt.Gateway"],
+            TerminationMessagePolicy = "FallbackToLogsOnError",
+            Env =
+            [
+                PodParts.PodIp(), new V1EnvVar { Name = Variables.Name, ValueFrom = ownName }, .. PodParts.Env(settings.ToVariables()),
+                PodParts.Env("DOTNET_EnableDiagnostics", "0"),
+            ],
+            Ports =
+            [
+                new V1ContainerPort { Name = "postgres", ContainerPort = Ports.Postgres, Protocol = "TCP" },
+                new V1ContainerPort { Name = "link", ContainerPort = Ports.GatewayLink, Protocol = "TCP" },
+                new V1ContainerPort { Name = "http", ContainerPort = Ports.GatewayHttp, Protocol = "TCP" },
+            ],
+            Resources = resources,
+            SecurityContext = PodParts.ContainerSecurity(),
+            StartupProbe = PodParts.Probe("/healthz", "http", periodSeconds: 1, failures: 300),
+            LivenessProbe = PodParts.Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
+            ReadinessProbe = PodParts.Probe("/readyz", "http", periodSeconds: 2, failures: 3, timeoutSeconds: 3),
+            VolumeMounts =
+            [
+                PodParts.Mount("tls", PodParts.TlsFolder, readOnly: true), PodParts.Mount("server-tls", ServerTlsFolder, readOnly: true),
+            ],
+        };
+    }
+
+    /// <summary>The certificate that PostgreSQL shows. It is not optional: a gateway without it would offer no TLS.</summary>
+    private static V1Volume ServerTlsFiles(DatabaseCluster cluster, string? given) => given is not null
+        ? PodParts.SecretFiles("server-tls", given, TlsIdentity.CertificateFile, TlsIdentity.KeyFile)
+        : PodParts.SecretFiles(
+            "server-tls", Names.TlsSecret(cluster.Metadata.Name, Names.StorageGeneration(cluster)),
+            ("server.crt", TlsIdentity.CertificateFile), ("server.key", TlsIdentity.KeyFile));
+
+    private static string LinkHost(DatabaseCluster cluster) =>
+        $"{Names.GatewayLinkService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
+
+    private static Dictionary<string, string> Selector(DatabaseCluster cluster) => Names.Selector(cluster.Metadata.Name, Names.Gateway);
+
+    private static V1ServicePort Port(string name, int port) =>
+        new() { Name = name, Port = port, TargetPort = name, Protocol = "TCP", AppProtocol = "tcp" };
+
+    private static V1Service Service(DatabaseCluster cluster, string name, params V1ServicePort[] ports) => new()
+    {
+        Metadata = Owners.Owned(cluster, name, Names.Gateway),
+        Spec = new V1ServiceSpec { Type = "ClusterIP", Selector = Selector(cluster), Ports = ports },
+    };
+}

@@ -1,0 +1,40 @@
+using k8s.Models;
+using Redoubt.Operator.Planning.Failover;
+
+namespace Redoubt.Operator.Planning.Gateways;
+
+/// <summary>
+/// With gateways, a primary that is replaced as planned goes before its successor comes. Its agent has the sessions saved when it gets
+/// SIGTERM, which needs a PostgreSQL that is not fenced yet. The pod's deletion is all that an operator needs to go on after a restart.
+/// </summary>
+internal static class SessionDrainPlan
+{
+    /// <summary>The agent gives open transactions five seconds; the rest is for the kubelet.</summary>
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
+
+    /// <summary>Whether the pod may have sessions to save, and a kubelet that would tell it to.</summary>
+    public static bool GoesFirst(PlanDraft draft, V1Pod primary) =>
+        draft.Spec.GatewayInForce() is not null && !draft.IsFollowing && !draft.IsDown(primary) && draft.NodeTrouble(primary) is null;
+
+    /// <summary>Whether the successor waits for a primary that has been deleted or evicted, by whomever.</summary>
+    public static bool IsAwaited(PlanDraft draft)
+    {
+        if (draft.Spec.GatewayInForce() is null || draft.IsFollowing
+            || draft.ComputePods is not [.., { Metadata.DeletionTimestamp: { } deadline, Status.Phase: "Running" } pod]
+            || pod.IsTerminal() || draft.NodeTrouble(pod) is not null
+            || draft.ReportOf(pod) is { IsReachable: false } or { Compute.Drained: true })
+        {
+            return false;
+        }
+
+        var asked = deadline - TimeSpan.FromSeconds(pod.Metadata.DeletionGracePeriodSeconds ?? 0);
+        if (!draft.Waits(asked + Limit - draft.Snapshot.Now))
+        {
+            return false;
+        }
+
+        draft.Draining = pod.Metadata.Name;
+        draft.Activities.Add($"Waiting until {pod.Metadata.Name} has handed its sessions to the gateways");
+        return true;
+    }
+}

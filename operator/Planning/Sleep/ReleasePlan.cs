@@ -1,0 +1,89 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Gateways;
+
+namespace Redoubt.Operator.Planning.Sleep;
+
+/// <summary>
+/// Deletes the pod of a primary that has slept for long, and tells when another is needed. The status names the pod before it is
+/// deleted, so that no operator takes its absence for a failure. A primary that wakes too late to stop the deletion drains as for any
+/// planned stop, and its clients' next message asks for a new pod.
+/// </summary>
+internal static class ReleasePlan
+{
+    private static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether the cluster is without a primary on purpose.</summary>
+    public static bool IsReleased(PlanDraft draft) => draft.OldStatus.Sleep?.ReleasedPod is not null
+        && draft.ComputePods.All(p => !p.IsLiving() && Names.Turn(draft.Name, p) <= draft.OldStatus.ComputeGeneration);
+
+    /// <summary>Why a released primary needs a pod now; null: it does not.</summary>
+    public static string? ReasonToWake(PlanDraft draft)
+    {
+        var old = draft.OldStatus.Sleep!;
+        return draft.Restoring is not null ? null
+            : draft.Snapshot.Gateways.Values.Contains(GatewayAnswer.Wanted) || old.WakingSince is not null ? "a client needs it"
+            : SleepPlan.IsAskedToWake(draft) ? "that was requested"
+            : old.ReleasedWith != Fingerprint(draft) ? "the spec or a password has changed"
+            : SilentGateway(draft) is { } silent ? $"{silent} does not answer the operator, and a client may wait there"
+            : null;
+    }
+
+    /// <summary>Takes the next step towards the deletion of a pod that sleeps.</summary>
+    /// <param name="draft">The plan.</param>
+    /// <param name="pod">The primary.</param>
+    /// <param name="status">With the time since when it sleeps.</param>
+    public static SleepStatus Plan(PlanDraft draft, V1Pod pod, SleepStatus status)
+    {
+        if (draft.Spec.GatewayInForce()!.ReleaseDelay() is not { } delay)
+        {
+            return status with { PodKeptBy = $"spec.gateway.releasePodAfter is {GatewaySpec.Never}" };
+        }
+
+        if (draft.Spec.Replicas > 0 || draft.Replicas.Any(p => p.IsLiving()))
+        {
+            return status with { PodKeptBy = "the cluster has replicas" };
+        }
+
+        if (draft.Waits(status.Since + delay - draft.Snapshot.Now))
+        {
+            return status;
+        }
+
+        // Without a pod, only the operator can wake it: it must be able to hear every gateway.
+        draft.WatchesGateways = true;
+        var ready = GatewayPlan.Ready(draft);
+        if ((ready.Count == 0 ? "no gateway is ready" : SilentGateway(draft) is { } silent ? $"{silent} does not answer" : null) is { } why)
+        {
+            return status with { PodKeptBy = why };
+        }
+
+        if (draft.ReportOf(pod) is not { IsReachable: true } || !ready.TrueForAll(p => Answer(draft, p) == GatewayAnswer.Idle))
+        {
+            return status;
+        }
+
+        status = status with { ReleasedPod = pod.Metadata.Name, ReleasedWith = Fingerprint(draft) };
+        if (draft.OldStatus.Sleep is { } old && (old.ReleasedPod, old.ReleasedWith) == (status.ReleasedPod, status.ReleasedWith))
+        {
+            draft.Steps.Add(new PlanStep.ConfirmAsleep(pod));
+            draft.DeletePod(
+                pod, "the primary has slept for spec.gateway.releasePodAfter",
+                new PlannedEvent(false, "PodReleased", "The pod of the sleeping primary is deleted; a client of the gateway gets another"));
+            draft.Steps[^1] = draft.Steps[^1] with { IfPreviousDone = true };
+        }
+
+        draft.CheckAgain(AskAgain);
+        return status;
+    }
+
+    private static GatewayAnswer? Answer(PlanDraft draft, V1Pod gateway) =>
+        draft.Snapshot.Gateways.TryGetValue(gateway.Metadata.Name, out var answer) ? answer : null;
+
+    private static string? SilentGateway(PlanDraft draft) =>
+        GatewayPlan.Ready(draft).Find(p => Answer(draft, p) == GatewayAnswer.Silent)?.Metadata.Name;
+
+    private static string Fingerprint(PlanDraft draft) => PodParts.Hash($"{draft.Cluster.Metadata.Generation} {draft.SecretsHash}");
+}

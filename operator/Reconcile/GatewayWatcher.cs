@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Json;
+using System.Text.Json;
+using k8s.Models;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Sleep;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Reconcile;
+
+/// <summary>
+/// Keeps a long poll open at each gateway of a cluster whose primary has no pod, or is about to lose it. A gateway answers it as soon
+/// as a client waits.
+/// </summary>
+/// <param name="http">Reaches the pods.</param>
+/// <param name="time">The clock.</param>
+/// <param name="stop">Ends all polls.</param>
+public sealed class GatewayWatcher(HttpClient http, TimeProvider time, CancellationToken stop)
+{
+    private const int WaitSeconds = 20;
+
+    /// <summary>A container that restarts is back, or no longer ready, before it has missed so many questions.</summary>
+    private const int FailuresOfSilence = 10;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<ObjectKey, Dictionary<(string Name, string Uid, string Host), Poll>> _clusters = new();
+
+    /// <summary>Told with the cluster one of whose gateways says something new.</summary>
+    public event Action<ObjectKey>? Changed;
+
+    /// <summary>Sets the pods of a cluster whose gateways are asked; none ends its polls. One thread at a time for a cluster.</summary>
+    public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods)
+    {
+        var before = _clusters.GetValueOrDefault(cluster) ?? [];
+
+        // A gateway that stops has sessions too.
+        var wanted = pods.Where(p => p.Role() == Names.Gateway && p.Status is { Phase: "Running", PodIP.Length: > 0 })
+            .Select(p => (p.Metadata.Name, p.Metadata.Uid, Host: p.Host()))
+            .ToDictionary(id => id, id => before.GetValueOrDefault(id) ?? Start(cluster, id.Host));
+        foreach (var (id, poll) in before)
+        {
+            poll.IsTracked = wanted.ContainsKey(id);
+        }
+
+        if (wanted.Count > 0)
+        {
+            _clusters[cluster] = wanted;
+        }
+        else
+        {
+            _clusters.TryRemove(cluster, out _);
+        }
+    }
+
+    /// <summary>The newest answers, by name of the pod.</summary>
+    public IReadOnlyDictionary<string, GatewayAnswer> Answers(ObjectKey cluster) => (_clusters.GetValueOrDefault(cluster) ?? [])
+        .Where(p => p.Value.HasAnswer).ToDictionary(p => p.Key.Name, p => p.Value.Answer);
+
+    private Poll Start(ObjectKey cluster, string host)
+    {
+        var poll = new Poll();
+        _ = Task.Run(() => RunAsync(cluster, $"http://{host}:{Ports.GatewayHttp}/status", poll), CancellationToken.None);
+        return poll;
+    }
+
+    private async Task RunAsync(ObjectKey cluster, string address, Poll poll)
+    {
+        for (int failures = 0; poll.IsTracked && !stop.IsCancellationRequested;)
+        {
+            // The first answer must not take the whole wait: the deletion of the pod needs it.
+            bool waits = failures == 0 && poll is { HasAnswer: true, Answer: GatewayAnswer.Idle };
+            long began = time.GetTimestamp();
+            var answer = await AskAsync(address, waits ? WaitSeconds : 0);
+            failures = answer == GatewayAnswer.Silent ? failures + 1 : 0;
+            if (failures is 0 or >= FailuresOfSilence && (!poll.HasAnswer || poll.Answer != answer) && poll.IsTracked)
+            {
+                poll.Answer = answer;
+                poll.HasAnswer = true;
+                Changed?.Invoke(cluster);
+            }
+
+            if (answer != GatewayAnswer.Idle || (waits && time.GetElapsedTime(began) < Pause))
+            {
+                await Task.Delay(Pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private async Task<GatewayAnswer> AskAsync(string address, int seconds)
+    {
+        try
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            limit.CancelAfter(TimeSpan.FromSeconds(seconds) + Timeout);
+            var report = await http.GetFromJsonAsync(seconds > 0 ? $"{address}?wait={seconds}" : address, StatusJson.Gateway, limit.Token);
+            return report?.Wanted?.Contains("") == true ? GatewayAnswer.Wanted : GatewayAnswer.Idle;
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
+            or OperationCanceledException or ObjectDisposedException)
+        {
+            return GatewayAnswer.Silent;
+        }
+    }
+
+    private sealed class Poll
+    {
+        private volatile bool _isTracked = true;
+        private volatile bool _hasAnswer;
+        private volatile GatewayAnswer _answer;
+
+        public bool IsTracked { get => _isTracked; set => _isTracked = value; }
+
+        public bool HasAnswer { get => _hasAnswer; set => _hasAnswer = value; }
+
+        public GatewayAnswer Answer { get => _answer; set => _answer = value; }
+    }
+}
