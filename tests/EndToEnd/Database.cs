@@ -27,7 +27,7 @@ public sealed class Database(Target target, string ns, string name)
 
     /// <summary>Runs kubectl redoubt in its namespace.</summary>
     public async Task<string> PluginAsync(params string[] arguments) => await Tool.RunAsync(
-        "env", [$"KUBECTL={await Tool.KubectlAsync()}", "dotnet", Path.Combine(AppContext.BaseDirectory, "kubectl-redoubt.dll"), .. arguments, "--kubeconfig", target.Kubeconfig, "-n", ns]);
+        "env", [$"KUBECTL={await Tool.KubectlAsync()}", "dotnet", Path.Combine(AppContext.BaseDirectory, "kubectl-redoubt.dll"), arguments[0], "--kubeconfig", target.Kubeconfig, "-n", ns, .. arguments[1..]]);
 
     /// <summary>Merges a change into the spec.</summary>
     public Task PatchAsync(string spec) => target.Client.PatchNamespacedCustomObjectAsync(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Cluster.Tests.Gateway;
@@ -18,8 +19,8 @@ public sealed class SessionMoveTests
             "the JDK or its PostgreSQL driver is missing; install default-jdk-headless and libpostgresql-jdbc-java");
         var (started, port) = await GatewayCluster.StartAsync(copies: Tier.IsSoak ? 3 : 1, replicas: 1);
         await using var cluster = started;
-        await using TenantClient psql = TenantClient.OfPsql(port), jdbc = TenantClient.OfJdbc(port), pool = TenantClient.OfPool(port),
-            npgsql = await TenantClient.OfNpgsqlAsync(port);
+        await using TenantClient psql = TenantClient.OfPsql(PostgresBinaries.RequireClient("psql"), port), jdbc = TenantClient.OfJdbc(port),
+            pool = TenantClient.OfPool(port), npgsql = await TenantClient.OfNpgsqlAsync(port);
         TenantClient[] clients = [psql, jdbc, pool, npgsql];
         await Task.WhenAll(clients.Select(client => client.OrderAsync()));
 

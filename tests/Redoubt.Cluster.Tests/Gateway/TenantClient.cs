@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Npgsql;
-using Redoubt.Cli.Toolchain;
 
 namespace Redoubt.Cluster.Tests.Gateway;
 
@@ -30,34 +29,37 @@ internal sealed class TenantClient(string tenant, Func<int, Task<string?>> step,
     private const string Query = "SELECT concat_ws(' ', count(*), string_agg(DISTINCT tenant, ','), current_user, session_user, "
         + "current_setting('work_mem'), (SELECT count(*) >= 2 FROM pg_prepared_statements)) FROM orders";
 
+    private const string Loopback = "127.0.0.1";
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
     private int _orders;
 
     /// <summary>Commits one order. It must then see all of its own and no others, in a session that is as it was set up.</summary>
     public async Task OrderAsync()
     {
-        string? seen = await step(++_orders).WaitAsync(TestCluster.Patience);
+        string? seen = await step(++_orders).WaitAsync(Limit);
         Assert.Equal($"{_orders} {tenant} clerk shop 7MB t", seen);
     }
 
     public ValueTask DisposeAsync() => end();
 
-    public static string ConnectionString(int port, string password = "sesame") =>
-        $"Host=127.0.0.1;Port={port};Username=shop;Password={password};Database=postgres;SSL Mode=Require;Channel Binding=Require;"
+    public static string ConnectionString(int port, string password = "sesame", string host = Loopback) =>
+        $"Host={host};Port={port};Username=shop;Password={password};Database=postgres;SSL Mode=Require;Channel Binding=Require;"
         + "Timeout=120;Command Timeout=120;Pooling=false";
 
-    public static TenantClient OfPsql(int port)
+    public static TenantClient OfPsql(string psql, int port, string host = Loopback)
     {
-        string uri = $"postgresql://shop:sesame@127.0.0.1:{port}/postgres?sslmode=require&channel_binding=require";
+        string uri = $"postgresql://shop:sesame@{host}:{port}/postgres?sslmode=require&channel_binding=require";
         string setup = $"{Setup("psql")}; PREPARE add(int) AS {Insert}; PREPARE look AS {Query};\n";
         return OfProgram(
             "psql",
-            new ProcessStartInfo(PostgresBinaries.RequireClient("psql"), ["-XAtq", "-v", "ON_ERROR_STOP=1", uri]),
+            new ProcessStartInfo(psql, ["-XAtq", "-v", "ON_ERROR_STOP=1", uri]),
             n => $"{(n == 1 ? setup : "")}EXECUTE add({n}); EXECUTE look;");
     }
 
-    public static TenantClient OfJdbc(int port)
+    public static TenantClient OfJdbc(int port, string host = Loopback)
     {
-        string url = $"jdbc:postgresql://127.0.0.1:{port}/postgres?user=shop&password=sesame&sslmode=require&prepareThreshold=1"
+        string url = $"jdbc:postgresql://{host}:{port}/postgres?user=shop&password=sesame&sslmode=require&prepareThreshold=1"
             + "&sslResponseTimeout=120000";
         string source = Path.Combine(AppContext.BaseDirectory, "Clients", "Tenant.java");
         string[] statements = [Setup("jdbc"), Insert.Replace("$1", "?", StringComparison.Ordinal), Query];
@@ -68,9 +70,9 @@ internal sealed class TenantClient(string tenant, Func<int, Task<string?>> step,
     }
 
     /// <summary>Keeps one connection, and commits in explicit transactions.</summary>
-    public static async Task<TenantClient> OfNpgsqlAsync(int port)
+    public static async Task<TenantClient> OfNpgsqlAsync(int port, string host = Loopback)
     {
-        var session = new NpgsqlConnection(ConnectionString(port));
+        var session = new NpgsqlConnection(ConnectionString(port, host: host));
         await session.OpenAsync();
         await using var setup = new NpgsqlCommand(Setup("npgsql"), session);
         await setup.ExecuteNonQueryAsync();

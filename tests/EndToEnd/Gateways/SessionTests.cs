@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Npgsql;
+using Redoubt.Cluster.Tests.Gateway;
+
+namespace Redoubt.EndToEnd.Gateways;
+
+/// <summary>Clients that never retry keep their sessions while the pods behind the gateways change, stop and go.</summary>
+public sealed class SessionTests(InstalledFixture installed)
+{
+    private const string Manifest = """
+        apiVersion: redoubt.dev/v1alpha1
+        kind: DatabaseCluster
+        metadata: {name: tenants}
+        spec:
+          replicas: 1
+          gateway: {releasePodAfter: 1s}
+          storage: {copies: 1, size: 1Gi}
+          deletionPolicy: Delete
+        """;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+
+    /// <summary>Switchovers, and as many sleeps: <c>REDOUBT_GATEWAY_ROUNDS</c>, else by the tier.</summary>
+    private static readonly int Rounds = Environment.GetEnvironmentVariable("REDOUBT_GATEWAY_ROUNDS") is { Length: > 0 } rounds
+        ? int.Parse(rounds, CultureInfo.InvariantCulture) : Tier.IsSoak ? 10 : 2;
+
+    [Fact]
+    public async Task Psql_npgsql_and_jdbc_work_through_switchovers_sleeps_and_an_upgrade_without_an_error()
+    {
+        var target = installed.Target;
+        string? program = Tool.OnPath("psql");
+        Assert.SkipUnless(
+            program is not null && File.Exists(TenantClient.JdbcDriver) && File.Exists("/usr/bin/javac"),
+            "psql, the JDK or its driver is missing; install postgresql-client, default-jdk-headless and libpostgresql-jdbc-java");
+        var database = new Database(target, $"{installed.Namespace}-tenants", "tenants");
+        await target.MakeNamespaceAsync(database.Namespace);
+        Assert.Contains("created", await database.ApplyAsync(Manifest), StringComparison.Ordinal);
+        await database.IsWholeAsync();
+        await UntilAsync(database, "two gateways", s => (int?)s["gateway"]?["readyInstances"] == 2);
+        await database.PluginAsync("psql", "--superuser", "--", "-v", "ON_ERROR_STOP=1", "-c", TenantClient.Schema);
+        string[] gateways = [.. (await database.PodsAsync("gateway")).Select(p => p.Uid())];
+
+        var (host, port) = (await target.ReachAsync(database.Namespace, "tenants-gateway"))!.Value;
+        await using TenantClient psql = TenantClient.OfPsql(program!, port, host), jdbc = TenantClient.OfJdbc(port, host),
+            npgsql = await TenantClient.OfNpgsqlAsync(port, host);
+        TenantClient[] clients = [psql, jdbc, npgsql];
+
+        // Every new primary sets this role's password from the Secret.
+        await using var app = await database.ConnectPatientlyAsync(service: "gateway");
+        try
+        {
+            await Task.WhenAll(clients.Select(client => client.OrderAsync()));
+            for (int round = 0; round < Rounds; round++)
+            {
+                await UntilAsync(database, "a replica", s => (string?)s["replicasReady"] == "1/1");
+                using var turn = await target.KeepOperatorAsync();
+                await OrderThroughAsync("a switchover", clients, database.PluginAsync("switchover"));
+
+                // A replica that starts would wake the primary, and one that runs keeps its pod.
+                bool hasPod = round < Rounds - 1;
+                await database.PatchAsync(hasPod ? "{}" : """{"replicas": 0}""");
+                await UntilAsync(database, "the replicas", s => (string?)s["replicasReady"] == (hasPod ? "1/1" : "0/0"));
+                await SleepAndWakeAsync(database, clients[round % clients.Length], hasPod);
+                await Task.WhenAll(clients.Select(client => client.OrderAsync()));
+            }
+
+            if (await target.OtherImagesAsync(database) is var (storage, compute))
+            {
+                await database.PatchAsync($$"""{"images": {"storage": "{{storage}}", "compute": "{{compute}}"} }""");
+                await OrderThroughAsync("an upgrade", clients, UntilAsync(
+                    database, "the upgrade", s => (string?)s["lastGoodComputeImage"] == compute && (string?)s["phase"] == "Ready"));
+                Assert.Equal("Outdated", (await database.ConditionAsync("GatewayReady")).Reason);
+            }
+
+            await using var whoAmI = new NpgsqlCommand("SELECT current_user::text", app);
+            Assert.Equal("app", await whoAmI.ExecuteScalarAsync());
+            Assert.Equal(gateways, (await database.PodsAsync("gateway")).Select(p => p.Uid()));
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException($"{e.Message}\n{await database.StoryAsync()}", e);
+        }
+
+        await database.DeleteNamespaceAsync();
+    }
+
+    private static async Task SleepAndWakeAsync(Database database, TenantClient client, bool hasPod)
+    {
+        await database.PluginAsync("sleep");
+        await Wait.UntilAsync(async () => hasPod || (await database.PodsAsync("compute")).Count == 0, Limit, database.StoryAsync);
+        Assert.Equal("Sleeping", (string?)(await database.ReadAsync())["status"]!["phase"]);
+        long began = Stopwatch.GetTimestamp();
+        await client.OrderAsync();
+        Print($"first answer after a sleep {(hasPod ? "with" : "without")} a pod", Stopwatch.GetElapsedTime(began));
+        await UntilAsync(database, "the wake in the status", s => (string?)s["phase"] == "Ready");
+    }
+
+    private static async Task OrderThroughAsync(string what, TenantClient[] clients, Task change)
+    {
+        var waits = await Task.WhenAll(clients.Select(async client =>
+        {
+            var longest = TimeSpan.Zero;
+            for (bool isLast = false; !isLast; await Task.WhenAny(change, Task.Delay(100)))
+            {
+                isLast = change.IsCompleted;
+                long began = Stopwatch.GetTimestamp();
+                await client.OrderAsync();
+                longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
+            }
+
+            return longest;
+        }));
+        await change;
+        Print($"longest wait of a client during {what}", waits.Max());
+    }
+
+    private static void Print(string what, TimeSpan time) =>
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what}: {time.TotalSeconds:0.00} s"));
+
+    private static Task UntilAsync(Database database, string what, Func<JsonNode, bool> holds) => Wait.UntilAsync(
+        async () => (await database.ReadAsync())["status"] is { } status && holds(status), Limit,
+        async () => $"{what}; now:\n{await database.StoryAsync()}");
+}
