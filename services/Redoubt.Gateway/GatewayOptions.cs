@@ -89,7 +89,8 @@ internal sealed record GatewayOptions
                 JsonLogs = settings.JsonLogs,
                 MaxClients = settings.Number("REDOUBT_GATEWAY_MAX_CLIENTS", 1, 1_000_000, defaults.MaxClients),
                 MaxLogins = settings.Number("REDOUBT_GATEWAY_MAX_LOGINS", 1, 1_000_000, defaults.MaxLogins),
-                MaxStartupBytes = settings.Number("REDOUBT_GATEWAY_MAX_STARTUP_BYTES", 512, defaults.MaxStartupBytes, defaults.MaxStartupBytes),
+                MaxStartupBytes = settings.Number(
+                    "REDOUBT_GATEWAY_MAX_STARTUP_BYTES", 512, defaults.MaxStartupBytes, defaults.MaxStartupBytes),
                 MaxAuthenticationBytes = settings.Number(
                     "REDOUBT_GATEWAY_MAX_AUTH_BYTES", 512, defaults.MaxAuthenticationBytes, defaults.MaxAuthenticationBytes),
                 MaxMessageBytes = settings.Number(
@@ -119,10 +120,12 @@ internal sealed record GatewayOptions
         return Uri.CheckHostName(host) != UriHostNameType.Unknown
             && ushort.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0
             ? new DnsEndPoint(host, port)
-            : throw new ConfigurationException($"{Variables.GatewayPeers} has {UserText.Quote(text)}; write host:port, such as gateways:5432.");
+            : throw new ConfigurationException(
+                $"{Variables.GatewayPeers} has {UserText.Quote(text)}; write host:port, such as gateways:5432.");
     }
 
     private static string ParseDomain(string text) => Uri.CheckHostName(text) == UriHostNameType.Dns
         ? text.TrimEnd('.')
-        : throw new ConfigurationException($"{Variables.GatewayDomains} has {UserText.Quote(text)}; write DNS names, such as db.example.com.");
+        : throw new ConfigurationException(
+            $"{Variables.GatewayDomains} has {UserText.Quote(text)}; write DNS names, such as db.example.com.");
 }

@@ -11,7 +11,9 @@ internal interface ISessions : IAsyncDisposable
     /// <summary>How many there are.</summary>
     int Count { get; }
 
-    /// <summary>Takes over a client, which has received ReadyForQuery, and its first backend. It owns both connections from now on.</summary>
+    /// <summary>
+    /// Takes over a client, which has received ReadyForQuery, and its first backend. It owns both connections from now on.
+    /// </summary>
     void Adopt(LoggedInClient client, Backend backend);
 
     /// <summary>Called after every change of a route's primary, of its state, and after the loss of its link.</summary>

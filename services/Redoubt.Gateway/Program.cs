@@ -65,7 +65,8 @@ internal static class Program
             throw new IOException($"Cannot listen on {Variables.HttpListen}={options.HttpListen}: {e.GetBaseException().Message}", e);
         }
 
-        await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await Task.Delay(Timeout.Infinite, stop.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         await gateway.StopAsync();
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         await app.StopAsync(timeout.Token);

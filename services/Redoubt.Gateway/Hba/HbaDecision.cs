@@ -8,6 +8,9 @@ namespace Redoubt.Gateway.Hba;
 /// <param name="Rule">The rule that demands it.</param>
 internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
 {
+    /// <summary>Whether the rule asks for the password in <c>pg_authid</c>.</summary>
+    public bool ChecksRolePassword => IsRolePassword(Rule);
+
     /// <summary>Decides so that the client satisfies every rule that may apply.</summary>
     /// <param name="candidates">From <see cref="HbaMatcher"/>.</param>
     /// <param name="login">The role.</param>
@@ -15,21 +18,23 @@ internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
     /// <exception cref="RefusedException">A rule rejects it, none admits it, or the gateway cannot do what a rule demands.</exception>
     public static HbaDecision Of(IReadOnlyList<HbaRule?> candidates, RoleLogin login, HbaRequest request)
     {
-        if (candidates is [null or { Method: "reject" }] || candidates.All(rule => rule is null or { Method: "reject" }))
+        if (candidates.All(rule => rule is null or { Method: "reject" }))
         {
             string connection = request.Database is null ? "replication connection" : "connection";
             string start = candidates[^1] is not null ? $"pg_hba.conf rejects {connection} for"
                 : request.Database is null ? $"no pg_hba.conf entry for {connection} from" : "no pg_hba.conf entry for";
             throw Refuse($"{start} host \"{request.Address}\", user \"{login.Name}\", "
-                + (request.Database is null ? "" : $"database \"{request.Database}\", ") + (request.Tls ? "SSL encryption" : "no encryption"));
+                + (request.Database is null ? "" : $"database \"{request.Database}\", ")
+                + (request.Tls ? "SSL encryption" : "no encryption"));
         }
 
         if (!candidates.Any(rule => rule is null or { Method: "reject" }))
         {
             var demands = candidates.Select(rule => new HbaDecision(MethodOf(rule!, login), rule!)).ToList();
             var strictest = demands.MaxBy(demand => demand.Method)!;
-            if (demands.All(demand => demand.Method == LoginMethod.Trust || demand.Method == LoginMethod.Scram && strictest.Method == demand.Method
-                || ReferenceEquals(demand, strictest)))
+
+            // Two relayed rules may ask different directories, and the gateway can satisfy only one.
+            if (strictest.Method != LoginMethod.Relayed || demands.Count(demand => demand.Method != LoginMethod.Trust) == 1)
             {
                 return strictest;
             }
@@ -39,10 +44,12 @@ internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
             + "write that address in CIDR notation");
     }
 
-    /// <summary>Whether PostgreSQL, when it applies another rule to the gateway's connection, checks the same secret as this rule.</summary>
-    public bool IsCheckedBy(HbaRule? other) => ReferenceEquals(other, Rule) || (ChecksRolePassword(Rule) && ChecksRolePassword(other));
+    /// <summary>
+    /// Whether PostgreSQL, when it applies another rule to the gateway's connection, checks the same secret as this rule.
+    /// </summary>
+    public bool IsCheckedBy(HbaRule? other) => ReferenceEquals(other, Rule) || (ChecksRolePassword && IsRolePassword(other));
 
-    private static bool ChecksRolePassword(HbaRule? rule) => rule?.Method is "password" or "md5" or "scram-sha-256";
+    private static bool IsRolePassword(HbaRule? rule) => rule?.Method is "password" or "md5" or "scram-sha-256";
 
     private static LoginMethod MethodOf(HbaRule rule, RoleLogin login) => rule switch
     {

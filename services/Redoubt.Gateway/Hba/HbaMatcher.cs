@@ -9,7 +9,9 @@ namespace Redoubt.Gateway.Hba;
 /// <summary>Finds the line of pg_hba.conf that applies to a connection, as <c>check_hba</c> does (libpq/hba.c).</summary>
 internal static class HbaMatcher
 {
-    /// <summary>The rules of which PostgreSQL would apply one: the first that matches, after those that the gateway cannot evaluate.</summary>
+    /// <summary>
+    /// The rules of which PostgreSQL would apply one: the first that matches, after those that the gateway cannot evaluate.
+    /// </summary>
     /// <param name="rules">Those for the role.</param>
     /// <param name="request">The connection.</param>
     /// <param name="isLocal">Whether PostgreSQL has this machine's network interfaces.</param>
@@ -61,7 +63,8 @@ internal static class HbaMatcher
 
     private static bool? MatchesNetwork(IPAddress address, string network) =>
         network.Split('/') is [var start, var length] && IPAddress.TryParse(start, out var prefix)
-        && int.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out int bits) && bits <= prefix.GetAddressBytes().Length * 8
+        && int.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out int bits)
+        && bits <= prefix.GetAddressBytes().Length * 8
             ? SharesPrefix(address, prefix, bits)
             : null;
 
@@ -72,7 +75,8 @@ internal static class HbaMatcher
     private static bool SharesPrefix(IPAddress address, IPAddress prefix, int bits)
     {
         byte[] left = address.GetAddressBytes(), right = prefix.GetAddressBytes();
-        return left.Length == right.Length && Enumerable.Range(0, bits).All(bit => ((left[bit / 8] ^ right[bit / 8]) & (0x80 >> (bit % 8))) == 0);
+        return left.Length == right.Length
+            && Enumerable.Range(0, bits).All(bit => ((left[bit / 8] ^ right[bit / 8]) & (0x80 >> (bit % 8))) == 0);
     }
 
     private static bool? MatchesName(string? hostName, string pattern) => pattern.StartsWith('.')

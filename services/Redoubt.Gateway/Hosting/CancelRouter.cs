@@ -25,7 +25,8 @@ internal sealed class CancelRouter(GatewayOptions options, ISessions sessions, G
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(peer.Host, cancellation);
-            await Task.WhenAll(addresses.Select(address => key.SendAsync(new IPEndPoint(address, peer.Port), RequestCodes.ForwardedCancel, tls)));
+            await Task.WhenAll(addresses.Select(
+                address => key.SendAsync(new IPEndPoint(address, peer.Port), RequestCodes.ForwardedCancel, tls)));
         }
         catch (SocketException)
         {

@@ -171,7 +171,8 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         string name = BranchOption.SelectRoute(opening.ServerName, options.Domains, startup.Branch);
         var route = routes.Find(name) ?? throw new RefusedException(
             SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host name and {BranchOption.Name}");
-        var request = new HbaRequest(address, client.Tls is not null, startup.Replication == ReplicationMode.Physical ? null : startup.Database);
+        var request = new HbaRequest(
+            address, client.Tls is not null, startup.Replication == ReplicationMode.Physical ? null : startup.Database);
         return new BackendConnector(route, startup, request, sessions, options);
     }
 

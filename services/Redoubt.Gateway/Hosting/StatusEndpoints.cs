@@ -18,11 +18,13 @@ internal static class StatusEndpoints
         routes.MapGet("/status", (string? wait, CancellationToken aborted) => GetStatusAsync(gateway, wait, aborted, stopping));
     }
 
-    private static async Task<IResult> GetStatusAsync(GatewayServer gateway, string? wait, CancellationToken aborted, CancellationToken stopping)
+    private static async Task<IResult> GetStatusAsync(
+        GatewayServer gateway, string? wait, CancellationToken aborted, CancellationToken stopping)
     {
         if (!int.TryParse(wait ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out int seconds) || seconds > MaxWaitSeconds)
         {
-            return Results.Text($"wait must be a number of seconds from 0 to {MaxWaitSeconds}\n", statusCode: StatusCodes.Status400BadRequest);
+            return Results.Text(
+                $"wait must be a number of seconds from 0 to {MaxWaitSeconds}\n", statusCode: StatusCodes.Status400BadRequest);
         }
 
         if (seconds > 0)

@@ -111,7 +111,8 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
                 failure = e;
 
                 // The limits of a role, of a database and of WAL senders are not lifted by closing somebody else's backend.
-                bool serverIsFull = e.Routine is not ("InitializeSessionUserId" or "CheckMyDatabase") && startup.Replication == ReplicationMode.None;
+                bool serverIsFull = e.Routine is not ("InitializeSessionUserId" or "CheckMyDatabase")
+                    && startup.Replication == ReplicationMode.None;
                 if (serverIsFull && waited.Elapsed < options.WaitTimeout && await sessions.MakeRoomAsync(route, cancellation))
                 {
                     fullSince = null;

@@ -54,7 +54,8 @@ internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOp
             {
                 'p' => answer,
                 'X' => throw new ClientLostException(timedOut: false),
-                _ => throw new RefusedException(SqlStates.ProtocolViolation, $"expected password response, got message type {(int)answer.Type}"),
+                _ => throw new RefusedException(
+                    SqlStates.ProtocolViolation, $"expected password response, got message type {(int)answer.Type}"),
             };
         }
         catch (Exception e) when (Connections.IsBroken(e) || (e is OperationCanceledException && !cancellation.IsCancellationRequested))

@@ -6,7 +6,9 @@ using Redoubt.Gateway.Wire;
 
 namespace Redoubt.Gateway.Login;
 
-/// <summary>What a client has proved. Its login and each of its moves are judged by this and by the rules and the verifier of that time.</summary>
+/// <summary>
+/// What a client has proved. Its login and each of its moves are judged by this and by the rules and the verifier of that time.
+/// </summary>
 /// <param name="route">Its database.</param>
 /// <param name="request">Its connection.</param>
 /// <param name="mockSeed">See <see cref="ScramVerifier.Mock"/>.</param>
@@ -16,7 +18,9 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
 
     public HbaRequest Request => request;
 
-    /// <summary>Whether PostgreSQL has asked for the password itself. The gateway does not keep it, so no other backend can follow.</summary>
+    /// <summary>
+    /// Whether PostgreSQL has asked for the password itself. The gateway does not keep it, so no other backend can follow.
+    /// </summary>
     public bool WasRelayed { get; private set; }
 
     public static RefusedException WrongPassword(string role) =>
@@ -30,6 +34,12 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
     public async Task<HbaDecision> AdmitAsync(RoleLogin login, ClientPrompt? prompt, CancellationToken cancellation)
     {
         var decision = HbaDecision.Of(await HbaMatcher.MatchAsync(login.Rules, request, route.IsLocal, cancellation), login, request);
+        if (_keys is not null && decision.ChecksRolePassword)
+        {
+            // A client that has used SCRAM has shown that it knows the password.
+            decision = decision with { Method = LoginMethod.Scram };
+        }
+
         if (decision.Method == LoginMethod.Scram)
         {
             await GetKeysAsync(login, prompt);

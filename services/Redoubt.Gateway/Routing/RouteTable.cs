@@ -20,7 +20,8 @@ internal sealed class RouteTable
     public IEnumerable<Route> All => _routes.Values;
 
     /// <summary>Names of the routes for which a client waits and no agent is linked.</summary>
-    public IReadOnlyList<string> Wanted => [.. All.Where(route => route.IsWanted).Select(route => route.Name).Order(StringComparer.Ordinal)];
+    public IReadOnlyList<string> Wanted =>
+        [.. All.Where(route => route.IsWanted).Select(route => route.Name).Order(StringComparer.Ordinal)];
 
     public Route? Find(string name) => _routes.GetValueOrDefault(name);
 

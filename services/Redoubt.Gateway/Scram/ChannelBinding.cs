@@ -20,7 +20,8 @@ internal static class ChannelBinding
     public static byte[]? Of(X509Certificate2 certificate) =>
         (certificate.SignatureAlgorithm.Value is RsaPss ? PssHash(certificate) : certificate.SignatureAlgorithm.Value) switch
         {
-            Rsa + "4" or Rsa + "5" or Rsa + "11" or Ecdsa + "1" or Ecdsa + "3.2" or Sha1 or Sha2 + "1" => SHA256.HashData(certificate.RawData),
+            Rsa + "4" or Rsa + "5" or Rsa + "11" or Ecdsa + "1" or Ecdsa + "3.2" or Sha1 or Sha2 + "1" =>
+                SHA256.HashData(certificate.RawData),
             Rsa + "12" or Ecdsa + "3.3" or Sha2 + "2" => SHA384.HashData(certificate.RawData),
             Rsa + "13" or Ecdsa + "3.4" or Sha2 + "3" => SHA512.HashData(certificate.RawData),
             _ => null,
@@ -37,7 +38,9 @@ internal static class ChannelBinding
             algorithm.ReadObjectIdentifier();
             var parameters = algorithm.ReadSequence();
             var hash = new Asn1Tag(TagClass.ContextSpecific, 0, isConstructed: true);
-            return parameters.HasData && parameters.PeekTag() == hash ? parameters.ReadSequence(hash).ReadSequence().ReadObjectIdentifier() : Sha1;
+            return parameters.HasData && parameters.PeekTag() == hash
+                ? parameters.ReadSequence(hash).ReadSequence().ReadObjectIdentifier()
+                : Sha1;
         }
         catch (AsnContentException)
         {

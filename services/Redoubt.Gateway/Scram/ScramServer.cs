@@ -89,7 +89,8 @@ internal sealed class ScramServer(ScramVerifier verifier, byte[]? binding, strin
         return verifier.Accepts(clientKey) ? (new ScramKeys(clientKey, verifier), verifier.Sign(authMessage)) : null;
     }
 
-    private static string Decode(ReadOnlySpan<byte> message) => message.Contains((byte)0) ? throw Malformed() : Encoding.Latin1.GetString(message);
+    private static string Decode(ReadOnlySpan<byte> message) =>
+        message.Contains((byte)0) ? throw Malformed() : Encoding.Latin1.GetString(message);
 
     private static bool IsAttribute(string text) => text is [var name, '=', ..] && char.IsAsciiLetter(name);
 

@@ -42,7 +42,8 @@ internal static class BranchOption
 
             // As getopt reads it: switches without an argument may precede one that has it, in this word or as the next.
             int letter = word.StartsWith('-') ? word.AsSpan(1).IndexOfAny(WithArgument) + 1 : 0;
-            string? argument = letter == 0 ? null : letter + 1 < word.Length ? word[(letter + 1)..] : next < words.Count ? words[next++].Text : null;
+            string? argument = letter == 0 ? null : letter + 1 < word.Length ? word[(letter + 1)..]
+                : next < words.Count ? words[next++].Text : null;
             if (argument?.Split('=', 2) is [var name, .. var value] && word[letter] is 'c' or '-'
                 && name.Equals(Name, StringComparison.OrdinalIgnoreCase))
             {

@@ -7,7 +7,9 @@ using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Startup;
 
-/// <summary>A folder with <c>tls.crt</c> and <c>tls.key</c>. Renewed files apply to the next handshake; unusable ones are ignored.</summary>
+/// <summary>
+/// A folder with <c>tls.crt</c> and <c>tls.key</c>. Renewed files apply to the next handshake; unusable ones are ignored.
+/// </summary>
 internal sealed class ServerCertificateFiles
 {
     private const int RereadMs = 500;

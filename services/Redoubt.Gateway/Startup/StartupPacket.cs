@@ -115,7 +115,9 @@ internal sealed class StartupPacket
         throw new RefusedException(SqlStates.FeatureNotSupported, message)
         {
             // An older client reads an error as plain text.
-            Response = major < 3 ? Encoding.ASCII.GetBytes($"EFATAL:  {message}\n\0") : ErrorResponse.Fatal(SqlStates.FeatureNotSupported, message),
+            Response = major < 3
+                ? Encoding.ASCII.GetBytes($"EFATAL:  {message}\n\0")
+                : ErrorResponse.Fatal(SqlStates.FeatureNotSupported, message),
         };
     }
 

@@ -24,7 +24,9 @@ internal sealed class Listener : IDisposable
         try
         {
             _socket = SocketTransportOptions.CreateDefaultBoundListenSocket(
-                address.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? new IPEndPoint(IPAddress.Any, address.Port) : address);
+                address.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6
+                    ? new IPEndPoint(IPAddress.Any, address.Port)
+                    : address);
             _socket.Listen(Backlog);
         }
         catch (SocketException e)

@@ -38,7 +38,8 @@ internal sealed class RawClient : IDisposable
 
     /// <summary>A startup packet for the database <c>postgres</c>, with further names and values in turn.</summary>
     public static byte[] Startup(string user, int protocol = RequestCodes.Protocol30, params string[] parameters) => parameters
-        .Aggregate(new MessageBuilder().Int32(protocol).Text("user").Text(user).Text("database").Text("postgres"), (p, text) => p.Text(text))
+        .Aggregate(new MessageBuilder().Int32(protocol).Text("user").Text(user).Text("database").Text("postgres"),
+            (p, text) => p.Text(text))
         .Byte('\0').ToArray();
 
     /// <summary>The SQLSTATE of the first error among messages; null without one.</summary>
@@ -95,7 +96,9 @@ internal sealed class RawClient : IDisposable
         Assert.Null(ErrorOf(messages));
         Assert.Equal('Z', messages.LastOrDefault(new Message([0])).Type);
         return messages.Where(message => message.Type == 'D')
-            .Select(row => BinaryPrimitives.ReadInt32BigEndian(row.Body[2..]) is >= 0 and var n ? Encoding.UTF8.GetString(row.Body.Slice(6, n)) : null)
+            .Select(row => BinaryPrimitives.ReadInt32BigEndian(row.Body[2..]) is >= 0 and var n
+                ? Encoding.UTF8.GetString(row.Body.Slice(6, n))
+                : null)
             .FirstOrDefault();
     }
 

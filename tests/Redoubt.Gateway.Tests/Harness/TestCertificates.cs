@@ -9,9 +9,11 @@ internal static class TestCertificates
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(2);
     private static readonly IssuedCertificate Authority = CertificateAuthority.Create("test", DateTimeOffset.UtcNow, Lifetime);
 
-    public static void WriteServer(string folder) => Write(folder, Issue(ca => ca.IssueForHosts(["127.0.0.1"], DateTimeOffset.UtcNow, Lifetime)));
+    public static void WriteServer(string folder) =>
+        Write(folder, Issue(ca => ca.IssueForHosts(["127.0.0.1"], DateTimeOffset.UtcNow, Lifetime)));
 
-    public static void WriteLink(string folder) => Write(folder, Issue(ca => ca.IssueServerOnly("gateway", Volume, DateTimeOffset.UtcNow, Lifetime)));
+    public static void WriteLink(string folder) =>
+        Write(folder, Issue(ca => ca.IssueServerOnly("gateway", Volume, DateTimeOffset.UtcNow, Lifetime)));
 
     public static TlsCredentials ForAgent(string volume = Volume)
     {

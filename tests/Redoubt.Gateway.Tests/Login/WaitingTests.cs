@@ -1,0 +1,118 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using Redoubt.Gateway.Tests.Harness;
+
+namespace Redoubt.Gateway.Tests.Login;
+
+/// <summary>Which agent is the primary, who wakes it, and what a client gets meanwhile.</summary>
+public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(shared)
+{
+    [Fact]
+    public async Task Only_a_client_that_has_passed_wakes_the_database()
+    {
+        await Agent.SleepAsync();
+        Assert.Equal("28P01", await TryLogInAsync("app", "wrong"));
+        Assert.Equal("28P01", await TryLogInAsync("nobody"));
+        Assert.Equal("28P01", await TryLogInAsync("expired"));
+        Assert.Equal("28000", await TryLogInAsync("barred"));
+        Assert.Equal(0, Gateway.Metrics.Wakes.Value);
+
+        var logins = Task.WhenAll(TryLogInAsync("app"), TryLogInAsync("trusting"));
+        await Eventually.TrueAsync(() => Agent.WakeRequests > 0 && Gateway.Server.Routes.Cluster.Waiting == 2);
+        Assert.Empty(Gateway.Server.Report().Wanted!);
+        await Agent.ReadyAsync();
+        Assert.All(await logins, Assert.Null);
+        Assert.Equal((1, 1d, 1L), (Agent.WakeRequests, Gateway.Metrics.Wakes.Value, Gateway.Metrics.WakeSeconds.Count));
+    }
+
+    [Fact]
+    public async Task Password_that_changed_during_the_sleep_is_refused_after_the_wake()
+    {
+        await Database.ExecuteAsync($"create role sleeper login password '{TestDatabase.Password}'");
+        await Agent.SleepAsync();
+        await Database.ExecuteAsync("alter role sleeper password 'another'");
+        Agent.OnWake = Agent.ReadyAsync;
+        Assert.Equal("28P01", await TryLogInAsync("sleeper"));
+        Assert.Null(await TryLogInAsync("sleeper", "another"));
+    }
+
+    [Fact]
+    public async Task Route_without_an_agent_is_wanted_while_a_client_waits()
+    {
+        await Agent.SleepAsync();
+        await Agent.UnlinkAsync();
+        var wanted = Gateway.Server.Routes.WhenWantedAsync(default);
+        Assert.Equal("28P01", await TryLogInAsync("app", "wrong"));
+        Assert.False(wanted.IsCompleted);
+
+        var login = TryLogInAsync("app");
+        await wanted.WaitAsync(Eventually.Deadline);
+        Assert.Equal([""], Gateway.Server.Report().Wanted!);
+        using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
+        Assert.Null(await login);
+        Assert.Empty(Gateway.Server.Report().Wanted!);
+    }
+
+    [Fact]
+    public async Task Lower_epoch_gets_no_client_even_when_its_successor_is_gone()
+    {
+        await RestartAsync(options => options with { WaitTimeout = TimeSpan.FromMilliseconds(50) });
+        var former = Gateway.Server.Routes.Cluster.Primary!;
+        using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
+        await successor.SetAsync(successor.State with { State = ProcessStates.Recovering, Message = "no read quorum" });
+        using var client = await RawClient.ConnectAsync(Gateway.Port);
+        Assert.Equal("57P03", await client.LogInAsync(RawClient.Startup("app")));
+        Assert.EndsWith("successor is recovering: no read quorum", MessageOf(client), StringComparison.Ordinal);
+
+        await successor.UnlinkAsync();
+        Assert.Equal("57P03", await TryLogInAsync("app"));
+        Assert.True(Gateway.Server.Routes.Cluster.IsSuperseded(former));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Drain_holds_logins_and_a_login_calls_a_sleep_off(bool force)
+    {
+        Assert.Equal(0, (await Agent.DrainAsync(force)).Remaining);
+        var login = TryLogInAsync("app");
+        await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.Waiting == 1 && (force || Agent.WakeRequests == 1));
+        Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
+        Assert.Equal(force ? 0 : 1, Agent.WakeRequests);
+        await Agent.ReadyAsync();
+        Assert.Null(await login);
+    }
+
+    [Fact]
+    public async Task Login_outlasts_a_primary_whose_port_is_closed()
+    {
+        await Agent.SetAsync(Agent.State with { Port = Cli.Local.FreePorts.Take(1)[0] });
+        using var client = await RawClient.ConnectAsync(Gateway.Port);
+        var login = client.LogInAsync(RawClient.Startup("trusting"));
+        await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.LoggingIn > 0);
+        using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
+        Assert.Null(await login);
+    }
+
+    [Fact]
+    public async Task Peer_without_a_certificate_cannot_link()
+    {
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(Gateway.Server.LinkAddress);
+        var tls = new SslStream(socket.GetStream());
+        using var link = new GatewayLink(tls);
+        await Record.ExceptionAsync(async () =>
+        {
+            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            {
+                TargetHost = "",
+                RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+            });
+            await link.SendAsync(new ComputeState("stranger", 99, ProcessStates.Ready, Database.Server.Port), default);
+        });
+        await Eventually.TrueAsync(() => Gateway.Lines.Any(line => line.Text.StartsWith("Refused a link", StringComparison.Ordinal)));
+        Assert.Equal("compute", Gateway.Server.Report().Primary);
+    }
+}
