@@ -68,7 +68,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     private async Task<(RoleLogin Login, Primary? Source)> AskAsync(CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
-        while (waited.Elapsed < options.WaitTimeout)
+        do
         {
             var primary = await route.WaitAsync(options.WaitTimeout - waited.Elapsed, cancellation);
             using var attempt = BeginAttempt(primary, cancellation);
@@ -86,6 +86,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
             await Task.Delay(RetryDelay, cancellation);
         }
+        while (waited.Elapsed < options.WaitTimeout);
 
         throw Unavailable("its agent cannot look up roles");
     }

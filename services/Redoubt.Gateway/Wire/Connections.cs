@@ -68,14 +68,23 @@ internal static class Connections
             AllowTlsResume = false,
         };
         connection.Tls = new SslStream(connection.Transport);
-        await connection.Tls.AuthenticateAsServerAsync(
-            (_, hello, _, _) =>
-            {
-                serverName = hello.ServerName ?? "";
-                return ValueTask.FromResult(options);
-            },
-            null,
-            cancellation);
+        try
+        {
+            await connection.Tls.AuthenticateAsServerAsync(
+                (_, hello, _, _) =>
+                {
+                    serverName = hello.ServerName ?? "";
+                    return ValueTask.FromResult(options);
+                },
+                null,
+                cancellation);
+        }
+        catch (NotSupportedException e)
+        {
+            // SslStream skips the callback for any other record, and then misses its certificate.
+            throw new AuthenticationException("the handshake does not begin with a ClientHello", e);
+        }
+
         return serverName;
     }
 

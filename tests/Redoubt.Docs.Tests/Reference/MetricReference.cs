@@ -2,6 +2,7 @@ using System.Collections;
 using System.Reflection;
 using Prometheus;
 using Redoubt.Compute.Life;
+using Redoubt.Gateway;
 using Redoubt.Operator.Runtime;
 using Redoubt.Storage;
 using YamlDotNet.RepresentationModel;
@@ -25,6 +26,7 @@ internal static class MetricReference
         Section("Compute", compute[false]);
         Section("PostgreSQL", compute[true]);
         Section("Storage", Collectors(new StorageMetrics().Registry));
+        Section("Gateway", Collectors(new GatewayMetrics().Registry));
         Section("Operator", Collectors(operatorRegistry));
         Alerts(page);
 

@@ -133,7 +133,8 @@ public sealed class AuthenticationTests(LoginDatabase shared) : LinkedGatewayTes
         if (sqlState is null)
         {
             Assert.Equal(
-                await Database.ScalarAsync("select system_identifier from pg_control_system()"), await client.ScalarAsync("IDENTIFY_SYSTEM"));
+                await Database.ScalarAsync("select system_identifier from pg_control_system()"),
+                await client.ScalarAsync("IDENTIFY_SYSTEM"));
         }
     }
 

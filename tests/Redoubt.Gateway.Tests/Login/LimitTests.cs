@@ -61,6 +61,16 @@ public sealed class LimitTests(LoginDatabase shared) : LinkedGatewayTest(shared)
     }
 
     [Fact]
+    public async Task Handshake_without_a_ClientHello_is_closed_and_not_logged()
+    {
+        using var client = await RawClient.ConnectAsync(Gateway.Port);
+        await client.SendAsync([0x16, 3, 1, 0, 8, 2, 0, 0, 4, 3, 3, 0, 0]);
+        await client.Stream.CopyToAsync(Stream.Null).WaitAsync(Eventually.Deadline);
+        Assert.Null(await TryLogInAsync("app"));
+        Assert.DoesNotContain(Gateway.Lines, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Information);
+    }
+
+    [Fact]
     public async Task Damaged_logins_wake_nothing_and_do_not_flood_the_log()
     {
         await Agent.SleepAsync();
