@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Redoubt.Control.Values;
 using Redoubt.Gateway.Wire;
@@ -10,7 +11,7 @@ internal static class BranchOption
     public const string Name = "redoubt.branch";
 
     /// <summary>The switches of <c>process_postgres_switches</c> (tcop/postgres.c) that take an argument.</summary>
-    private const string WithArgument = "BCcDdfhkNprStvW-";
+    private static readonly SearchValues<char> WithArgument = SearchValues.Create("BCcDdfhkNprStvW-");
 
     /// <summary>The name of the route that a client selects; empty for the cluster.</summary>
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>
