@@ -149,6 +149,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
         try
         {
             await _gateway.ApplyAsync(wanted);
+            if (_processes[^1] is var primary && await _status.SaysAsync(primary) is (_, ProcessStates.Ready) && primary.Pid is { } pid)
+            {
+                _ = ProcessTree.Signal(pid, ProcessTree.Hangup); // it reads the file now, not within 2 s
+            }
+
             await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : _sleep.WakeAsync(_stop.Token));
         }
         finally

@@ -57,7 +57,11 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
             _process = process;
         }
 
-        var settings = new GatewaySettings([_process.Is.Environment[Variables.LinkListen]], wanted.SleepAfterMs);
+        var variables = _process.Is.Environment;
+        var settings = new GatewaySettings([variables[Variables.LinkListen]], wanted.SleepAfterMs)
+        {
+            ClientAddress = variables[Variables.Listen],
+        };
         ClusterFiles.Replace(paths.Gateway, settings.ToJson());
     }
 

@@ -30,7 +30,9 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         {
             var process = primary();
             var report = await status.AskComputeAsync(process);
-            if (report?.State == ProcessStates.Sleeping)
+
+            // An agent that is waking still says sleeping, but for 0 ms.
+            if (report is { State: ProcessStates.Sleeping, SleepingMs: > 0 })
             {
                 return $"{cluster} is sleeping{(asked is null ? " already" : "")}; a connection to its gateway wakes it.";
             }
