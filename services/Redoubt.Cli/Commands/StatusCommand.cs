@@ -110,7 +110,7 @@ internal static class StatusCommand
                 Markup.Escape(member.Name),
                 member.Zone ?? "",
                 member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
-                Markup.Escape((member.Message ?? (member.KeptAwakeBy is { } reason ? $"kept awake by {reason}" : null)) is { } message ? $"{member.State}: {message}" : member.State),
+                Markup.Escape((member.Message ?? (member.KeptAwakeBy is { } reason ? $"stays awake, because {reason}" : null)) is { } message ? $"{member.State}: {message}" : member.State),
                 Each(s => s.State == SegmentStates.Complete ? s.Scl : $"{s.Scl} ({s.State})"),
                 Each(s => s.AppliedLsn),
                 member.Restarts.ToString(CultureInfo.InvariantCulture));

@@ -24,7 +24,7 @@ public sealed class SleepTests
             if (Tier.IsSoak)
             {
                 var refusal = await Assert.ThrowsAsync<CliException>(cluster.Supervisor.SleepAsync);
-                Assert.Contains("is kept awake by", refusal.Message, StringComparison.Ordinal);
+                Assert.Contains("stays awake, because", refusal.Message, StringComparison.Ordinal);
             }
 
             Assert.Equal(1, await direct.ScalarAsync("SELECT 1"));

@@ -49,7 +49,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
                 {
                     if (asked?.Pid == pid && reason is not null)
                     {
-                        throw new CliException($"{cluster} is kept awake by {reason.TrimEnd('.')}; try again when that has ended.");
+                        throw new CliException($"{cluster} stays awake, because {reason.TrimEnd('.')}; try again later.");
                     }
 
                     // Only an agent that answers has its handler: the signal would end one that is just starting.
@@ -67,11 +67,11 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         }
     }
 
-    /// <summary>Wakes a primary that sleeps, and waits until it is ready. In any other state it is left alone.</summary>
+    /// <summary>Wakes a primary that sleeps, and waits until it is ready. One that is starting or has failed is left alone.</summary>
     /// <exception cref="CliException">It is not ready in time.</exception>
     public async Task WakeAsync(CancellationToken cancellation)
     {
-        if (await status.SaysAsync(primary()) is not (_, ProcessStates.Sleeping))
+        if (await status.SaysAsync(primary()) is not (ProcessRoles.Primary, ProcessStates.Sleeping or ProcessStates.Ready))
         {
             return;
         }
@@ -80,14 +80,15 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
         {
             var process = primary();
             var report = await status.AskComputeAsync(process);
+            if (report?.State is ProcessStates.Sleeping or ProcessStates.Ready && process.Pid is { } pid)
+            {
+                // One that is ready may be about to sleep: the signal restarts its idle time.
+                _ = ProcessTree.Signal(pid, WakeSignal);
+            }
+
             if (report?.State == ProcessStates.Ready)
             {
                 return;
-            }
-
-            if (report?.State == ProcessStates.Sleeping && process.Pid is { } pid)
-            {
-                _ = ProcessTree.Signal(pid, WakeSignal);
             }
 
             if (clock.Elapsed > Deadline)
