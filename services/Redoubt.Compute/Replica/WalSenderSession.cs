@@ -100,6 +100,8 @@ internal sealed partial class WalSenderSession(
             needed = record.End;
         }
 
+        // At once: while the primary sleeps, no record follows that would take the lead-in along.
+        Send(image);
         if (progress.Follows)
         {
             using var tail = follow(needed > from ? needed : from);
@@ -107,7 +109,6 @@ internal sealed partial class WalSenderSession(
         }
 
         // The past does not go on.
-        Send(image);
         while (true)
         {
             NativePoll.Wait([new PollFd { Fd = receiver.Descriptor, Events = NativePoll.Readable }], AskWhileBehindMs);
