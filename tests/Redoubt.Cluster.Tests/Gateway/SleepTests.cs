@@ -55,12 +55,14 @@ public sealed class SleepTests
     {
         var (started, port) = await GatewayCluster.StartAsync();
         await using var cluster = started;
-        await using var idle = await TenantClient.OfNpgsqlAsync(port);
-        await idle.OrderAsync();
 
-        // The gateway has saved the session's state when its own query is the backend's last.
-        const string Saved = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop' AND state = 'idle' AND query !~ 'FROM orders'";
-        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>(Saved) == 1, "the state to be saved");
+        // The session sends one request only, so the gateway's first save is of its last state.
+        await using var source = new NpgsqlDataSourceBuilder(TenantClient.ConnectionString(port))
+            .ConfigureTypeLoading(loading => loading.EnableTypeLoading(false)).Build();
+        await using var idle = await source.OpenConnectionAsync();
+        await idle.ScalarAsync("SET app.tenant = 'another'; SET ROLE clerk");
+        await TestCluster.UntilAsync(
+            async () => (await cluster.MetricsAsync("gateway"))["redoubt_gateway_saves_total"] > 0, "the state to be saved");
         await cluster.ExecuteAsync("CREATE TABLE attempts (n int)");
         await using var busy = await Commands.OpenAsync(LocalDatabase.Uri($"{port}"));
         var underWay = busy.ScalarAsync("DO $$ BEGIN INSERT INTO attempts VALUES (1); COMMIT; PERFORM pg_sleep(600); END $$");
@@ -69,7 +71,7 @@ public sealed class SleepTests
         await cluster.DrillAsync("kill", "compute");
 
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => underWay);
-        await idle.OrderAsync();
+        Assert.Equal("another", await idle.ScalarAsync("SELECT tenant FROM orders"));
         Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM attempts"));
 
         // A new gateway has the same port, and learns from the sleeping agent who may log in.
