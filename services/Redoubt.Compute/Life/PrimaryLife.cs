@@ -282,7 +282,6 @@ internal sealed class PrimaryLife(
         status.Set(ProcessStates.Recovering, "building the data directory");
         // What they were writing stands in the shared memory, which is read now.
         ProcessTree.WaitUntilGone(IsWake ? [] : ProcessTree.BeginKillIn(options.PgData));
-        _files.Prepare(volume.EpochBefore);
         var targets = new ReadTargets(_writer!);
         _source = new PageSource(targets, options.PageTimeoutMs, metrics.Pages);
         var evicted = new EvictedPages();
@@ -295,6 +294,7 @@ internal sealed class PrimaryLife(
         _writer!.FixReadFloor();
         var reader = new BootstrapReader(targets, options.Shape.Groups, fetcher, logger);
         var reading = reader.ReadAsync(stop);
+        _files.Prepare(volume.EpochBefore);
         var left = _cleanStop.Take();
         string? old = left is null ? _directory.Recreate() : null;
 

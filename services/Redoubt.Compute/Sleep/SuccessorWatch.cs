@@ -13,21 +13,35 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private bool _isInDoubt;
 
     /// <summary>Returns when, for the length of a lease, too few copies have answered to rule out a successor.</summary>
     /// <exception cref="FencedException">There is one.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
         int needed = options.Shape.Copies - options.Shape.WriteQuorum + 1;
-        for (long confirmedAt = Environment.TickCount64; Environment.TickCount64 - confirmedAt < options.LeaseMs;)
+        ISegment[] copies = [.. segments.Where(s => s.Group == 0)];
+        for (long confirmedAt = Environment.TickCount64, turn = 0; Environment.TickCount64 - confirmedAt < options.LeaseMs; turn++)
         {
             await Task.Delay(Period, cancellation).ConfigureAwait(false);
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            timeout.CancelAfter(CallTimeout);
-            var answers = await Task.WhenAll(segments.Where(s => s.Group == 0).Select(s => ConfirmsAsync(s, timeout.Token)))
-                .ConfigureAwait(false);
-            confirmedAt = answers.Count(confirms => confirms) >= needed ? Environment.TickCount64 : confirmedAt;
+
+            // One copy a turn spares idle storage: a successor's quorum includes one of any `needed` in a row.
+            if (await CountAsync([copies[turn % copies.Length]], cancellation).ConfigureAwait(false) == 1 && !_isInDoubt)
+            {
+                confirmedAt = Environment.TickCount64;
+                continue;
+            }
+
+            _isInDoubt = await CountAsync(copies, cancellation).ConfigureAwait(false) < needed;
+            confirmedAt = _isInDoubt ? confirmedAt : Environment.TickCount64;
         }
+    }
+
+    private async Task<int> CountAsync(ISegment[] copies, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(CallTimeout);
+        return (await Task.WhenAll(copies.Select(copy => ConfirmsAsync(copy, timeout.Token))).ConfigureAwait(false)).Count(yes => yes);
     }
 
     private async Task<bool> ConfirmsAsync(ISegment segment, CancellationToken timeout)

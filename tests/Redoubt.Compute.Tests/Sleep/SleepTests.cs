@@ -134,7 +134,9 @@ public sealed class SleepTests
         }
 
         await RealVolume.UntilAsync(() => Use().Descriptors < descriptors + 4 && Use().Files < files + 4, "descriptors and files to go");
-        Assert.True(Use().Lines - lines <= (2 * wakes) + 1, agent.Log);
+
+        // The last line before the count may have come late, and so may the end of the first warming.
+        Assert.True(Use().Lines - lines <= (2 * wakes) + 2, agent.Log);
         Assert.Contains($"\nredoubt_compute_wakes_total {wakes + 1}\n", await agent.MetricsAsync(), StringComparison.Ordinal);
 
         // Sessions that begin and end between two looks restart the idle time.
