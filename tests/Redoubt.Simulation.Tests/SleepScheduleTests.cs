@@ -129,7 +129,7 @@ public sealed class SleepScheduleTests
 
     private static void Until(Schedule schedule, Func<bool> condition)
     {
-        bool holds = schedule.RunUntil(condition, seconds: 120);
+        bool holds = schedule.RunUntil(condition, seconds: 200);
         Assert.Null(schedule.Violation);
         Assert.True(holds, schedule.WhatIsNotWhole());
     }

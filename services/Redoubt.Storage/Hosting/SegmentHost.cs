@@ -60,8 +60,8 @@ internal sealed class SegmentHost : IDisposable
         Spills = new SpillFiles(options.DataDir, Disk);
         WorkingSets = new WorkingSetFiles(options.DataDir);
         var trust = new DiskTrust(options, options.Time);
-        _peers = new PeerSet(options, drills);
-        _self = new Peer(options.Index, options.Segments[options.Index], options.Tls, drills);
+        _peers = new PeerSet(options, drills, Idleness);
+        _self = new Peer(options.Index, options.Segments[options.Index], options.Tls, drills, Idleness);
         Snapshots = new SnapshotMaker(options.Volume, options.Shape, [.. _peers.All.Append(_self).OrderBy(p => p.Index)], options.Time);
         var (archive, store) = options.Archive?.Open(options.Volume, drills) ?? default;
         _archive = store;
@@ -385,14 +385,13 @@ internal sealed class SegmentHost : IDisposable
         if (room.State != DiskState.Ample || Segments.Exists(static s => s.HasWork))
         {
             Idleness.End();
-            return;
+        }
+        else
+        {
+            Idleness.BeginIfDue();
         }
 
-        Idleness.BeginIfDue();
-        if (Idleness.IsIdle)
-        {
-            _peers.CloseUnused();
-            _self.CloseIfUnused();
-        }
+        _peers.CloseUnused();
+        _self.CloseIfUnused();
     }
 }

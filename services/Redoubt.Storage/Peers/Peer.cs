@@ -13,21 +13,24 @@ namespace Redoubt.Storage.Peers;
 internal sealed class Peer : IDisposable
 {
     /// <summary>Longer than any call of an idle process takes.</summary>
-    private const int UnusedAfterMs = 5_000;
+    private static readonly TimeSpan UsualKept = TimeSpan.FromSeconds(5);
 
-    private readonly Func<string, CallInvoker> _connect;
-    private readonly List<GrpcChannel> _channels = [];
-    private readonly Lock _gate = new();
+    /// <summary>Longer than the archive's polls are apart: a handshake costs as much as ten calls.</summary>
+    private static readonly TimeSpan QuietKept = TimeSpan.FromSeconds(70);
+
     private readonly MemberAddress _address;
-    private Clients? _clients;
-    private long _usedAt;
-    private bool _disposed;
+    private readonly Idleness? _idleness;
+    private readonly PeerConnection _usual;
 
-    public Peer(int index, Uri endpoint, TlsIdentity? identity, DrillState drills)
-        : this(index, Membership.AddressOf(endpoint))
+    /// <summary>For the polls of an idle process. It sends no pings, whose timer alone would wake the process every second.</summary>
+    private readonly PeerConnection _quiet;
+
+    public Peer(int index, Uri endpoint, TlsIdentity? identity, DrillState drills, Idleness? idleness = null)
     {
-        _connect = address => Connect(address, identity, drills);
-        _clients = new Clients(_connect(_address.Current));
+        (Index, _idleness) = (index, idleness);
+        _address = new MemberAddress(index, Membership.AddressOf(endpoint));
+        _usual = new PeerConnection(() => Connect(Address, identity, drills, pingAfter: TimeSpan.FromSeconds(10)));
+        _quiet = new PeerConnection(() => Connect(Address, identity, drills, pingAfter: Timeout.InfiniteTimeSpan));
     }
 
     /// <summary>One that is called otherwise than over the network.</summary>
@@ -35,17 +38,10 @@ internal sealed class Peer : IDisposable
     /// <param name="address">Of the configured process.</param>
     /// <param name="connect">Address to calls.</param>
     public Peer(int index, string address, Func<string, CallInvoker> connect)
-        : this(index, address)
-    {
-        _connect = connect;
-        _clients = new Clients(connect(address));
-    }
-
-    private Peer(int index, string address)
     {
         Index = index;
         _address = new MemberAddress(index, address);
-        _connect = null!;
+        _usual = _quiet = new PeerConnection(() => (connect(Address), null));
     }
 
     public int Index { get; }
@@ -55,57 +51,46 @@ internal sealed class Peer : IDisposable
 
     public string Name => $"storage-{Index} ({_address.Current})";
 
-    public SegmentService.SegmentServiceClient Client => Use().Segments;
+    public SegmentService.SegmentServiceClient Client => new(Invoker);
 
     /// <summary>For pins of snapshots.</summary>
-    public SnapshotService.SnapshotServiceClient Snapshots => Use().Snapshots;
+    public SnapshotService.SnapshotServiceClient Snapshots => new(Invoker);
+
+    private CallInvoker Invoker => (_idleness is { IsIdle: true } ? _quiet : _usual).Use();
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
     public void Follow(VolumeConfiguration? configuration)
     {
-        lock (_gate)
+        lock (_address)
         {
             if (_address.Follow(configuration))
             {
-                _clients = new Clients(_connect(_address.Current));
+                _usual.Renew();
+                _quiet.Renew();
             }
         }
     }
 
-    /// <summary>Closes connections that have had no call lately; the next call opens one. An open one costs both ends timers and pings.</summary>
+    /// <summary>A call got no answer. Without pings, nothing else would end a connection to a machine that is gone.</summary>
+    public void Failed() => _quiet.Renew();
+
+    /// <summary>Closes connections that have had no call lately; the next call opens one.</summary>
     public void CloseIfUnused()
     {
-        lock (_gate)
+        _quiet.CloseIfUnused(QuietKept);
+        if (_idleness is { IsIdle: true })
         {
-            if (!_disposed && Environment.TickCount64 - _usedAt >= UnusedAfterMs)
-            {
-                _channels.ForEach(c => c.Dispose());
-                _channels.Clear();
-                _clients = null;
-            }
+            _usual.CloseIfUnused(UsualKept);
         }
     }
 
     public void Dispose()
     {
-        lock (_gate)
-        {
-            _disposed = true;
-            _channels.ForEach(c => c.Dispose());
-        }
+        _usual.Dispose();
+        _quiet.Dispose();
     }
 
-    private Clients Use()
-    {
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_disposed && _clients is null, this);
-            _usedAt = Environment.TickCount64;
-            return _clients ??= new Clients(_connect(_address.Current));
-        }
-    }
-
-    private CallInvoker Connect(string address, TlsIdentity? identity, DrillState drills)
+    private static (CallInvoker, IDisposable) Connect(string address, TlsIdentity? identity, DrillState drills, TimeSpan pingAfter)
     {
         var channel = GrpcChannel.ForAddress(address, new GrpcChannelOptions
         {
@@ -120,23 +105,15 @@ internal sealed class Peer : IDisposable
                     EnableMultipleHttp2Connections = false,
                     ConnectTimeout = TimeSpan.FromSeconds(2),
                     PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
-                    KeepAlivePingDelay = TimeSpan.FromSeconds(10),
+                    KeepAlivePingDelay = pingAfter,
                     KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
                     UseProxy = false,
                 },
                 identity),
         });
-        _channels.Add(channel);
-        return channel.Intercept(metadata => drills.Partitioned
+        var invoker = channel.Intercept(metadata => drills.Partitioned
             ? throw new RpcException(new Status(StatusCode.Unavailable, "partitioned (drill)"))
             : metadata);
-    }
-
-    private sealed record Clients(SegmentService.SegmentServiceClient Segments, SnapshotService.SnapshotServiceClient Snapshots)
-    {
-        public Clients(CallInvoker invoker)
-            : this(new SegmentService.SegmentServiceClient(invoker), new SnapshotService.SnapshotServiceClient(invoker))
-        {
-        }
+        return (invoker, channel);
     }
 }

@@ -13,11 +13,11 @@ internal sealed class PeerSet : IDisposable
     private readonly string _volume;
     private readonly ConcurrentDictionary<(int Copy, int Group), ulong> _known = [];
 
-    public PeerSet(StorageOptions options, DrillState drills)
+    public PeerSet(StorageOptions options, DrillState drills, Idleness? idleness = null)
     {
         _volume = options.Volume;
         _peers = [.. options.Segments.Select((uri, index) => (uri, index)).Where(s => s.index != options.Index)
-            .Select(s => new Peer(s.index, s.uri, options.Tls, drills))];
+            .Select(s => new Peer(s.index, s.uri, options.Tls, drills, idleness))];
     }
 
     public PeerSet(string volume, IEnumerable<Peer> peers)
@@ -55,6 +55,7 @@ internal sealed class PeerSet : IDisposable
         }
         catch (RpcException)
         {
+            peer.Failed();
             return null;
         }
     }

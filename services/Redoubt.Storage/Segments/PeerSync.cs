@@ -17,7 +17,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
 
     /// <summary>By so much the pause between two looks at a peer is longer while the process is idle.</summary>
-    private const int IdleSlowdown = 20;
+    private const int IdleSlowdown = 40;
 
     /// <summary>By copy: how often its page store was of no use. Another one is asked next.</summary>
     private readonly int[] _failedSources = new int[context.Options.Shape.Copies];

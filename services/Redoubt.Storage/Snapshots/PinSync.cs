@@ -14,7 +14,7 @@ namespace Redoubt.Storage.Snapshots;
 internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, PeerSet peers)
 {
     private static readonly TimeSpan Usually = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromHours(1);
     private static readonly TimeSpan WhenNew = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1.5);
 
