@@ -104,8 +104,6 @@ internal sealed partial class WalSenderSession(
         Send(image);
         if (progress.Follows)
         {
-            // Behind a sleeping primary's checkpoint nothing comes that would take it along.
-            Send(image);
             using var tail = follow(needed > from ? needed : from);
             Relay(tail, image);
         }
