@@ -56,7 +56,11 @@ internal sealed record HbaDecision(LoginMethod Method, HbaRule Rule)
         { ClientCertificate: true } => throw Unsupported("a client certificate"),
         { Method: "trust" } => LoginMethod.Trust,
         { Method: "scram-sha-256" } => LoginMethod.Scram,
-        { Method: "md5" } => login.Verifier is null && login.CanLogIn ? LoginMethod.Relayed : LoginMethod.Scram,
+
+        // Relaying wakes the database, so a role that no password can admit gets an exchange that fails here.
+        { Method: "md5" } => login is { CanLogIn: true, HasMd5Password: true } && !(login.ValidUntil < DateTimeOffset.UtcNow)
+            ? LoginMethod.Relayed
+            : LoginMethod.Scram,
 
         // For "password" PostgreSQL wants the password itself, which SCRAM would not give the gateway.
         { Method: "password" or "ldap" or "pam" or "radius" or "bsd" } => LoginMethod.Relayed,

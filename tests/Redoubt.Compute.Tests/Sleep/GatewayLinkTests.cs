@@ -43,7 +43,7 @@ public sealed class GatewayLinkTests
         await agent.ExecuteAsync("""
             CREATE ROLE staff; CREATE ROLE team IN ROLE staff; CREATE USER alice NOINHERIT IN ROLE team PASSWORD 'a';
             CREATE USER bob PASSWORD 'b' VALID UNTIL '2001-01-01 UTC'; CREATE USER carol SUPERUSER;
-            CREATE USER "all"; CREATE USER "o'b""; é\"
+            SET password_encryption = md5; CREATE USER "all" PASSWORD 'c'; CREATE USER "o'b""; é\"
             """);
         foreach (string database in (string[])["all", "staff", "carol"])
         {
@@ -61,6 +61,7 @@ public sealed class GatewayLinkTests
             }
         }
 
+        Assert.Equal(["all"], logins.Where(login => login.HasMd5Password).Select(login => login.Name));
         Assert.True(Admits(logins[4], "postgres"));
         Assert.Equal(await agent.QueryAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'alice'"), logins[0].Verifier);
         Assert.Equal(["replication"], Assert.Single(logins[0].Rules, rule => rule.Replication).Databases!);

@@ -85,7 +85,11 @@ internal sealed class TestDatabase : IAsyncDisposable
         while (await rows.ReadAsync())
         {
             string? verifier = rows[1] is string text && text.StartsWith("SCRAM", StringComparison.Ordinal) ? text : null;
-            roles.Add(new RoleLogin((string)rows[0], true, verifier, RulesOf((string)rows[0])) { ValidUntil = rows[2] as DateTime? });
+            roles.Add(new RoleLogin((string)rows[0], true, verifier, RulesOf((string)rows[0]))
+            {
+                HasMd5Password = rows[1] is string && verifier is null,
+                ValidUntil = rows[2] as DateTime?,
+            });
         }
 
         return new Logins(roles, RulesOf("all"));

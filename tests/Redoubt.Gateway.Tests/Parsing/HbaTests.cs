@@ -9,6 +9,21 @@ namespace Redoubt.Gateway.Tests.Parsing;
 public sealed class HbaTests
 {
     [Theory]
+    [InlineData(true, 1, "Relayed")]
+    [InlineData(true, -1, "Scram")]
+    [InlineData(false, 1, "Scram")]
+    public void Under_md5_only_a_role_with_a_valid_hash_is_relayed(bool hasHash, int validForDays, string method)
+    {
+        var rule = new HbaRule("host", null, "all", "md5");
+        var login = new RoleLogin("app", true, null, [rule])
+        {
+            HasMd5Password = hasHash,
+            ValidUntil = DateTimeOffset.UtcNow.AddDays(validForDays),
+        };
+        Assert.Equal(method, HbaDecision.Of([rule], login, default!).Method.ToString());
+    }
+
+    [Theory]
     [InlineData("10.1.2.3", "host 10.1.2.77/25 trust", "Trust")]
     [InlineData("10.1.2.128", "host 10.1.2.0/25 trust", null)]
     [InlineData("10.1.2.3", "host ::/0 trust", null)]

@@ -75,6 +75,7 @@ internal sealed class LoginReader(KeptSession session, string hbaPath)
         RoleLogin Login(string?[] row) =>
             new(row[0]!, row[1] == "t", row[2] is { } secret && ScramVerifier.IsOne(secret) ? secret : null, Rules(row[0]))
             {
+                HasMd5Password = row[2]?.StartsWith("md5", StringComparison.Ordinal) == true,
                 ValidUntil = row[3] is { } until ? Time(until) : null,
             };
 
