@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning.Gateways;
@@ -9,7 +10,7 @@ namespace Redoubt.Operator.Planning.Gateways;
 /// </summary>
 internal static class SessionDrainPlan
 {
-    /// <summary>The agent gives open transactions five seconds; the rest is for the kubelet.</summary>
+    /// <summary>For an agent that does not say that it stops. One that does writes a checkpoint first, and has its grace period.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
 
     /// <summary>Whether the pod may have sessions to save, and a kubelet that would tell it to.</summary>
@@ -28,7 +29,8 @@ internal static class SessionDrainPlan
         }
 
         var asked = deadline - TimeSpan.FromSeconds(pod.Metadata.DeletionGracePeriodSeconds ?? 0);
-        if (!draft.Waits(asked + Limit - draft.Snapshot.Now))
+        bool isStopping = draft.ReportOf(pod)?.Compute?.State == ProcessStates.Stopping;
+        if (!draft.Waits((isStopping ? deadline : asked + Limit) - draft.Snapshot.Now))
         {
             return false;
         }

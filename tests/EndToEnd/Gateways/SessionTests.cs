@@ -69,10 +69,12 @@ public sealed class SessionTests(InstalledFixture installed)
 
             if (await target.OtherImagesAsync(database) is var (storage, compute))
             {
-                await database.PatchAsync($$"""{"images": {"storage": "{{storage}}", "compute": "{{compute}}"} }""");
+                // The only copy of storage must be back within the primary's lease, which takes a machine that does nothing else.
+                string more = Tier.IsSoak ? $", \"storage\": \"{storage}\"" : "";
+                await database.PatchAsync($$"""{"images": {"compute": "{{compute}}"{{more}} } }""");
                 await OrderThroughAsync("an upgrade", clients, UntilAsync(
                     database, "the upgrade", s => (string?)s["lastGoodComputeImage"] == compute && (string?)s["phase"] == "Ready"));
-                Assert.Equal("Outdated", (await database.ConditionAsync("GatewayReady")).Reason);
+                Assert.Equal(Tier.IsSoak ? "Outdated" : "AcceptingConnections", (await database.ConditionAsync("GatewayReady")).Reason);
             }
 
             await using var whoAmI = new NpgsqlCommand("SELECT current_user::text", app);

@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Tests.Plans;
@@ -80,6 +81,9 @@ public sealed class GatewayPlanTests
         var waiting = seen.Reconcile();
         Assert.Empty(waiting.Acts());
         Assert.Equal(Primary, waiting.Draining);
+
+        var stopping = seen.Reporting(r => r with { Compute = r.Compute! with { State = ProcessStates.Stopping } });
+        Assert.Empty((stopping with { Now = seen.Now.AddSeconds(59) }).Reconcile().Acts());
 
         seen = seen.Reporting(r => r with { Compute = r.Compute! with { Drained = drained } }) with { Now = seen.Now.AddSeconds(seconds) };
         Assert.Equal(["label demo-compute-2", "promote demo-compute-2"], seen.Reconcile().Acts());

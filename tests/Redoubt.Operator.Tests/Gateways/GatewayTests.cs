@@ -54,15 +54,34 @@ public sealed class GatewayTests
     }
 
     [Fact]
+    public async Task A_released_primary_is_woken_on_request_and_restored_in_place_behind_new_gateways()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        using var plugin = await PluginRunner.OfAsync(harness);
+        using var stop = new CancellationTokenSource();
+        var storage = InPlaceTests.KeepSnapshotsAsync(harness, stop.Token);
+        await ReleaseAsync(harness, "demo-compute-1");
+        await plugin.RunAsync(0, "snapshot", "demo", "good");
+        Assert.EndsWith("demo is awake\n", await plugin.RunAsync(0, "wake"), StringComparison.Ordinal);
+
+        await ReleaseAsync(harness, "demo-compute-2");
+        await plugin.RunAsync(0, "restore", "demo", "--snapshot", "good");
+        await harness.ReadyAsync();
+        var status = harness.Cluster()!.Status!;
+        Assert.Equal((2, "Awake"), (status.StorageGeneration, status.Sleep!.State));
+        var current = harness.Pods(Names.Gateway).Where(p => p.At("metadata", "deletionTimestamp") is null).ToList();
+        Assert.Equal([status.VolumeId, status.VolumeId], current.Select(p => p.Text("metadata", "labels", Names.VolumeLabel)));
+        Assert.All(current.SelectMany(p => p.Objects("spec", "volumes")), v => Assert.Equal("demo-tls-v2", v.Text("secret", "secretName")));
+        await stop.CancelAsync();
+        await storage;
+    }
+
+    [Fact]
     public async Task A_released_primary_stays_so_through_an_operators_restart_until_a_client_waits()
     {
         await using var harness = await OperatorHarness.StartAsync();
         using var plugin = await PluginRunner.OfAsync(harness);
-        harness.Apply("{storage: {copies: 1}, gateway: {releasePodAfter: 1s}}");
-        await harness.ReadyAsync();
-        harness.Node.More["demo-compute-1"] = new JsonObject { ["state"] = "sleeping", ["sleepingMs"] = 5_000 };
-        await harness.UntilAsync(
-            () => harness.Pods(Names.Compute).Count == 0 && harness.Cluster()!.Status!.Primary is null, () => "the pod is released");
+        await ReleaseAsync(harness, "demo-compute-1");
 
         await harness.StopOperatorAsync();
         harness.StartOperator();
@@ -78,5 +97,14 @@ public sealed class GatewayTests
 
         harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());
         await harness.UntilAsync(() => harness.Cluster() is null && harness.Pods(Names.Gateway).Count == 0, () => "all is gone");
+    }
+
+    private static async Task ReleaseAsync(OperatorHarness harness, string primary)
+    {
+        harness.Apply("{storage: {copies: 1}, gateway: {releasePodAfter: 1s}}");
+        await harness.ReadyAsync();
+        harness.Node.More[primary] = new JsonObject { ["state"] = "sleeping", ["sleepingMs"] = 5_000 };
+        await harness.UntilAsync(
+            () => harness.Pods(Names.Compute).Count == 0 && harness.Cluster()!.Status!.Primary is null, () => "the pod is released");
     }
 }
