@@ -21,7 +21,7 @@ internal static class RestartPlan
         }
 
         // Every wake begins an epoch too.
-        var reopened = draft.OldStatus.Sleep is null && report.State == ProcessStates.Ready && draft.OldStatus.Epoch is { } before && report.Epoch > before
+        var reopened = draft.Spec.SleepAfter is null && draft.OldStatus.Sleep?.Since is null && report.State == ProcessStates.Ready && draft.OldStatus.Epoch is { } before && report.Epoch > before
             && draft.OldStatus.Conditions?.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" }) == true;
         if (reopened || words != told)
         {

@@ -70,7 +70,7 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
         for (int failures = 0; poll.IsTracked && !stop.IsCancellationRequested;)
         {
             // The first answer must not take the whole wait: the deletion of the pod needs it.
-            bool waits = failures == 0 && poll is { HasAnswer: true, Answer: GatewayAnswer.Idle };
+            bool waits = failures == 0 && poll is { HasAnswer: true, Answer: GatewayAnswer.Idle or GatewayAnswer.Unlinked };
             long began = time.GetTimestamp();
             var answer = await AskAsync(address, waits ? WaitSeconds : 0);
             failures = answer == GatewayAnswer.Silent ? failures + 1 : 0;
@@ -81,7 +81,7 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
                 Changed?.Invoke(cluster);
             }
 
-            if (answer != GatewayAnswer.Idle || (waits && time.GetElapsedTime(began) < Pause))
+            if (answer is GatewayAnswer.Wanted or GatewayAnswer.Silent || (waits && time.GetElapsedTime(began) < Pause))
             {
                 await Task.Delay(Pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -95,7 +95,8 @@ public sealed class GatewayWatcher(HttpClient http, TimeProvider time, Cancellat
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
             limit.CancelAfter(TimeSpan.FromSeconds(seconds) + Timeout);
             var report = await http.GetFromJsonAsync(seconds > 0 ? $"{address}?wait={seconds}" : address, StatusJson.Gateway, limit.Token);
-            return report?.Wanted?.Contains("") == true ? GatewayAnswer.Wanted : GatewayAnswer.Idle;
+            return report?.Wanted?.Contains("") == true ? GatewayAnswer.Wanted
+                : report?.Primary is null ? GatewayAnswer.Unlinked : GatewayAnswer.Idle;
         }
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
             or OperationCanceledException or ObjectDisposedException)

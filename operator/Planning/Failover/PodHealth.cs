@@ -19,6 +19,14 @@ internal static class PodHealth
 
     public static PodReport? ReportOf(this PlanDraft draft, V1Pod pod) => draft.Snapshot.Reports.GetValueOrDefault(pod.Metadata.Name);
 
+    /// <summary>When a primary was last known to sleep. An operator that it has never answered goes by the status.</summary>
+    public static DateTime? LastAsleep(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
+    {
+        { Compute: null } report when draft.OldStatus is { Sleep.Since: not null } old && old.Primary == pod.Metadata.Name =>
+            report.UnreachableSince,
+        var report => report?.AsleepAt,
+    };
+
     /// <summary>It is ready, by its kubelet's word or its own.</summary>
     public static bool IsUp(this PlanDraft draft, V1Pod pod) => pod.IsReady() || (IsInDoubt(draft, pod) && SaysReady(draft, pod));
 

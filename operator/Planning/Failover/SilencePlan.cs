@@ -64,7 +64,7 @@ internal static class SilencePlan
             return (Reason, witness.HasLostLease ? "storage and the operator cannot reach it" : "it does not answer while storage does");
         }
 
-        if (report.AsleepAt is not null)
+        if (draft.LastAsleep(pod) is not null)
         {
             // Storage has not heard it for long, so its reports no longer change with every second.
             draft.CheckAgain(TimeSpan.FromSeconds(1));

@@ -35,7 +35,7 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
         bool isWriter = segments.Any(s => s.Epoch == epoch && WriterId.Parse(s.Writer ?? "").Name == pod.Metadata.Name);
         var lease = LeaseOf(pod);
         var silence = silences.Max(group => group.Count >= quorum ? group[quorum - 1] : (TimeSpan?)null);
-        if (silence is { } heard && draft.ReportOf(pod)?.AsleepAt is { } slept)
+        if (silence is { } heard && draft.LastAsleep(pod) is { } slept)
         {
             // A primary that sleeps sends nothing to storage; only the time since then counts against it.
             silence = Durations.Min(heard, Durations.Max(TimeSpan.Zero, draft.Snapshot.Now - slept));

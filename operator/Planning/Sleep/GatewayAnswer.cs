@@ -8,6 +8,9 @@ public enum GatewayAnswer
     /// <summary>Nobody waits.</summary>
     Idle,
 
+    /// <summary>Nobody waits, and no agent is linked: the logins that it keeps may be outdated.</summary>
+    Unlinked,
+
     /// <summary>A client waits.</summary>
     Wanted,
 

@@ -60,6 +60,11 @@ internal static class ReleasePlan
             return status with { PodKeptBy = why };
         }
 
+        if (ready.Find(p => Answer(draft, p) == GatewayAnswer.Unlinked) is { } unlinked)
+        {
+            return status with { PodKeptBy = $"{unlinked.Metadata.Name} has no link to the primary" };
+        }
+
         if (draft.ReportOf(pod) is not { IsReachable: true } || !ready.TrueForAll(p => Answer(draft, p) == GatewayAnswer.Idle))
         {
             return status;

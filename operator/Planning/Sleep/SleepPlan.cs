@@ -108,9 +108,10 @@ internal static class SleepPlan
             : status;
     }
 
-    /// <summary>The agent notices changed parameters and passwords by itself.</summary>
+    /// <summary>The agent notices changed files by itself. A replica that does not start in time wakes nothing more.</summary>
     private static bool IsNeeded(PlanDraft draft) => draft.Spec.GatewayInForce() is null || IsAskedToWake(draft)
-        || draft.Replicas.Any(p => p.IsLiving() && p.Status?.Phase == "Running" && draft.NodeTrouble(p) is null && !draft.IsUp(p));
+        || draft.Replicas.Any(p => p.IsLiving() && p.Status?.Phase == "Running" && !draft.IsUp(p)
+            && draft.Snapshot.Now - p.Metadata.CreationTimestamp < LongWake);
 
     /// <summary>An operator that has just started repeats what was known.</summary>
     private static bool IsAsleep(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod)?.Compute is { } report

@@ -51,6 +51,27 @@ public sealed class SleepPlanTests
     }
 
     [Fact]
+    public void A_new_operator_gives_a_sleeping_primary_its_lease_too()
+    {
+        var seen = Of("ready").Asleep(TimeSpan.FromMinutes(5));
+        seen.Reconcile();
+        Assert.Empty(seen.Reporting(_ => new PodReport(null, null, seen.Now.AddSeconds(-3))).Reconcile().Acts());
+        Assert.NotEmpty(seen.Reporting(_ => new PodReport(null, null, seen.Now.AddSeconds(-10))).Reconcile().Acts());
+    }
+
+    [Fact]
+    public void A_replica_is_restarted_for_parameters_that_the_primary_took_at_a_wake()
+    {
+        var seen = Of(WithReplica);
+        seen.Cluster.Metadata.Annotations.Remove(Names.PrimaryAnnotation);
+        seen.Pod("demo-compute-2").Metadata.Annotations[Names.StartConfigAnnotation] = "old";
+        var reports = seen.Reports.ToDictionary();
+        var replica = reports["demo-compute-2"];
+        reports["demo-compute-2"] = replica with { Compute = replica.Compute! with { PendingRestart = ["max_connections"] } };
+        Assert.Equal(["delete demo-compute-2", "create demo-compute-3"], (seen with { Reports = reports }).Reconcile().Acts());
+    }
+
+    [Fact]
     public void The_pod_is_recorded_before_it_is_deleted_and_kept_if_the_primary_wakes_in_between()
     {
         var seen = Of("ready").Asleep(Long);
@@ -69,6 +90,7 @@ public sealed class SleepPlanTests
     [Theory]
     [InlineData("never", GatewayAnswer.Idle, "spec.gateway.releasePodAfter is never")]
     [InlineData("1h", GatewayAnswer.Silent, "demo-gateway-0 does not answer")]
+    [InlineData("1h", GatewayAnswer.Unlinked, "demo-gateway-0 has no link to the primary")]
     [InlineData("1h", GatewayAnswer.Wanted, null)]
     [InlineData("3h", GatewayAnswer.Idle, null)]
     public void The_pod_stays(string releaseAfter, GatewayAnswer answer, string? reason)

@@ -200,7 +200,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
                 Interlocked.Decrement(ref longPolls);
             }
 
-            status = new JsonObject { ["name"] = pod, ["state"] = "ready", ["wanted"] = ClientWaits.Task.IsCompleted ? new JsonArray("") : new JsonArray() };
+            status = new JsonObject { ["name"] = pod, ["state"] = "ready", ["primary"] = "linked", ["wanted"] = ClientWaits.Task.IsCompleted ? new JsonArray("") : new JsonArray() };
         }
         else if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica)
         {
