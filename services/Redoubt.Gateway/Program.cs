@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Prometheus;
 using Redoubt.Control.Environments;
 using Redoubt.Gateway.Hosting;
+using Redoubt.Gateway.Wire;
 using Redoubt.Hosting;
 using Redoubt.Processes;
 
@@ -18,6 +19,7 @@ internal static class Program
     {
         LastResort.Install(Name);
         Descriptors.RaiseLimit();
+        OpenSslBuffers.ReleaseWhenIdle();
         try
         {
             var settings = new Settings(args, Environment.GetEnvironmentVariable);
