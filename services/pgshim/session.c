@@ -5,6 +5,7 @@
  * The value is ASCII: a format number, then one line for each fact. A line is a letter and fields, each after a space. In a field, "%XX"
  * stands for a byte in the server's encoding.
  *
+ *   i DATABASE LOGIN SESSION CURRENT   the OIDs of the database, of the role that logged in, of session_user and of current_user
  *   s NAME VALUE              set by the session
  *   d NAME VALUE [BUILT-IN]   from the startup packet, or from ALTER ROLE or ALTER DATABASE ... SET
  *   f NAME VALUE              from the server's configuration
@@ -31,7 +32,7 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #endif
 
 #define FORMAT "1"
-#define MAX_PERIODS 4096
+#define MAX_PERIODS 16384
 #define MAX_STATE_BYTES (8 << 20)
 
 typedef void (*analyze_hook)(void *parse_state, void *query, void *jumble);
@@ -42,6 +43,7 @@ static struct
     void (**shmem_request_hook)(void);
     analyze_hook *post_parse_analyze_hook;
     void **CurrentMemoryContext, **MessageContext, **ActivePortal;
+    uint32_t *MyDatabaseId;
     uint16_t *replorigin_session_origin;
     struct abi_rows **SPI_tuptable;
     void (*DefineCustomStringVariable)(const char *name, const char *summary, const char *details, char **value, const char *initial,
@@ -55,7 +57,7 @@ static struct
     _Bool (*ConfigOptionIsVisible)(struct abi_setting *);
     const char *(*config_enum_lookup_by_value)(struct abi_setting *, int value);
     int (*pg_parameter_aclcheck)(const char *name, uint32_t role, uint64_t mode);
-    uint32_t (*GetAuthenticatedUserId)(void), (*GetOuterUserId)(void);
+    uint32_t (*GetAuthenticatedUserId)(void), (*GetSessionUserId)(void), (*GetOuterUserId)(void);
     void (*GetTempNamespaceState)(uint32_t *schema, uint32_t *toast_schema);
     struct abi_prepared *(*FetchPreparedStatement)(const char *name, _Bool must_exist);
     int64_t (*GetCurrentStatementStartTimestamp)(void);
@@ -79,7 +81,7 @@ static const char *const parse_setting_names[] = {
 static struct abi_setting *parse_settings[PARSE_SETTINGS];
 
 /* Statements that began from first to last were prepared under these settings: strings, one after the other. */
-struct period { int64_t first, last; char *settings; };
+struct period { int64_t first, last; char *settings; _Bool in_use; };
 static struct period *periods;
 static int period_count;
 static char *unnamed_settings;
@@ -121,7 +123,7 @@ static void note_preparation(void)
     else
     {
         if (period_count == MAX_PERIODS) free(periods[--period_count].settings);
-        periods[period_count++] = (struct period) { now, now, settings };
+        periods[period_count++] = (struct period) { now, now, settings, 0 };
     }
 }
 
@@ -146,13 +148,27 @@ static void after_analysis(void *parse_state, void *query, void *jumble)
 static const char *settings_at(int64_t time)
 {
     const char *found = NULL;
+    int matches = 0;
     for (int i = 0; i < period_count; i++)
     {
         if (time < periods[i].first || time > periods[i].last) continue;
-        if (found) return NULL;
+        periods[i].in_use = 1;
         found = periods[i].settings;
+        matches++;
     }
-    return found;
+    return matches == 1 ? found : NULL;
+}
+
+/* Call it when settings_at has seen every statement. The last period stays: it may still grow. */
+static void drop_unused_periods(void)
+{
+    int kept = 0;
+    for (int i = 0; i < period_count; i++)
+    {
+        if (periods[i].in_use || i == period_count - 1) periods[i].in_use = 0, periods[kept++] = periods[i];
+        else free(periods[i].settings);
+    }
+    period_count = kept;
 }
 
 /* ---- the value ---- */
@@ -262,7 +278,7 @@ static const char temporary_query[] =
     " WHERE refclassid OPERATOR(pg_catalog.=) 'pg_catalog.pg_namespace'::pg_catalog.regclass::pg_catalog.oid"
     " AND refobjid OPERATOR(pg_catalog.=) pg_catalog.pg_my_temp_schema() LIMIT 1";
 
-static void add_rows(struct abi_text *out, const char *query, void **kept)
+static int add_rows(struct abi_text *out, const char *query, void **kept)
 {
     struct abi_rows *rows;
     if (!*kept)
@@ -273,7 +289,7 @@ static void add_rows(struct abi_text *out, const char *query, void **kept)
     if (!*kept || pg.SPI_execute_plan(*kept, NULL, NULL, 1, 0) != ABI_SPI_OK_SELECT)
     {
         add_line(out, 'x', "unreadable");
-        return;
+        return 0;
     }
     rows = *pg.SPI_tuptable;
     for (uint64_t i = 0; i < rows->numvals; i++)
@@ -282,6 +298,7 @@ static void add_rows(struct abi_text *out, const char *query, void **kept)
         if (parameters) add_statement(out, name, parameters, pg.SPI_getvalue(rows->vals[i], rows->tupdesc, 3));
         else add_line(out, 'x', name);
     }
+    return 1;
 }
 
 /* All memory is the caller's context's. An error leaves through here as through any function of PostgreSQL. */
@@ -290,10 +307,14 @@ static const char *show_state(void)
     static void *state_plan, *temporary_plan;
     struct abi_text out;
     int count;
+    char identity[48];
     uint32_t schema, toast_schema;
     struct abi_setting **settings = pg.get_guc_variables(&count);
     pg.initStringInfo(&out);
     pg.appendStringInfoString(&out, FORMAT);
+    snprintf(identity, sizeof identity, "\ni %u %u %u %u", *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
+             pg.GetOuterUserId());
+    pg.appendStringInfoString(&out, identity);
     if (!moves) add_line(&out, 'x', "off");
     if (has_loaded) add_line(&out, 'x', "library");
     if (*pg.replorigin_session_origin) add_line(&out, 'x', "origin");
@@ -302,7 +323,7 @@ static const char *show_state(void)
 
     pg.GetTempNamespaceState(&schema, &toast_schema);
     pg.SPI_connect();
-    add_rows(&out, state_query, &state_plan);
+    if (add_rows(&out, state_query, &state_plan)) drop_unused_periods();
     if (schema) add_rows(&out, temporary_query, &temporary_plan);
     pg.SPI_finish();
     return out.len > MAX_STATE_BYTES ? FORMAT "\nx size" : out.data;
@@ -339,7 +360,8 @@ __attribute__((constructor)) static void start(void)
           && FIND(GetAuthenticatedUserId) && FIND(GetOuterUserId) && FIND(GetTempNamespaceState) && FIND(FetchPreparedStatement)
           && FIND(GetCurrentStatementStartTimestamp) && FIND(CreateCommandTag) && FIND(GetCommandTagName) && FIND(SPI_connect)
           && FIND(SPI_finish) && FIND(SPI_keepplan) && FIND(SPI_prepare) && FIND(SPI_execute_plan) && FIND(SPI_getvalue)
-          && FIND(initStringInfo) && FIND(appendStringInfoChar) && FIND(appendStringInfoString) && FIND(pfree))) return;
+          && FIND(initStringInfo) && FIND(appendStringInfoChar) && FIND(appendStringInfoString) && FIND(pfree)
+          && FIND(MyDatabaseId) && FIND(GetSessionUserId))) return;
     next_request_hook = *pg.shmem_request_hook;
     *pg.shmem_request_hook = define_parameters;
 }

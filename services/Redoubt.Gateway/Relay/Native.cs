@@ -10,6 +10,7 @@ internal static unsafe partial class Native
     public const uint Readable = 0x001; // EPOLLIN
     public const uint Writable = 0x004; // EPOLLOUT
     public const uint Broken = 0x008 | 0x010; // EPOLLERR | EPOLLHUP
+    public const uint PeerClosed = 0x2000; // EPOLLRDHUP
     public const uint OneShot = 1u << 30; // EPOLLONESHOT
 
     private const int Interrupted = -4; // EINTR

@@ -18,7 +18,7 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
     private ReadOnlyMemory<byte> _encrypted;
     private ValueTask<int>? _decryption;
     private uint _watched;
-    private bool _paused;
+    private uint _wanted = Native.Readable;
     private bool _closed;
 
     /// <summary>Takes over a connection; only in work that was posted to the loop. Nothing arrives before <see cref="Start"/>.</summary>
@@ -39,6 +39,9 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
     /// <summary>Whether the input has ended.</summary>
     public bool HasEnded { get; private set; }
 
+    /// <summary>Whether received bytes wait in the socket.</summary>
+    public bool HasInput => !_closed && Native.Receive(_descriptor, stackalloc byte[1], peek: true) > 0;
+
     /// <summary>Begins to read, first what the TLS stream has read ahead.</summary>
     public void Start()
     {
@@ -49,11 +52,15 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
         }
     }
 
-    public void Pause(bool paused)
+    /// <summary>Stops or resumes reading.</summary>
+    /// <param name="paused">Whether to stop.</param>
+    /// <param name="untilPeerCloses">Whether to read on once the peer has closed. The rest is at most the socket's buffer.</param>
+    public void Pause(bool paused, bool untilPeerCloses = false)
     {
-        if (_paused != paused)
+        uint wanted = !paused ? Native.Readable : untilPeerCloses ? Native.PeerClosed : 0;
+        if (_wanted != wanted)
         {
-            _paused = paused;
+            _wanted = wanted;
             Watch();
         }
     }
@@ -116,7 +123,7 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
                 Flush();
             }
 
-            if ((_watched & Native.Readable) != 0 && (events & (Native.Readable | Native.Broken)) != 0)
+            if ((_watched & ~Native.Writable) != 0 && (events & (_wanted | Native.Broken)) != 0)
             {
                 Receive();
             }
@@ -257,7 +264,7 @@ internal sealed class RelaySocket : IWireTap, IValueTaskSource<int>, IDisposable
 
     private void Watch()
     {
-        uint events = _closed ? 0 : (_paused || HasEnded ? 0 : Native.Readable) | (IsCongested ? Native.Writable : 0);
+        uint events = _closed ? 0 : (HasEnded ? 0 : _wanted) | (IsCongested ? Native.Writable : 0);
         if (events != _watched)
         {
             _watched = events;

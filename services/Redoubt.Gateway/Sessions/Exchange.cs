@@ -23,7 +23,8 @@ internal sealed class Exchange(int steps)
                 _step = _step with { Value = message.Body[sizeof(int)..].ToArray() };
                 break;
             case 'E':
-                _step = _step with { Error = ErrorResponse.Field(message.Body, 'M') ?? "" };
+                string error = ErrorResponse.Field(message.Body, 'M') ?? "";
+                _step = _step with { Error = error, SqlState = ErrorResponse.Field(message.Body, 'C') };
                 break;
             case 'Z':
                 _results.Add(_step);

@@ -83,7 +83,11 @@ internal sealed class RouteSessions(SessionHost host, Route route)
     {
         long deadline = host.Loop.Now + request.DeadlineMs;
         IsDraining = route.Primary?.Link.Drain is not null;
-        _withBackend.ToList().ForEach(session => session.Advance());
+        foreach (var session in _withBackend.ToList())
+        {
+            session.ForgetFailedSave();
+            session.Advance();
+        }
 
         // The others are held meanwhile, so nothing is waited for that will not change.
         while (IsDraining && !_withBackend.All(session => IsStuck(session, request.Force))

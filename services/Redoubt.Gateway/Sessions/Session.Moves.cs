@@ -24,7 +24,6 @@ internal sealed partial class Session
     private Obstacle? _savedObstacle;
     private byte[]? _state;
     private bool _isSaved;
-    private bool _hasSent;
     private int _idleTimeoutMs;
     private int _needlessSaves;
 
@@ -45,16 +44,18 @@ internal sealed partial class Session
     public bool MayRelease => IsQuiet && Obstacle is null;
 
     /// <summary>When its state should be saved, on the loop's clock; null if there is nothing to save now.</summary>
-    public long? SaveAt => MayRelease && _hasSent && !_isSaved
+    public long? SaveAt => MayRelease && !_isSaved
         ? LastActive + (_needlessSaves < SavesBeforeSlowing ? SaveDelayMs : SlowSaveDelayMs)
         : null;
 
     private bool IsQuiet => IsIdle && _server is not null && !_isWorking && _collected.IsEmpty;
 
-    // Before its first message a session has the state of a login.
-    private bool NeedsNoBackend => _tracker.IsIdle && Obstacle is null && (_isSaved || !_hasSent);
+    private bool NeedsNoBackend => _tracker.IsIdle && Obstacle is null && _isSaved;
 
     public void Save() => Work(SaveAsync);
+
+    /// <summary>Has the state read again if the last read failed.</summary>
+    public void ForgetFailedSave() => _isSaved &= _savedObstacle != Obstacle.Unreadable;
 
     /// <summary>Gives up the backend for another session's sake, unless the client sends something meanwhile.</summary>
     /// <returns>Whether the backend is gone.</returns>
@@ -106,7 +107,7 @@ internal sealed partial class Session
             _needlessSaves = 0;
         }
 
-        (_isSaved, _hasSent) = (false, true);
+        _isSaved = false;
         _group.LastActive = LastActive = Loop.Now;
     }
 
@@ -367,12 +368,18 @@ internal sealed partial class Session
             // A Query or another unnamed Parse would drop the unnamed statement at once.
             bool isReplaced = _held.Span is [(byte)'Q', ..] or [(byte)'P', _, _, _, _, 0, ..];
             byte[] unnamed = isReplaced ? [] : _tracker.Ledger.Unnamed.Confirmed.ToArray();
-            var transfer = new StateTransfer(ExchangeAsync);
-            if (_state is not null && await transfer.RestoreAsync(SessionState.Parse(_state), unnamed) is { } reason)
+            var restore = new StateTransfer(ExchangeAsync).RestoreAsync(SessionState.Parse(_state), unnamed);
+            if (await restore.WaitAsync(_group.Host.Options.WaitTimeout) is { } reason)
             {
                 Refuse(reason);
                 return true;
             }
+        }
+        catch (TimeoutException)
+        {
+            _ = backend.CancelAsync();
+            Refuse("its state was not restored in time; a table of a prepared statement may be locked");
+            return true;
         }
         catch (IOException) when (_server is null)
         {

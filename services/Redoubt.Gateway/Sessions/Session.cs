@@ -33,6 +33,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private RelaySocket? _server;
     private Backend? _backend;
+    private CancelledRequests? _cancelled;
     private bool _isEnded;
 
     public Session(RouteSessions group, LoggedInClient client)
@@ -58,6 +59,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private EventLoop Loop => _group.Host.Loop;
 
+    // The client went while its statement was held, and may repeat it elsewhere: it must not run later.
+    private bool HasGivenUp => _client.HasEnded && !_held.IsEmpty && !_held.Span.EndsWith(Frames.Terminate)
+        && (_server is null || _isAttaching || _group.IsDraining || _cancelled is not null);
+
     /// <summary>Begins to relay. The client has seen the backend's greeting.</summary>
     public void Start(Backend backend)
     {
@@ -71,7 +76,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         Advance();
     }
 
-    /// <summary>Cancels the client's statement. One that is still held is answered here, and never reaches a backend.</summary>
+    /// <summary>Cancels the client's statement. Those that are still held are answered here, and never reach a backend.</summary>
     /// <returns>Completes when PostgreSQL has taken the request.</returns>
     public Task CancelAsync()
     {
@@ -80,25 +85,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
             return _backend?.CancelAsync() ?? Task.CompletedTask;
         }
 
-        var rest = _held.Span;
-        for (int size; (size = Frames.SizeOfFirst(rest)) > 0;)
+        if (!_held.IsEmpty && _cancelled is null)
         {
-            bool isFirst = rest.Length == _held.Length;
-            char type = (char)rest[0];
-            rest = rest[size..];
-            if (isFirst ? type is 'Q' or 'F' : type == 'S')
-            {
-                _held.Consume(_held.Length - rest.Length);
-                _client.Send([.. ErrorResponse.Build("ERROR", "57014", "canceling statement due to user request"), .. Frames.ReadyIdle]);
-                StopWaitingIfIdle();
-                Advance();
-                break;
-            }
-
-            if (type is not ('P' or 'B' or 'D' or 'E' or 'C'))
-            {
-                break;
-            }
+            _cancelled = new CancelledRequests();
+            Advance();
         }
 
         return Task.CompletedTask;
@@ -110,7 +100,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             FromServer(data);
         }
-        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !_group.IsDraining)
+        else if (_server is not null && !_isWorking && _held.IsEmpty && _collected.IsEmpty && !_group.IsDraining && _cancelled is null)
         {
             ToServer(data, holding: false);
             SetPauses();
@@ -129,11 +119,6 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             LoseBackend();
         }
-        else if ((_server is null || _isAttaching) && !_held.Span.EndsWith(Frames.Terminate))
-        {
-            // The client has given up waiting: its statement must not run later.
-            Dispose();
-        }
         else
         {
             Advance();
@@ -151,13 +136,18 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     /// <summary>Does what the session's state asks for; called after everything that may have changed it.</summary>
     public void Advance()
     {
+        if (_cancelled is not null && !_isEnded)
+        {
+            DiscardCancelled(_cancelled);
+        }
+
         if (_isEnded)
         {
             return;
         }
 
         bool isIdle = _tracker.IsIdle;
-        if (_client.IsBroken || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))
+        if (_client.IsBroken || HasGivenUp || (isIdle && (_held.IsEmpty ? _client.HasEnded : _held.Span[0] == 'X')))
         {
             Dispose();
         }
@@ -165,9 +155,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             Expel();
         }
-        else if (_isWorking || !_collected.IsEmpty)
+        else if (_isWorking || !_collected.IsEmpty || (_cancelled is not null && !_held.IsEmpty))
         {
-            // Both end in another call.
+            // Each ends in another call.
         }
         else if (_server is null)
         {
@@ -213,6 +203,37 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _held.Clear();
         _group.Remove(this);
         _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
+    }
+
+    private void DiscardCancelled(CancelledRequests cancelled)
+    {
+        try
+        {
+            cancelled.Discard(_held);
+        }
+        catch (ProtocolViolationException e)
+        {
+            End(ErrorResponse.Fatal(SqlStates.ProtocolViolation, e.Message));
+            return;
+        }
+
+        StopWaitingIfIdle();
+        if (cancelled.IsOver)
+        {
+            cancelled.Report(_client);
+            _cancelled = null;
+            return;
+        }
+
+        // What the client sent before it saw the error goes too, so the error waits until all input is read and decrypted.
+        Loop.Post(() =>
+        {
+            if (_cancelled == cancelled && !_isEnded && _held.IsEmpty && cancelled.IsBetweenMessages && !_client.HasInput)
+            {
+                cancelled.Report(_client);
+                _cancelled = cancelled.IsOver ? null : cancelled;
+            }
+        });
     }
 
     // A message that has passed in part cannot be followed by another.
@@ -324,7 +345,8 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     {
         if (!_isEnded)
         {
-            _client.Pause(_held.Length >= MaxHeldBytes || _server is { IsCongested: true });
+            bool isFull = _held.Length >= MaxHeldBytes;
+            _client.Pause(isFull || _server is { IsCongested: true }, untilPeerCloses: isFull);
             _server?.Pause(_client.IsCongested && _exchange is null);
         }
     }

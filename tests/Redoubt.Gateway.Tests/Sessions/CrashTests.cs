@@ -15,12 +15,13 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
     public async Task Idle_sessions_live_on_and_nothing_under_way_is_repeated(string lost)
     {
         var (fresh, idle, open, running) = (await LogInAsync(), await LogInAsync(tls: true), await LogInAsync(), await LogInAsync());
+        await SavedAsync(4);
         await open.ScalarAsync("begin");
         await running.SendAsync(Query("select pg_sleep(1000)"));
         await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy == 2);
         string? pid = await idle.ScalarAsync(
             "set app.tenant = a; prepare p as select current_setting('app.tenant'); select pg_backend_pid()");
-        await SavedAsync();
+        await SavedAsync(5);
 
         using var successor = lost == "successor" ? await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2) : null;
         if (lost == "backend")
@@ -45,8 +46,9 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
     public async Task A_terminated_backend_ends_its_session()
     {
         var client = await LogInAsync();
+        await SavedAsync(1);
         string? pid = await client.ScalarAsync("select pg_backend_pid()");
-        await SavedAsync();
+        await SavedAsync(2);
         Assert.Equal("select pg_backend_pid()", await Database.ScalarAsync($"select query from pg_stat_activity where pid = {pid}"));
         await Database.ExecuteAsync($"select pg_terminate_backend({pid})");
         await AssertEndedAsync(client, "administrator command");
@@ -64,7 +66,7 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
         }
     }
 
-    private Task SavedAsync() => Eventually.TrueAsync(() => Gateway.Metrics.Saves.Value > 0);
+    private Task SavedAsync(int times) => Eventually.TrueAsync(() => Gateway.Metrics.Saves.Value >= times);
 
     public sealed class On17(ShimDatabases databases) : CrashTests(databases, 17);
 

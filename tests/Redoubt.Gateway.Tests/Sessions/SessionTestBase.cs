@@ -18,7 +18,7 @@ public abstract class SessionTestBase(ShimDatabases databases, int major) : IAsy
     public async ValueTask InitializeAsync()
     {
         Database = await databases.GetAsync(major);
-        Gateway = new TestGateway();
+        Gateway = new TestGateway(Configure);
         Agent = await TestAgent.LinkAsync(Gateway, Database);
         Agent.FixedLogins = await Database.ReadLoginsAsync();
     }
@@ -38,6 +38,8 @@ public abstract class SessionTestBase(ShimDatabases databases, int major) : IAsy
         Assert.Equal("FATAL 57P01", $"{ErrorResponse.Field(last.Body, 'S')} {ErrorResponse.Field(last.Body, 'C')}");
         Assert.Contains(reason, ErrorResponse.Field(last.Body, 'M'), StringComparison.Ordinal);
     }
+
+    internal virtual GatewayOptions Configure(GatewayOptions options) => options;
 
     internal async Task<RawClient> LogInAsync(string user = "app", bool tls = false, params string[] parameters)
     {

@@ -140,17 +140,19 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
     }
 
     [Theory]
-    [InlineData("drop table changed", "does not exist")]
-    [InlineData("alter table changed add m int", "have changed")]
-    public async Task A_statement_that_would_differ_ends_the_session(string change, string reason)
+    [InlineData("drop table changed")]
+    [InlineData("alter table changed add m int")]
+    public async Task A_statement_that_would_differ_is_dropped_and_the_others_stay(string change)
     {
         await Database.ExecuteAsync("drop table if exists changed; create table changed (n int)");
         var client = await LogInAsync("postgres");
         await client.ScalarAsync("prepare everything as select * from changed");
+        await client.AskAsync(Parse("select * from changed", "cached"), Parse("select 'kept'", "kept"), Sync);
         await MoveAsync();
         await Database.ExecuteAsync(change);
-        await client.SendAsync(Query("select"));
-        await AssertEndedAsync(client, reason);
+        Assert.Equal("26000", await client.OutcomeAsync(Bind("cached"), Execute, Sync));
+        Assert.Equal("26000", await client.OutcomeAsync(Query("execute everything")));
+        Assert.Equal("kept", await client.OutcomeAsync(Bind("kept"), Execute, Sync));
     }
 
     [Theory]

@@ -130,20 +130,6 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
     }
 
     [Fact]
-    public async Task A_held_statement_is_cancelled_without_running()
-    {
-        var client = await LogInAsync();
-        await Agent.DrainAsync();
-        await client.SendAsync(Parse("set app.ran = yes"), Bind(), Execute, Sync);
-        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy > 0);
-        using var cancel = await RawClient.ConnectAsync(Gateway.Port);
-        await cancel.SendAsync(new MessageBuilder().Int32(RequestCodes.Cancel).Bytes(client.Key).ToArray());
-        Assert.Equal("57014", await client.OutcomeAsync());
-        await Agent.ReadyAsync();
-        Assert.Null(await client.ScalarAsync("select current_setting('app.ran', true)"));
-    }
-
-    [Fact]
     public async Task More_idle_clients_than_postgresql_has_connections_keep_their_settings()
     {
         await AdministerAsync("create role trusted login");

@@ -43,6 +43,14 @@ internal sealed class RequestBatch
         return Sync();
     }
 
+    /// <summary>Drops a prepared statement.</summary>
+    public RequestBatch Close(string name)
+    {
+        Encoding.Latin1.GetBytes($"S{name}\0", _body);
+        End('C');
+        return Sync();
+    }
+
     /// <summary>Runs one command, and leaves no unnamed statement. The extended protocol refuses a text with several.</summary>
     public RequestBatch Run(string command)
     {

@@ -20,6 +20,12 @@ internal sealed class SessionState
     /// <summary>By name, with its ASCII letters in lower case.</summary>
     public Dictionary<string, Setting> Settings { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The OIDs of the database and of the role that logged in. A name may come to mean another object.</summary>
+    public (string Database, string Role) Login { get; private set; }
+
+    /// <summary>The OIDs of <c>session_user</c> and <c>current_user</c>.</summary>
+    public (string Session, string Current) Roles { get; private set; }
+
     public List<PreparedStatement> Statements { get; } = [];
 
     /// <summary>The settings under which the unnamed statement was parsed.</summary>
@@ -81,6 +87,9 @@ internal sealed class SessionState
         {
             case ["s" or "d" or "f", var name, var value, .. var builtIn]:
                 Settings[KeyOf(name)] = new Setting((SettingOrigin)fields[0][0], value, builtIn.FirstOrDefault());
+                return true;
+            case ["i", var database, var login, var session, var current]:
+                (Login, Roles) = ((database, login), (session, current));
                 return true;
             case ["e", var name]:
                 Settings[KeyOf(name)] = new Setting(SettingOrigin.Reset, "");

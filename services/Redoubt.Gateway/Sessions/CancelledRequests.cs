@@ -1,0 +1,91 @@
+using System.Buffers.Binary;
+using System.Net;
+using Redoubt.Gateway.Relay;
+using Redoubt.Gateway.Wire;
+
+namespace Redoubt.Gateway.Sessions;
+
+/// <summary>
+/// Discards the held requests of a client that has cancelled, and makes their answers. All of them go, because a driver sends
+/// <c>BEGIN</c> or <c>DISCARD ALL</c> and the statement that relies on it in one write.
+/// </summary>
+internal sealed class CancelledRequests
+{
+    private const int MaxAnswerBytes = 4 << 20;
+
+    private static readonly byte[] Error = ErrorResponse.Build("ERROR", "57014", "canceling statement due to user request");
+
+    private readonly ByteQueue _answers = new();
+    private int _remaining;
+    private bool _skipsToSync;
+    private bool _isReported;
+
+    /// <summary>Whether the last request that began is discarded to its end.</summary>
+    public bool IsComplete => IsBetweenMessages && !_skipsToSync;
+
+    public bool IsBetweenMessages => _remaining == 0;
+
+    /// <summary>Whether the client has seen the error and has ended its request, so that what follows is new.</summary>
+    public bool IsOver => _isReported && IsComplete;
+
+    /// <summary>Takes messages from the front, up to a Terminate or an incomplete header.</summary>
+    /// <exception cref="ProtocolViolationException">A type or a length is invalid, or the requests do not end.</exception>
+    public void Discard(ByteQueue held)
+    {
+        while (!held.IsEmpty && !IsOver)
+        {
+            if (IsBetweenMessages)
+            {
+                if (held.Length < MessageTracker.HeaderBytes || held.Span[0] == 'X')
+                {
+                    return;
+                }
+
+                Begin(held.Span[0], BinaryPrimitives.ReadInt32BigEndian(held.Span[1..]));
+            }
+
+            int count = Math.Min(_remaining, held.Length);
+            held.Consume(count);
+            _remaining -= count;
+        }
+    }
+
+    /// <summary>Sends the answers so far.</summary>
+    public void Report(RelaySocket client)
+    {
+        client.Send(_answers.Span);
+        _answers.Clear();
+        _isReported = true;
+    }
+
+    private void Begin(byte type, int length)
+    {
+        if (length < sizeof(int) || length > MessageTracker.LimitOf(type))
+        {
+            throw new ProtocolViolationException("invalid message length");
+        }
+
+        if (_answers.Length > MaxAnswerBytes)
+        {
+            throw new ProtocolViolationException("too many requests follow a cancelled one");
+        }
+
+        // As PostgresMain: after an error in the extended protocol, everything up to the next Sync is skipped.
+        _remaining = 1 + length;
+        switch ((char)type)
+        {
+            case 'S':
+                _answers.Append(Frames.ReadyIdle);
+                _skipsToSync = false;
+                break;
+            case 'Q' or 'F' when !_skipsToSync:
+                _answers.Append(Error);
+                _answers.Append(Frames.ReadyIdle);
+                break;
+            case 'P' or 'B' or 'D' or 'E' or 'C' when !_skipsToSync:
+                _answers.Append(Error);
+                _skipsToSync = true;
+                break;
+        }
+    }
+}
