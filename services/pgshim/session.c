@@ -43,6 +43,7 @@ static struct
     void (**shmem_request_hook)(void);
     analyze_hook *post_parse_analyze_hook;
     void **CurrentMemoryContext, **MessageContext, **ActivePortal;
+    const char **debug_query_string;
     uint32_t *MyDatabaseId;
     uint16_t *replorigin_session_origin;
     struct abi_rows **SPI_tuptable;
@@ -127,12 +128,15 @@ static void note_preparation(void)
     }
 }
 
-/* Only Parse and PREPARE infer the types of parameters. The unnamed statement is parsed outside a portal, in a context of its own. */
+/*
+ * Only Parse and PREPARE infer the types of parameters. The unnamed statement is parsed outside a portal, in a context of its own.
+ * So is a PREPARE in a login trigger, but then there is no query string.
+ */
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
     if (*(void **) ((char *) parse_state + ABI_COERCE_PARAM_HOOK_AT(major)))
     {
-        if (*pg.ActivePortal || *pg.CurrentMemoryContext == *pg.MessageContext) note_preparation();
+        if (*pg.ActivePortal || !*pg.debug_query_string || *pg.CurrentMemoryContext == *pg.MessageContext) note_preparation();
         else
         {
             char *settings = present_settings(unnamed_settings);
@@ -361,7 +365,7 @@ __attribute__((constructor)) static void start(void)
           && FIND(GetCurrentStatementStartTimestamp) && FIND(CreateCommandTag) && FIND(GetCommandTagName) && FIND(SPI_connect)
           && FIND(SPI_finish) && FIND(SPI_keepplan) && FIND(SPI_prepare) && FIND(SPI_execute_plan) && FIND(SPI_getvalue)
           && FIND(initStringInfo) && FIND(appendStringInfoChar) && FIND(appendStringInfoString) && FIND(pfree)
-          && FIND(MyDatabaseId) && FIND(GetSessionUserId))) return;
+          && FIND(MyDatabaseId) && FIND(GetSessionUserId) && FIND(debug_query_string))) return;
     next_request_hook = *pg.shmem_request_hook;
     *pg.shmem_request_hook = define_parameters;
 }

@@ -24,7 +24,7 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
     }
 
     [Theory]
-    [InlineData("trusted", "select")]
+    [InlineData("trusted", "select 1")]
     [InlineData("postgres", "set role trusted")]
     [InlineData("postgres", "set session authorization trusted")]
     public async Task A_session_does_not_become_another_role_of_the_same_name(string user, string sql)
