@@ -22,7 +22,7 @@ public sealed class OperatorMetrics
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
-        Gateways = new GatewayMetrics(factory);
+        Gateways = new ClusterGatewayMetrics(factory);
     }
 
     public Counter ApiRequests { get; }
@@ -35,7 +35,7 @@ public sealed class OperatorMetrics
     public Gauge ClusterSegments { get; }
     public Gauge Leader { get; }
     public VerifyMetrics Verify { get; }
-    public GatewayMetrics Gateways { get; }
+    public ClusterGatewayMetrics Gateways { get; }
 
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()

@@ -55,7 +55,8 @@ public sealed partial class GatewayLink(Stream stream) : IDisposable
         await stream.ReadExactlyAsync(json, cancellation).ConfigureAwait(false);
         try
         {
-            return JsonSerializer.Deserialize(json, LinkJson.Default.LinkMessage) ?? throw new IOException("the peer sent an empty message");
+            return JsonSerializer.Deserialize(json, LinkJson.Default.LinkMessage)
+                ?? throw new IOException("the peer sent an empty message");
         }
         catch (JsonException e)
         {
