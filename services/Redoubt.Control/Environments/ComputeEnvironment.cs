@@ -95,6 +95,12 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Gateway.GatewaySettings"/>.</summary>
     public string? GatewayFile { get; init; }
 
+    /// <summary>Name of the branch that the volume is, and so its route at the gateways.</summary>
+    public string? Branch { get; init; }
+
+    /// <summary>File with the <see cref="Branches.BranchScripts"/>.</summary>
+    public string? BranchScriptsFile { get; init; }
+
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
     public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }
 
@@ -139,5 +145,7 @@ public sealed record ComputeEnvironment
         { Variables.VolumeMarkerFile, VolumeMarkerFile },
         { Variables.LeaseMs, LeaseMs },
         { Variables.GatewayFile, GatewayFile },
+        { Variables.Branch, Branch },
+        { Variables.BranchScriptsFile, BranchScriptsFile },
     }.Concat(InitDb ?? []);
 }

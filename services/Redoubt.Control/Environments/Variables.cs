@@ -71,6 +71,8 @@ public static class Variables
     public const string InitDbProvider = "REDOUBT_INITDB_PROVIDER";
     public const string InitDbProviderLocale = "REDOUBT_INITDB_PROVIDER_LOCALE";
     public const string GatewayFile = "REDOUBT_GATEWAY_FILE";
+    public const string Branch = "REDOUBT_BRANCH";
+    public const string BranchScriptsFile = "REDOUBT_BRANCH_SCRIPTS_FILE";
 
     // Gateway
     public const string LinkListen = "REDOUBT_LINK_LISTEN";

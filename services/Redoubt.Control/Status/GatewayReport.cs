@@ -20,4 +20,10 @@ public sealed record GatewayReport
 
     /// <summary>The routes for which a client waits and no agent is linked; the cluster itself is the empty name.</summary>
     public IReadOnlyList<string>? Wanted { get; init; }
+
+    /// <summary><see cref="Gateway.RouteList.Hash"/> of the list in force; null before the first.</summary>
+    public string? RoutesHash { get; init; }
+
+    /// <summary>What the signature of the next <see cref="Gateway.RouteList"/> must cover.</summary>
+    public string? RoutesNonce { get; init; }
 }

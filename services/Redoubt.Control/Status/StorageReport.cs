@@ -26,4 +26,8 @@ public sealed record StorageReport
     /// <summary>Progress while the state is <see cref="ProcessStates.Restoring"/>; otherwise null, and left out.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SeedingReport? Seeding { get; init; }
+
+    /// <summary>Its branches; null, and left out, while it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BranchesReport? Branches { get; init; }
 }

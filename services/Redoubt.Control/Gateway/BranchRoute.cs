@@ -1,0 +1,10 @@
+namespace Redoubt.Control.Gateway;
+
+/// <summary>A branch that clients can select.</summary>
+/// <param name="Name">What they select it by.</param>
+/// <param name="Volume">The only volume whose agents may serve it.</param>
+public sealed record BranchRoute(string Name, string Volume)
+{
+    /// <summary>Why it cannot be served now, such as a script that failed. Clients get this at once instead of waiting.</summary>
+    public string? Refusal { get; init; }
+}

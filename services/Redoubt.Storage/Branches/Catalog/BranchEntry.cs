@@ -1,0 +1,27 @@
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>A branch as the catalog has it. The parent's pin that it reads at has the branch's volume id as its id.</summary>
+internal sealed record BranchEntry
+{
+    public required string Volume { get; init; }
+
+    public required string Name { get; init; }
+
+    /// <summary>Volume id of the root or of another branch.</summary>
+    public required string Parent { get; init; }
+
+    /// <summary>Where the branch's own WAL begins. Above the parent's pin, the WAL between is applied when a copy first opens it.</summary>
+    public required ulong At { get; init; }
+
+    /// <summary>0: never.</summary>
+    public long ExpiresUnixMs { get; init; }
+
+    /// <summary>Limit of what it adds to one copy.</summary>
+    public required long MaxBytes { get; init; }
+
+    /// <summary>The disks that the root's configuration named when the branch was made.</summary>
+    public IReadOnlyList<string> Founders { get; init; } = [];
+
+    /// <summary>Deleted or reset: it serves only its children.</summary>
+    public bool IsHidden { get; init; }
+}
