@@ -67,6 +67,20 @@ public sealed class CertificateAuthority : IDisposable
         return Issue(name, names, serves ? [ClientUsage, ServerUsage] : [ClientUsage], now, lifetime);
     }
 
+    /// <summary>Makes the certificate of a branch's compute. It is for a client only, and opens nothing but that branch.</summary>
+    /// <param name="name">Its common name.</param>
+    /// <param name="branch">The branch's volume.</param>
+    /// <param name="root">The cluster's volume.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="lifetime">From now on, but not longer than the authority's.</param>
+    /// <exception cref="ArgumentException">The two are not different UUIDs.</exception>
+    public IssuedCertificate IssueForBranch(string name, string branch, string root, DateTimeOffset now, TimeSpan lifetime)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddUri(BranchUri.Of(branch, root));
+        return Issue(name, names, [ClientUsage], now, lifetime);
+    }
+
     /// <summary>Makes the certificate of a process that is only connected to, such as a gateway. Storage does not admit it as a caller.</summary>
     /// <param name="name">Its common name.</param>
     /// <param name="volume">The volume that it belongs to.</param>

@@ -13,28 +13,34 @@ namespace Redoubt.Protocol.Tls;
 /// session is resumed: a connection lasts, and every new one is judged by what holds then.</remarks>
 public sealed class TlsCredentials
 {
-    private readonly string _volume;
     private readonly SslStreamCertificateContext _context;
     private readonly X509Certificate2Collection _authorities;
 
-    private TlsCredentials(string volume, SslStreamCertificateContext context, X509Certificate2Collection authorities)
+    private TlsCredentials(CertifiedIdentity identity, SslStreamCertificateContext context, X509Certificate2Collection authorities)
     {
-        _volume = volume;
+        Identity = identity;
         _context = context;
         _authorities = authorities;
         NotAfter = new DateTimeOffset(context.TargetCertificate.NotAfter.ToUniversalTime(), TimeSpan.Zero);
     }
 
+    /// <summary>Whose the certificate is. Peers must present the certificate of its <see cref="CertifiedIdentity.Root"/>.</summary>
+    public CertifiedIdentity Identity { get; }
+
     /// <summary>When the certificate ends.</summary>
     public DateTimeOffset NotAfter { get; }
 
     /// <summary>Makes them of PEM text.</summary>
-    /// <param name="volume">The volume that the process belongs to.</param>
+    /// <param name="volume">The volume that the process belongs to: a cluster's or a branch's.</param>
     /// <param name="certificate">The process's, and those of authorities between it and a trusted one.</param>
     /// <param name="key">Of that certificate.</param>
     /// <param name="authorities">Trusted ones.</param>
     /// <exception cref="TlsFilesException">They do not fit together, or are for another volume.</exception>
-    public static TlsCredentials FromPem(string volume, string certificate, string key, string authorities)
+    public static TlsCredentials FromPem(string volume, string certificate, string key, string authorities) =>
+        FromPem(volume, certificate, key, authorities, orItsRoot: false);
+
+    /// <summary>As the public one; with <paramref name="orItsRoot"/>, any cluster's certificate is taken for that of the volume's root.</summary>
+    internal static TlsCredentials FromPem(string volume, string certificate, string key, string authorities, bool orItsRoot)
     {
         try
         {
@@ -50,9 +56,10 @@ public sealed class TlsCredentials
                 throw new TlsFilesException("there is no CA certificate in ca.crt");
             }
 
-            return OtherVolume(mine, volume) is { } other
-                ? throw new TlsFilesException("the certificate " + other)
-                : new TlsCredentials(volume, SslStreamCertificateContext.Create(mine, between, offline: true), trusted);
+            var identity = CertifiedIdentity.Of(mine);
+            return identity is not null && (IsSame(identity.Volume, volume) || (orItsRoot && identity.Branch is null))
+                ? new TlsCredentials(identity, SslStreamCertificateContext.Create(mine, between, offline: true), trusted)
+                : throw new TlsFilesException("the certificate " + OtherVolume(identity, $"volume {volume}"));
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
@@ -69,7 +76,12 @@ public sealed class TlsCredentials
 
     /// <summary>For the side that was connected to.</summary>
     /// <param name="refused">Gets why a peer is refused, for people.</param>
-    public SslServerAuthenticationOptions ForServer(Action<string> refused) => new()
+    public SslServerAuthenticationOptions ForServer(Action<string> refused) => ForServer(refused, admitsBranches: false);
+
+    /// <summary>For the side that was connected to.</summary>
+    /// <param name="refused">Gets why a peer is refused, for people.</param>
+    /// <param name="admitsBranches">True: also the cluster's branches. Check each request against the peer's <see cref="CertifiedIdentity"/>.</param>
+    public SslServerAuthenticationOptions ForServer(Action<string> refused, bool admitsBranches) => new()
     {
         ServerCertificateContext = _context,
         ClientCertificateRequired = true,
@@ -77,15 +89,20 @@ public sealed class TlsCredentials
         AllowTlsResume = false,
         AllowRenegotiation = false,
         CertificateChainPolicy = Policy(),
-        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, refused),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, admitsBranches, refused),
     };
 
     /// <summary>The handshake of the side that was connected to.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
-    public Task AuthenticateAsServerAsync(SslStream stream, CancellationToken cancellation = default)
+    public Task AuthenticateAsServerAsync(SslStream stream, CancellationToken cancellation = default) =>
+        AuthenticateAsServerAsync(stream, admitsBranches: false, cancellation);
+
+    /// <summary>The handshake of the side that was connected to; see <see cref="ForServer(Action{string}, bool)"/>.</summary>
+    /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
+    public Task AuthenticateAsServerAsync(SslStream stream, bool admitsBranches, CancellationToken cancellation = default)
     {
         string? why = null;
-        return Explain(stream.AuthenticateAsServerAsync(ForServer(w => why = w), cancellation), () => why);
+        return Explain(stream.AuthenticateAsServerAsync(ForServer(w => why = w, admitsBranches), cancellation), () => why);
     }
 
     /// <summary>The handshake of the side that connects.</summary>
@@ -111,7 +128,7 @@ public sealed class TlsCredentials
             AllowTlsResume = false,
             AllowRenegotiation = false,
             CertificateChainPolicy = Policy(),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, w => why = w),
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Believes(certificate, chain, errors, admitsBranches: false, w => why = w),
         };
         return Explain(stream.AuthenticateAsClientAsync(options, cancellation), () => why);
     }
@@ -155,9 +172,9 @@ public sealed class TlsCredentials
         }
     }
 
-    private bool Believes(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, Action<string> refused)
+    private bool Believes(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, bool admitsBranches, Action<string> refused)
     {
-        if (Judge(certificate as X509Certificate2, chain, errors) is not { } why)
+        if (Judge(certificate as X509Certificate2, chain, errors, admitsBranches) is not { } why)
         {
             return true;
         }
@@ -167,7 +184,7 @@ public sealed class TlsCredentials
     }
 
     /// <summary>Why a peer is not believed; null: it is.</summary>
-    private string? Judge(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string? Judge(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, bool admitsBranches)
     {
         if (certificate is null)
         {
@@ -184,16 +201,15 @@ public sealed class TlsCredentials
                 : $"its certificate is not valid ({status})";
         }
 
-        return OtherVolume(certificate, _volume) is { } other ? "its certificate " + other : null;
+        var peer = CertifiedIdentity.Of(certificate);
+        return peer is not null && IsSame(peer.Root, Identity.Root) && (peer.Branch is null || admitsBranches)
+            ? null
+            : "its certificate " + OtherVolume(peer, Identity.ToString());
     }
 
-    /// <summary>What to say of a certificate that is not of a volume; null: it is.</summary>
-    private static string? OtherVolume(X509Certificate2 certificate, string volume)
-    {
-        string? its = VolumeUri.Read(certificate);
-        return string.Equals(its, volume, StringComparison.OrdinalIgnoreCase) ? null
-            : $"is for {(its is null ? "no volume" : $"volume {its}")}, this process belongs to volume {volume}";
-    }
+    private static bool IsSame(string volume, string other) => string.Equals(volume, other, StringComparison.OrdinalIgnoreCase);
+
+    private static string OtherVolume(CertifiedIdentity? its, string ours) => $"is for {its?.ToString() ?? "no volume"}, this process belongs to {ours}";
 
     /// <summary>Nothing but the authorities in the file is trusted, and nothing is asked for elsewhere: a stranger's certificate may name any address.</summary>
     private X509ChainPolicy Policy()

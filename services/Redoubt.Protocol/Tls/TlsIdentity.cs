@@ -17,15 +17,17 @@ public sealed class TlsIdentity
     public const string AuthoritiesFile = "ca.crt";
     private const int LookAgainMs = 500;
     private readonly string _volume;
+    private readonly bool _orItsRoot;
     private readonly Lock _lock = new();
     private (string Certificate, string Key, string Authorities) _read;
     private TlsCredentials _current;
     private long _lookedAt;
 
-    private TlsIdentity(string folder, string volume, (string, string, string) read)
+    private TlsIdentity(string folder, string volume, bool orItsRoot, (string, string, string) read)
     {
         Folder = folder;
         _volume = volume;
+        _orItsRoot = orItsRoot;
         _read = read;
         _current = Make(read);
         _lookedAt = Environment.TickCount64;
@@ -60,9 +62,16 @@ public sealed class TlsIdentity
 
     /// <summary>Reads a folder's files.</summary>
     /// <param name="folder">With tls.crt, tls.key and ca.crt.</param>
-    /// <param name="volume">The volume that the process belongs to.</param>
+    /// <param name="volume">The volume that the process belongs to: a cluster's or a branch's.</param>
     /// <exception cref="TlsFilesException">They are missing, do not fit together, or are for another volume.</exception>
-    public static TlsIdentity Open(string folder, string volume) => new(folder, volume, Read(folder));
+    public static TlsIdentity Open(string folder, string volume) => new(folder, volume, orItsRoot: false, Read(folder));
+
+    /// <summary>
+    /// As <see cref="Open"/>, for a client of a volume that may be a branch: the certificate is the volume's or its root's. Only storage
+    /// knows which root a branch has, so a certificate of another cluster fails at the first connection and not here.
+    /// </summary>
+    /// <exception cref="TlsFilesException">The files are missing, do not fit together, or are for another branch.</exception>
+    public static TlsIdentity OpenForVolumeOrRoot(string folder, string volume) => new(folder, volume, orItsRoot: true, Read(folder));
 
     /// <summary>Makes connections of HTTP to <c>https</c> addresses ones of this identity.</summary>
     /// <param name="handler">Which makes them.</param>
@@ -108,7 +117,7 @@ public sealed class TlsIdentity
     {
         try
         {
-            return TlsCredentials.FromPem(_volume, read.Certificate, read.Key, read.Authorities);
+            return TlsCredentials.FromPem(_volume, read.Certificate, read.Key, read.Authorities, _orItsRoot);
         }
         catch (TlsFilesException e)
         {

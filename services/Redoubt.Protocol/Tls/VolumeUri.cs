@@ -14,7 +14,10 @@ public static class VolumeUri
     public static Uri Of(string volume) => new(Prefix + volume);
 
     /// <summary>The volume in a certificate; null: none.</summary>
-    public static string? Read(X509Certificate2 certificate)
+    public static string? Read(X509Certificate2 certificate) => ReadAfter(Prefix, certificate);
+
+    /// <summary>The rest of the first URI with that prefix; null: none.</summary>
+    internal static string? ReadAfter(string prefix, X509Certificate2 certificate)
     {
         if (certificate.Extensions[AlternativeNames] is not { } extension)
         {
@@ -30,9 +33,9 @@ public static class VolumeUri
                 {
                     names.ReadEncodedValue();
                 }
-                else if (names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag) is var uri && uri.StartsWith(Prefix, StringComparison.Ordinal))
+                else if (names.ReadCharacterString(UniversalTagNumber.IA5String, UriTag) is var uri && uri.StartsWith(prefix, StringComparison.Ordinal))
                 {
-                    return uri[Prefix.Length..];
+                    return uri[prefix.Length..];
                 }
             }
         }
