@@ -73,7 +73,7 @@ public sealed class SleepScheduleTests
         int awake = CallsIn(schedule, seconds: 60);
         Sleep(schedule, writer, after: 0);
         schedule.RunFor(60);
-        Assert.All(schedule.Nodes, n => Assert.True(n.Groups[0].Idleness.IsIdle));
+        Assert.All(schedule.Nodes, n => Assert.True(n.Groups[0].Budget.IsIdle));
         Assert.InRange(CallsIn(schedule, seconds: 300) / 5, 1, awake / 10);
 
         schedule.Nodes[1].Wipe();
@@ -86,7 +86,7 @@ public sealed class SleepScheduleTests
     {
         var (schedule, writer) = Begin(seed: 1);
         Sleep(schedule, writer, after: 0);
-        Until(schedule, () => schedule.Nodes.All(n => n.Groups[0].Idleness.IsIdle));
+        Until(schedule, () => schedule.Nodes.All(n => n.Groups[0].Budget.IsIdle));
         schedule.Network.CutOff(2, true);
         Sleep(schedule, Wake(schedule), after: 0.5);
         schedule.Network.CutOff(2, false);

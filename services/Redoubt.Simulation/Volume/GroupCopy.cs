@@ -7,6 +7,7 @@ using Redoubt.Storage;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
@@ -47,7 +48,7 @@ internal sealed class GroupCopy
             Wait = time.Wait,
         };
         var set = new PeerSet(options.Volume, peers);
-        Idleness = context.Idleness;
+        Budget = context.Budget;
         _time = time;
         _logger = logger;
         Group = group;
@@ -74,7 +75,7 @@ internal sealed class GroupCopy
 
     public SimulatedPages Pages { get; }
 
-    public Idleness Idleness { get; }
+    public WorkBudget Budget { get; }
 
     /// <summary>Gossips until the process ends.</summary>
     public Task RunGossipAsync(CancellationToken cancellation) => _sync.RunAsync(cancellation);
@@ -172,7 +173,7 @@ internal sealed class GroupCopy
     /// <summary>What <c>Housekeeper</c> does once a second: horizon, mark, flush, and removing log.</summary>
     public void Upkeep(bool flush, bool trim, bool mark)
     {
-        (Ledger.HasWork ? (Action)Idleness.End : Idleness.BeginIfDue)();
+        (Ledger.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
         Ledger.PersistHorizon();
         Pages.Collect();
         if (mark)

@@ -33,7 +33,7 @@ internal sealed class ArchiveNotes(
             }
 
             var whileIdle = IsWriter && _heartbeat.DueIn is var dueIn && dueIn < WhileIdle ? dueIn : WhileIdle;
-            await context.Idleness.PauseAsync(Interval, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await context.Budget.PauseAsync(Interval, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await archiving.ConfigureAwait(false);

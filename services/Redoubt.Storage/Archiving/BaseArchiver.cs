@@ -68,7 +68,7 @@ internal sealed class BaseArchiver(
     {
         var pause = options.Every;
         bool isBehind = false;
-        while (context.Idleness.Sleep(pause, _failures == 0 ? WhileIdle : pause, cancellation))
+        while (context.Budget.Sleep(pause, _failures == 0 ? WhileIdle : pause, cancellation))
         {
             pause = TurnSafely(cancellation) ? options.Every : options.Every * 5;
             if (!isBehind && Newest > 0)

@@ -115,9 +115,9 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
     /// <summary>An idle process that has nothing to archive pauses for longer than the others would trust it otherwise.</summary>
     private async Task PauseAsync(TimeSpan usual, CancellationToken cancellation)
     {
-        _isResting = context.Idleness.IsIdle && Works && State.Problem is null && ledger.Archived >= ledger.Durable().GroupEnd;
+        _isResting = context.Budget.IsIdle && Works && State.Problem is null && ledger.Archived >= ledger.Durable().GroupEnd;
         var whileIdle = !_isResting ? usual : State.IsWriter ? WriterWhileIdle : OthersWhileIdle;
-        await context.Idleness.PauseAsync(usual, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await context.Budget.PauseAsync(usual, whileIdle, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_isResting)
         {
             Volatile.Write(ref _worked, context.Time.GetTimestamp());
@@ -181,7 +181,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
             _last = last;
             ledger.HearArchived(_last.To);
             State = State with { IsWriter = true };
-            context.Idleness.End();
+            context.Budget.Wake();
         }
 
         while (await PutNextAsync(cancellation).ConfigureAwait(false))
@@ -311,7 +311,7 @@ internal sealed class LogArchiver(SegmentContext context, SegmentLedger ledger, 
         }
 
         Stored(await archive.PutLogAsync(piece, frames, cancellation).ConfigureAwait(false));
-        context.Idleness.End();
+        context.Budget.Wake();
         _last = piece;
         _put = context.Time.GetTimestamp();
         ledger.HearArchived(piece.To);

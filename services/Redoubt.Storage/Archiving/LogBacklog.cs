@@ -56,7 +56,7 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
     {
         while (true)
         {
-            await context.Idleness.PauseAsync(options.Every, WhileIdle, cancellation)
+            await context.Budget.PauseAsync(options.Every, WhileIdle, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cancellation.IsCancellationRequested)
             {
@@ -132,7 +132,7 @@ internal sealed class LogBacklog(SegmentContext context, Func<ArchiveState> stat
         context.Metrics.Archived(bytes);
         if (hasMore)
         {
-            context.Idleness.End();
+            context.Budget.Wake();
         }
 
         _isOutdated |= !hasMore;

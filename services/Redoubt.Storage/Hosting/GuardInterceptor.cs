@@ -32,7 +32,7 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
 
         if (!IsPoll(context.Method))
         {
-            host.Idleness.End();
+            host.Budget.Wake();
         }
 
         try

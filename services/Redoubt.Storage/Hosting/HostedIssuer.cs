@@ -1,4 +1,5 @@
 using Redoubt.Protocol.Configurations;
+using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Hosting;
@@ -14,7 +15,7 @@ internal static class HostedIssuer
 
     /// <summary>Issues until cancelled. The volume is created only while the file does not exist.</summary>
     public static async Task RunAsync(
-        StorageOptions options, string file, IEnumerable<Peer> copies, Idleness idleness, ILogger logger, CancellationToken cancellation)
+        StorageOptions options, string file, IEnumerable<Peer> copies, WorkBudget budget, ILogger logger, CancellationToken cancellation)
     {
         var failures = new Repeated();
         var issuer = new ConfigurationIssuer(options.Volume, options.Shape, new ConfigurationFile(file, options.Volume))
@@ -38,7 +39,7 @@ internal static class HostedIssuer
                 }
             }
 
-            await idleness.PauseAsync(pause, pause == SettledPoll ? IdlePoll : pause, cancellation).ConfigureAwait(false);
+            await budget.PauseAsync(pause, pause == SettledPoll ? IdlePoll : pause, cancellation).ConfigureAwait(false);
         }
     }
 }

@@ -60,27 +60,27 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override Task<SpillReply> PutSpill(PutSpillRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);
-        host.Spills.Write(request.Owner, request.Epoch, request.Offset, request.Contents.Span);
+        host.Root.Spills.Write(request.Owner, request.Epoch, request.Offset, request.Contents.Span);
         return Task.FromResult(new SpillReply());
     }
 
     public override Task<SpillReply> GetSpill(GetSpillRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);
-        return Task.FromResult(new SpillReply { Contents = UnsafeByteOperations.UnsafeWrap(host.Spills.Read(request.Owner, request.Epoch, request.Offset, (int)request.Length)) });
+        return Task.FromResult(new SpillReply { Contents = UnsafeByteOperations.UnsafeWrap(host.Root.Spills.Read(request.Owner, request.Epoch, request.Offset, (int)request.Length)) });
     }
 
     public override Task<SpillReply> TrimSpill(TrimSpillRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);
-        host.Spills.Trim(request.Owner, request.Epoch, request.Length);
+        host.Root.Spills.Trim(request.Owner, request.Epoch, request.Length);
         return Task.FromResult(new SpillReply());
     }
 
     public override Task<PutWorkingSetReply> PutWorkingSet(PutWorkingSetRequest request, ServerCallContext context)
     {
         var segment = host.Find(new SegmentId { Volume = request.Volume });
-        return segment.Room < DiskState.Tight && host.WorkingSets.TryWrite(request.OfReplicas, request.List, () => segment.State().Epoch)
+        return segment.Room < DiskState.Tight && host.Root.WorkingSets.TryWrite(request.OfReplicas, request.List, () => segment.State().Epoch)
             ? Task.FromResult(new PutWorkingSetReply())
             : throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{host.Name} cannot store the working set list now"));
     }
@@ -88,7 +88,7 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override Task<StoredWorkingSet> GetWorkingSet(GetWorkingSetRequest request, ServerCallContext context)
     {
         host.RequireVolume(request.Volume);
-        return Task.FromResult(host.WorkingSets.Read(request.OfReplicas));
+        return Task.FromResult(host.Root.WorkingSets.Read(request.OfReplicas));
     }
 
     public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) => Task.FromResult(host.Find(request).State());

@@ -98,7 +98,7 @@ internal static class StatusEndpoints
             }
 
             host.Segments.ForEach(s => s.Log.PretendFull = host.Drills.Full);
-            host.Idleness.End();
+            host.Budget.Wake();
             logger.Drill(what);
             return Results.Text("ok\n");
         });

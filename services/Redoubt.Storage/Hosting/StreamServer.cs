@@ -71,7 +71,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
         try
         {
             TcpLiveness.Apply(channel.Socket);
-            host().Idleness.End();
+            host().Budget.Wake();
             var segment = host().Find(new SegmentId { Volume = hello.Volume, Group = (uint)hello.Group });
             if (hello.Magic == LogStream.Magic)
             {

@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Peers;
@@ -19,15 +20,15 @@ internal sealed class Peer : IDisposable
     private static readonly TimeSpan QuietKept = TimeSpan.FromSeconds(70);
 
     private readonly MemberAddress _address;
-    private readonly Idleness? _idleness;
+    private readonly WorkBudget? _budget;
     private readonly PeerConnection _usual;
 
     /// <summary>For the polls of an idle process. It sends no pings, whose timer alone would wake the process every second.</summary>
     private readonly PeerConnection _quiet;
 
-    public Peer(int index, Uri endpoint, TlsIdentity? identity, DrillState drills, Idleness? idleness = null)
+    public Peer(int index, Uri endpoint, TlsIdentity? identity, DrillState drills, WorkBudget? budget = null)
     {
-        (Index, _idleness) = (index, idleness);
+        (Index, _budget) = (index, budget);
         _address = new MemberAddress(index, Membership.AddressOf(endpoint));
         _usual = new PeerConnection(() => Connect(Address, identity, drills, pingAfter: TimeSpan.FromSeconds(10)));
         _quiet = new PeerConnection(() => Connect(Address, identity, drills, pingAfter: Timeout.InfiniteTimeSpan));
@@ -56,7 +57,7 @@ internal sealed class Peer : IDisposable
     /// <summary>For pins of snapshots.</summary>
     public SnapshotService.SnapshotServiceClient Snapshots => new(Invoker);
 
-    private CallInvoker Invoker => (_idleness is { IsIdle: true } ? _quiet : _usual).Use();
+    private CallInvoker Invoker => (_budget is { IsIdle: true } ? _quiet : _usual).Use();
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>
     public void Follow(VolumeConfiguration? configuration)
@@ -78,7 +79,7 @@ internal sealed class Peer : IDisposable
     public void CloseIfUnused()
     {
         _quiet.CloseIfUnused(QuietKept);
-        if (_idleness is { IsIdle: true })
+        if (_budget is { IsIdle: true })
         {
             _usual.CloseIfUnused(UsualKept);
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Peers;
@@ -13,11 +14,11 @@ internal sealed class PeerSet : IDisposable
     private readonly string _volume;
     private readonly ConcurrentDictionary<(int Copy, int Group), ulong> _known = [];
 
-    public PeerSet(StorageOptions options, DrillState drills, Idleness? idleness = null)
+    public PeerSet(StorageOptions options, DrillState drills, WorkBudget? budget = null)
     {
         _volume = options.Volume;
         _peers = [.. options.Segments.Select((uri, index) => (uri, index)).Where(s => s.index != options.Index)
-            .Select(s => new Peer(s.index, s.uri, options.Tls, drills, idleness))];
+            .Select(s => new Peer(s.index, s.uri, options.Tls, drills, budget))];
     }
 
     public PeerSet(string volume, IEnumerable<Peer> peers)

@@ -167,7 +167,7 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
                 cancellation.ThrowIfCancellationRequested();
                 (var keys, after) = NextKeys(pin, after, slru: false, isWanted);
                 last = after is null;
-                bool isLast = last, isBusy = context.Load.Slowdown > 1;
+                bool isLast = last, isBusy = context.Budget.Slowdown > 1;
 
                 // The caller's thread has the priority of background work; the pool's threads do not.
                 started.Enqueue(isBusy ? ReadAsync(pin, keys, isLast, cancellation) : Task.Run(() => ReadAsync(pin, keys, isLast, cancellation), cancellation));

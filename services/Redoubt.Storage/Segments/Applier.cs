@@ -60,32 +60,32 @@ internal sealed class Applier : IDisposable
     }
 
     /// <summary>A new writer needs one copy with all log applied, and asks the one that has least left: the first one goes on.</summary>
-    private bool GivesWay => IsAwaited || (_context.Options.Index > 0 && _context.Takeover.IsUnderWay);
+    private bool GivesWay => IsAwaited || (_context.Options.Index > 0 && _context.Budget.IsResting);
 
     /// <summary>Rows written to the store so far.</summary>
     public long Rows => Volatile.Read(ref _apply).Rows;
 
     /// <summary>Blocks while more than <paramref name="lag"/> bytes wait to be applied, for <paramref name="atMostMs"/> at most. An apply that fails is not
-    /// waited for: log is durable without it. During a <see cref="Takeover"/> twice as much may wait; more ends it.</summary>
+    /// waited for: log is durable without it. While the volume rests, twice as much may wait; more ends it.</summary>
     public void AwaitLag(AppendSession session, ulong lag, int atMostMs)
     {
         ulong waiting = _ledger.ApplyLag;
-        if (waiting <= lag || (waiting <= 2 * lag && _context.Takeover.IsUnderWay))
+        if (waiting <= lag || (waiting <= 2 * lag && _context.Budget.IsResting))
         {
             return;
         }
 
-        _context.Takeover.End();
+        _context.Budget.EndRest();
         _hurry();
-        _context.Load.IsHeldBack = true;
+        _context.IsHeldBack = true;
         long until = Environment.TickCount64 + atMostMs;
         while (_ledger.ApplyLag > lag && _ledger.ApplyFailure is null && session.Failure is null && Environment.TickCount64 < until
-            && !_context.Takeover.IsUnderWay)
+            && !_context.Budget.IsResting)
         {
             Thread.Sleep(1);
         }
 
-        _context.Load.IsHeldBack = false;
+        _context.IsHeldBack = false;
     }
 
     /// <summary>Applies about four MiB of log. False: there was nothing to do, or it cannot be done now.</summary>

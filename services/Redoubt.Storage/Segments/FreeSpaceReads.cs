@@ -51,7 +51,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
         }
 
         long now = Environment.TickCount64;
-        long due = now - _freeSpaceAt, cost = HeapStripe.Blocks * 1_000L * context.Load.Slowdown;
+        long due = now - _freeSpaceAt, cost = HeapStripe.Blocks * 1_000L * context.Budget.Slowdown;
         if (due * context.Options.FreeSpacePagesPerSecond < cost || now < _freeSpacePassAt)
         {
             return false;

@@ -95,7 +95,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     private void UpkeepOnce()
     {
         var (epoch, scl, applied, vdl, horizon) = ledger.Positions();
-        context.Load.Look(scl, Environment.TickCount64);
+        context.Budget.NoteLog(context.Group, scl, Environment.TickCount64);
         context.Metrics.Positions(epoch, scl, applied, vdl, ledger.Log.Bytes);
         long storeBytes = slot.Bytes;
         context.Space.NoteStore(context.Group, storeBytes);
@@ -132,7 +132,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
     /// <summary>On a volume that is running out, frees what needs no flush. The steps after it end the turn when they find no space.</summary>
     private void FreeSpaceFirst()
     {
-        if (context.Space.Room.State == DiskState.Ample)
+        if (!context.Budget.MustFreeSpace)
         {
             return;
         }
@@ -164,7 +164,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             _collects = lease.Generation;
         }
 
-        bool low = context.Space.Room.State >= DiskState.Low;
+        bool low = context.Budget.MustFreeSpace;
         int slices = low ? CollectSlicesWhenLow : 1;
         _collectRows = Math.Min(low ? MaxCollectRowsWhenLow : MaxCollectRows, _collectRows + Math.Max(slices * CollectSliceRows, 2 * (rowsWritten - _rowsSeen)));
         _rowsSeen = rowsWritten;
@@ -177,7 +177,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
             _removed += removed;
             _collectRows -= CollectSliceRows;
         }
-        while (_collectRows > 0 && !_collector.IsAtEnd && !context.Takeover.IsUnderWay);
+        while (_collectRows > 0 && !_collector.IsAtEnd && !context.Budget.IsResting);
         _hasRemovedCut |= _collector.CutsRemoved > cuts;
         reads.Repair(damaged);
 
@@ -192,7 +192,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         context.Space.ReleaseForStore();
         store.Flush();
         applier.StoreWorks();
-        if (_hasRemovedCut && context.Space.Room.State >= DiskState.Low)
+        if (_hasRemovedCut && context.Budget.MustFreeSpace)
         {
             // The deletions of a small table start no merge by themselves, and on a full volume no further table may come.
             store.MergeNewTables();

@@ -37,11 +37,11 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 bool soon = ledger.Need() != PeerNeed.None;
                 var pause = soon ? TimeSpan.FromMilliseconds(100 + random.Next(100)) : context.Options.GossipEvery * (0.75 + (random.NextDouble() / 2));
                 pause = first && soon ? TimeSpan.Zero : pause;
-                await context.Idleness.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * IdleSlowdown, cancellation).ConfigureAwait(false);
+                await context.Budget.WaitAsync(ledger.PeersWanted, pause, soon ? pause : pause * IdleSlowdown, cancellation).ConfigureAwait(false);
                 first = false;
                 if (context.Drills.Partitioned || ledger.Need() != PeerNeed.None)
                 {
-                    context.Idleness.End();
+                    context.Budget.Wake();
                 }
 
                 if (context.Drills.Partitioned || peers.All.Count == 0)
@@ -149,7 +149,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         ulong scl = ledger.Scl;
         await Pause.ForAsync(TimeSpan.FromMilliseconds(300), context.Time, cancellation).ConfigureAwait(false);
-        return ledger.IsBehindAt(scl) && !context.Load.IsHeldBack;
+        return ledger.IsBehindAt(scl) && !context.IsHeldBack;
     }
 
     /// <summary>A look at one peer when nothing is known to be missing: this copy may be cut off from the writer and not know it. While the log is long all are
@@ -162,7 +162,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         if (answer?.Scl != ledger.Scl)
         {
             // This copy may be the one that is cut off.
-            context.Idleness.End();
+            context.Budget.Wake();
         }
 
         if (answer is not { } state)
@@ -187,7 +187,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         // What the peer has may be on its way here too.
         ulong scl = ledger.Scl;
         await Pause.ForAsync(TimeSpan.FromMilliseconds(250), context.Time, cancellation).ConfigureAwait(false);
-        if (ledger.Scl == scl && !context.Load.IsHeldBack)
+        if (ledger.Scl == scl && !context.IsHeldBack)
         {
             await CatchUpOnceAsync(cancellation).ConfigureAwait(false);
         }

@@ -54,9 +54,9 @@ internal sealed class Scrubber(SegmentContext context, SegmentLedger ledger, Sto
     }
 
     /// <summary>Bytes to read of so many in all. A disk that has lied once is read at full pace, whatever else there is to do.</summary>
-    private long PerRound(long rate, long all) => context.Idleness.IsIdle
+    private long PerRound(long rate, long all) => context.Budget.IsIdle
         ? Math.Max(IdleMinBytes, (long)(Math.Min(rate, all / IdlePassSeconds) * context.Options.IdleUpkeepEvery.TotalSeconds))
-        : Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Load.Slowdown));
+        : Math.Min(rate, Math.Max(MinBytesPerSecond, all / PassSeconds) / (context.Metrics.CorruptionFound > 0 ? 1 : context.Budget.Slowdown));
 
     private void ReadLog(long rate)
     {

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Redoubt.Archive;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
@@ -7,9 +6,7 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
-using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments.FullDisk;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Witness;
@@ -56,41 +53,29 @@ internal sealed partial class Segment : IDisposable
     private readonly Scrubber _scrubber;
     private readonly SegmentArchive? _archive;
 
-    /// <param name="options">The process's.</param>
+    /// <param name="volume">What it shares with the volume's other segments.</param>
     /// <param name="group">Which group's copy.</param>
-    /// <param name="cache">Block cache shared by the process's stores.</param>
-    /// <param name="metrics">Of the process.</param>
-    /// <param name="peers">The other copies.</param>
-    /// <param name="source">What the volume is made from, while that is needed.</param>
-    /// <param name="disk">Room for them.</param>
-    /// <param name="drills">Faults.</param>
-    /// <param name="trust">In the disk.</param>
-    /// <param name="takeover">The process's.</param>
-    /// <param name="idleness">The process's.</param>
     /// <param name="kick">Wakes the applying thread, which lets some log gather first.</param>
     /// <param name="hurry">The same when a read waits.</param>
-    /// <param name="logger">Log.</param>
-    /// <param name="archive">The volume's; null: none is written.</param>
-    /// <param name="snapshots">Makes the pins of bases.</param>
     /// <exception cref="LogFormatException">The folder is another volume's, damaged, or of a newer format.</exception>
     /// <exception cref="ConfigurationException">The configured shape is not the volume's.</exception>
-    public Segment(StorageOptions options, int group, RocksCache cache, StorageMetrics metrics, PeerSet peers, RestoreSource? source, DiskSpace disk, DrillState drills, DiskTrust trust,
-        Takeover takeover, Idleness idleness, Action kick, Action hurry, ILogger logger, VolumeArchive? archive = null, SnapshotMaker? snapshots = null, HotPages? hot = null)
+    public Segment(VolumeParts volume, int group, Action kick, Action hurry)
     {
         long began = Stopwatch.GetTimestamp();
+        var (options, disk, peers, archive, logger) = (volume.Options, volume.Space, volume.Peers, volume.Archive, volume.Logger);
         string folder = Path.Combine(options.DataDir, $"group-{group}");
         Directory.CreateDirectory(folder);
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
-            metrics.Of(group), disk, drills, logger)
-        { Trust = trust, Takeover = takeover, Idleness = idleness, Time = options.Time, Disk = new RealDisk(disk.Ballast), Hot = hot };
+            volume.Metrics.Of(group), disk, volume.Drills, logger)
+        { Trust = volume.Trust, Budget = volume.Budget, Time = options.Time, Disk = new RealDisk(disk.Ballast), Hot = volume.Hot };
         Silence = new WriterSilence(options.Time);
         _ledger = new SegmentLedger(_context, kick);
         _admission = new LogAdmission(disk, () => _ledger.Epoch);
         _ledger.Log.Admits = _admission.Admits;
-        _slot = new StoreSlot(folder, cache, Math.Max(4 << 20, StorageOptions.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration);
+        _slot = new StoreSlot(folder, volume.Cache, Math.Max(4 << 20, volume.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration);
         OpenStore();
         _hurry = hurry;
-        _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, source);
+        _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, volume.Source);
         _applier = new Applier(_context, _ledger, _slot, hurry);
         var repair = new PageRepair(_context, _ledger, _slot, peers);
         _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
@@ -108,7 +93,7 @@ internal sealed partial class Segment : IDisposable
         _pinSync = new PinSync(_context, _ledger, peers);
         _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
         _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-        _archive = archive is null ? null : new SegmentArchive(_context, _ledger, () => (_slot.Bytes, _applier.Rows), peers, _pinned, snapshots!, archive, options.Archive!);
+        _archive = archive is null ? null : new SegmentArchive(_context, _ledger, () => (_slot.Bytes, _applier.Rows), peers, _pinned, volume.Snapshots, archive, options.Archive!);
         _ledger.OpenLog();
         var (epoch, scl, applied, _, _) = _ledger.Positions();
         logger.SegmentOpened(group, new Lsn(scl), new Lsn(applied), epoch, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
@@ -143,8 +128,8 @@ internal sealed partial class Segment : IDisposable
     /// <summary>What it does for the volume's archive; null: there is none.</summary>
     public SegmentArchive? Archive => _archive;
 
-    /// <inheritdoc cref="Idleness.IsIdle"/>
-    public bool IsIdle => _context.Idleness.IsIdle;
+    /// <inheritdoc cref="Pacing.WorkBudget.IsIdle"/>
+    public bool IsIdle => _context.Budget.IsIdle;
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
     public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting || _scrubber.IsUrgent;
@@ -322,14 +307,10 @@ internal sealed partial class Segment : IDisposable
         _slot.Dispose();
     }
 
-    /// <summary>Whoever opens the volume reads it next. Little log leaves little work that would be in its way; what makes room never rests.</summary>
+    /// <summary>Whoever opens the volume reads it next.</summary>
     private void ExpectWriter()
     {
-        if (_context.Load.WasBusy && Room == DiskState.Ample)
-        {
-            _context.Takeover.Begin();
-        }
-
+        _context.Budget.ExpectWriter();
         _hurry();
     }
 

@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
 
@@ -20,6 +21,7 @@ internal sealed record SegmentContext(
     DrillState Drills, ILogger Logger)
 {
     private readonly Repeated _failures = new();
+    private volatile bool _isHeldBack;
 
     /// <summary>Where log and segment file are.</summary>
     public IDisk Disk { get; init; } = RealDisk.Instance;
@@ -39,18 +41,16 @@ internal sealed record SegmentContext(
     /// <summary>The process's; null: no page is kept in memory.</summary>
     public HotPages? Hot { get; init; }
 
-    /// <summary>Whether work that can wait should.</summary>
-    public WriteLoad Load { get; } = new();
-
-    /// <summary>Whether it should stand still.</summary>
-    public Takeover Takeover { get; init; } = new(TimeProvider.System);
-
-    /// <summary>The process's.</summary>
-    public Idleness Idleness
+    /// <summary>How much background work the volume may do.</summary>
+    public WorkBudget Budget
     {
-        get => field ??= new Idleness(Time, Options.IdleAfter);
+        get => field ??= new WorkBudget(Options, Time, Space);
         init;
     }
+
+    /// <summary>True while the writer's stream is not read because the apply is behind. What this copy lacks then waits in its socket:
+    /// from a peer it would come twice, and pass the bound on what is not applied.</summary>
+    public bool IsHeldBack { get => _isHeldBack; set => _isHeldBack = value; }
 
     /// <summary>Chance, where peers are chosen and waits are spread.</summary>
     public Random Random { get; init; } = Random.Shared;
@@ -60,7 +60,7 @@ internal sealed record SegmentContext(
     {
         Metrics.Corrupt();
         Trust.Lied();
-        Idleness.End();
+        Budget.Wake();
     }
 
     /// <summary>Says that background work failed and goes on later; the same words once a minute, with how often it was.</summary>

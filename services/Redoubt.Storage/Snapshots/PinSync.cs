@@ -27,7 +27,7 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
             try
             {
                 var pause = first ? TimeSpan.Zero : ledger.HasJoined ? Usually * (0.75 + (context.Random.NextDouble() / 2)) : WhenNew;
-                await context.Idleness.WaitAsync(ledger.PinsWanted, pause, WhileIdle + pause, cancellation).ConfigureAwait(false);
+                await context.Budget.WaitAsync(ledger.PinsWanted, pause, WhileIdle + pause, cancellation).ConfigureAwait(false);
                 first = false;
                 await SyncAsync(cancellation).ConfigureAwait(false);
             }

@@ -1,13 +1,13 @@
-namespace Redoubt.Storage;
+namespace Redoubt.Storage.Pacing;
 
 /// <summary>
-/// Whether a process has had no writer, no request and no work for a while. Its periodic tasks then pause much longer
-/// (docs/decisions/0140). Thread-safe; it may be called under any other lock.
+/// The pauses of a process's periodic tasks, which are much longer while it is idle (docs/decisions/0140). Only <see cref="WorkBudget"/>
+/// uses it. Thread-safe; it may be called under any other lock.
 /// </summary>
 /// <remarks>When idleness ends, each waiter takes one usual pause more, so that a waking database does not compete with them all.</remarks>
 /// <param name="time">What it goes by.</param>
 /// <param name="after">How long nothing must have happened.</param>
-internal sealed class Idleness(TimeProvider time, TimeSpan after)
+internal sealed class IdlePauses(TimeProvider time, TimeSpan after)
 {
     private readonly object _gate = new();
     private readonly List<(WakeUp Wanted, TimeSpan Usual)> _waiters = [];

@@ -1,0 +1,169 @@
+using Redoubt.Storage.Disks;
+
+namespace Redoubt.Storage.Pacing;
+
+/// <summary>
+/// How much background work a volume may do now: the one policy that every background task asks (docs/decisions/0145). Thread-safe; it may
+/// be called under any other lock.
+/// </summary>
+/// <remarks>
+/// The first rule that applies decides. A volume that is short of space works at full pace. One whose writer is starting rests
+/// (decision 0112). One that takes much WAL works slowly (Aurora, SIGMOD 2017, 3.3), because a nice value does not act on the disk. An idle
+/// process pauses long (decision 0140). A branch also rests and slows down for its root, and the root never does for a branch.
+/// </remarks>
+internal sealed class WorkBudget
+{
+    /// <summary>A round of five minutes takes an hour.</summary>
+    public const int BusySlowdown = 12;
+
+    /// <summary>Bytes of WAL a second in one group: some dozens of small transactions.</summary>
+    private const int BusyRate = 32 << 10;
+
+    /// <summary>Seconds after which a load has left no work behind.</summary>
+    private const int QuietLooks = 10;
+
+    /// <summary>A start of a compute, and its first reads.</summary>
+    private static readonly TimeSpan RestLasts = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>A stream that breaks again and again leaves most of the time to the work.</summary>
+    private static readonly TimeSpan RestsApart = TimeSpan.FromSeconds(6);
+
+    private readonly Lock _gate = new();
+    private readonly TimeProvider _time;
+    private readonly DiskSpace _space;
+    private readonly IdlePauses _pauses;
+    private readonly WorkBudget? _root;
+    private readonly (ulong Scl, long AtMs, int Quiet)?[] _loads;
+    private long? _restBeganAt;
+    private bool _hasRestEnded;
+    private long? _endedRestOfRoot;
+
+    /// <summary>The budget of a process's root.</summary>
+    public WorkBudget(StorageOptions options, TimeProvider time, DiskSpace space)
+        : this(time, space, new IdlePauses(time, options.IdleAfter), options.Shape.Groups, root: null)
+    {
+    }
+
+    private WorkBudget(TimeProvider time, DiskSpace space, IdlePauses pauses, int groups, WorkBudget? root)
+    {
+        (_time, _space, _pauses, _root) = (time, space, pauses, root);
+        _loads = new (ulong, long, int)?[groups];
+    }
+
+    /// <summary>True when no volume of the process has had a writer, a request or work for a while.</summary>
+    public bool IsIdle => _pauses.IsIdle;
+
+    /// <summary>True while work that frees space goes at full pace.</summary>
+    public bool MustFreeSpace => _space.Room.State >= DiskState.Low;
+
+    /// <summary>True while the volume's writers wait for such work, so that maintenance runs ten times as often.</summary>
+    public bool IsUrgent => _space.Room.State >= DiskState.Tight;
+
+    /// <summary>True while work that no read waits for stands still, because all clients wait for a writer that starts.</summary>
+    public bool IsResting
+    {
+        get
+        {
+            long? ofRoot = _root?.RestUnderWay;
+            lock (_gate)
+            {
+                return RestUnderWay is not null || (ofRoot is not null && ofRoot != _endedRestOfRoot);
+            }
+        }
+    }
+
+    /// <summary>By what work that neither a read nor free space depends on divides its pace: 1 or <see cref="BusySlowdown"/>.</summary>
+    public int Slowdown => WasBusyWithin(looks: 1) ? BusySlowdown : _root?.Slowdown ?? 1;
+
+    /// <summary>When this volume's own rest began; null: there is none.</summary>
+    private long? RestUnderWay
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return !_hasRestEnded && RestBeganWithin(RestLasts) ? _restBeganAt : null;
+            }
+        }
+    }
+
+    /// <summary>The budget of a branch of this root.</summary>
+    public WorkBudget ForBranch(DiskSpace space) => new(_time, space, _pauses, _loads.Length, this);
+
+    /// <summary>Something has happened, or there is work: the usual pace holds from now on.</summary>
+    public void Wake() => _pauses.End();
+
+    /// <summary>There is no work now: the process is idle if nothing has happened for long enough.</summary>
+    public void BeginIdleIfDue() => _pauses.BeginIfDue();
+
+    /// <inheritdoc cref="IdlePauses.PauseAsync"/>
+    public Task PauseAsync(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
+        _pauses.PauseAsync(usual, whileIdle, cancellation);
+
+    /// <inheritdoc cref="IdlePauses.WaitAsync"/>
+    public Task WaitAsync(WakeUp wanted, TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) =>
+        _pauses.WaitAsync(wanted, usual, whileIdle, cancellation);
+
+    /// <summary>Pauses a thread, by the machine's clock. Who cancels must call <see cref="Wake"/> afterwards.</summary>
+    /// <returns>False: it was cancelled.</returns>
+    public bool Sleep(TimeSpan usual, TimeSpan whileIdle, CancellationToken cancellation) => _pauses.Sleep(usual, whileIdle, cancellation);
+
+    /// <summary>A group's WAL ends there at this time of a steady clock, in ms.</summary>
+    public void NoteLog(int group, ulong scl, long nowMs)
+    {
+        lock (_gate)
+        {
+            var (before, at, quiet) = _loads[group] ??= (scl, nowMs, QuietLooks);
+            if (nowMs - at >= 1_000)
+            {
+                bool isBusy = scl > before + (ulong)(BusyRate * (nowMs - at) / 1_000);
+                _loads[group] = (scl, nowMs, isBusy ? 0 : Math.Min(quiet + 1, QuietLooks));
+            }
+        }
+    }
+
+    /// <summary>A writer has gone, or another one has come. Little WAL leaves little work that would be in its way.</summary>
+    public void ExpectWriter()
+    {
+        if (!WasBusyWithin(QuietLooks) || MustFreeSpace)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (!RestBeganWithin(RestsApart))
+            {
+                (_restBeganAt, _hasRestEnded) = (_time.GetTimestamp(), false);
+            }
+        }
+    }
+
+    /// <summary>This volume's work cannot wait any longer.</summary>
+    public void EndRest()
+    {
+        long? ofRoot = _root?.RestUnderWay;
+        lock (_gate)
+        {
+            (_hasRestEnded, _endedRestOfRoot) = (true, ofRoot);
+        }
+    }
+
+    private bool RestBeganWithin(TimeSpan span) => _restBeganAt is { } at && _time.GetElapsedTime(at) < span;
+
+    private bool WasBusyWithin(int looks)
+    {
+        lock (_gate)
+        {
+            foreach (var load in _loads)
+            {
+                if (load?.Quiet < looks)
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+}

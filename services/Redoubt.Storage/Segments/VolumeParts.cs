@@ -1,0 +1,53 @@
+using Redoubt.Archive;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pacing;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>What the segments of one volume share.</summary>
+internal sealed record VolumeParts
+{
+    /// <summary>The process's; a branch's name its own volume, folder and size of log files.</summary>
+    public required StorageOptions Options { get; init; }
+
+    /// <summary>The block cache of all page stores of the process.</summary>
+    public required RocksCache Cache { get; init; }
+
+    /// <summary>The process's.</summary>
+    public required HotPages Hot { get; init; }
+
+    /// <summary>What the volume's page stores gather in memory, all groups together.</summary>
+    public required long WriteBufferBytes { get; init; }
+
+    /// <summary>Only the root's are exported.</summary>
+    public required StorageMetrics Metrics { get; init; }
+
+    /// <summary>The other copies.</summary>
+    public required PeerSet Peers { get; init; }
+
+    /// <summary>Makes the volume's pins.</summary>
+    public required SnapshotMaker Snapshots { get; init; }
+
+    /// <summary>The space that the volume may use.</summary>
+    public required DiskSpace Space { get; init; }
+
+    public required DrillState Drills { get; init; }
+
+    public required DiskTrust Trust { get; init; }
+
+    public required WorkBudget Budget { get; init; }
+
+    /// <summary>A branch's names the branch.</summary>
+    public required ILogger Logger { get; init; }
+
+    /// <summary>What the volume is restored from, while that is needed.</summary>
+    public RestoreSource? Source { get; init; }
+
+    /// <summary>Null: none is written.</summary>
+    public VolumeArchive? Archive { get; init; }
+}

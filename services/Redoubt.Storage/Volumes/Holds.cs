@@ -1,0 +1,41 @@
+namespace Redoubt.Storage.Volumes;
+
+/// <summary>Counts the threads and calls that are inside something, so that it is disposed only after the last. Thread-safe.</summary>
+internal sealed class Holds
+{
+    private const int Closed = 1 << 30;
+    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _state;
+
+    /// <summary>False: it is being closed.</summary>
+    public bool TryEnter()
+    {
+        if (Interlocked.Increment(ref _state) < Closed)
+        {
+            return true;
+        }
+
+        Exit();
+        return false;
+    }
+
+    /// <summary>Ends one successful <see cref="TryEnter"/>.</summary>
+    public void Exit()
+    {
+        if (Interlocked.Decrement(ref _state) == Closed)
+        {
+            _left.TrySetResult();
+        }
+    }
+
+    /// <summary>Lets nobody in any more, and completes when all have left.</summary>
+    public Task CloseAsync()
+    {
+        if (Interlocked.Or(ref _state, Closed) == 0)
+        {
+            _left.TrySetResult();
+        }
+
+        return _left.Task;
+    }
+}

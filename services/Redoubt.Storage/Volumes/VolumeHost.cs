@@ -1,0 +1,107 @@
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pacing;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Volumes;
+
+/// <summary>This process's copy of one open volume, the root or a branch: its segments, their tasks, and its computes' files.</summary>
+internal sealed class VolumeHost : IDisposable
+{
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+    private readonly VolumeWorkers _workers;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly List<Task> _tasks = [];
+
+    /// <summary>Opens the segments. Nothing runs before <see cref="Start"/>.</summary>
+    /// <exception cref="LogFiles.LogFormatException">A folder is foreign, damaged or of a newer format.</exception>
+    public VolumeHost(VolumeParts parts, VolumeWorkers workers)
+    {
+        (Parts, _workers) = (parts, workers);
+        Spills = new SpillFiles(Options.DataDir, parts.Space);
+        WorkingSets = new WorkingSetFiles(Options.DataDir);
+        try
+        {
+            for (int group = 0; group < Options.Shape.Groups; group++)
+            {
+                Segments.Add(new Segment(parts, group, () => workers.Kick(Segments), workers.Hurry));
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public VolumeParts Parts { get; }
+
+    /// <summary>The volume id.</summary>
+    public string Id => Options.Volume;
+
+    public StorageOptions Options => Parts.Options;
+
+    public WorkBudget Budget => Parts.Budget;
+
+    public PeerSet Peers => Parts.Peers;
+
+    public SnapshotMaker Snapshots => Parts.Snapshots;
+
+    /// <summary>By group.</summary>
+    public List<Segment> Segments { get; } = [];
+
+    /// <summary>Of the computes' temporary files.</summary>
+    public SpillFiles Spills { get; }
+
+    /// <summary>The lists from which computes warm their caches.</summary>
+    public WorkingSetFiles WorkingSets { get; }
+
+    /// <summary>The worker threads that are at work in it.</summary>
+    public Holds Workers { get; } = new();
+
+    /// <summary>Starts background work.</summary>
+    public void Start()
+    {
+        _workers.Add(this);
+        var stopping = _stopping.Token;
+        foreach (var segment in Segments)
+        {
+            _tasks.Add(Task.Run(() => segment.RunGossipAsync(stopping)));
+            _tasks.Add(Task.Run(() => segment.RunPinSyncAsync(stopping)));
+            if (Parts.Source is not null)
+            {
+                _tasks.Add(OnThread(() => segment.RunHydration(VolumeWorkers.BackgroundNice, stopping)));
+            }
+
+            if (segment.Archive is { } archive)
+            {
+                _tasks.Add(Task.Run(() => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, stopping)));
+                _tasks.Add(OnThread(() => archive.RunBases(VolumeWorkers.BackgroundNice, stopping)));
+            }
+        }
+    }
+
+    /// <summary>Breaks all writers' streams.</summary>
+    public void DropWriters() => Segments.ForEach(s => s.DropSessions());
+
+    /// <summary>Ends background work. A task that waits for the disk is not waited for long: it ends when its log is closed.</summary>
+    public async Task StopAsync()
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        Budget.Wake();
+        await Task.WhenAll(_tasks).WaitAsync(StopPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _workers.Remove(this);
+        await Workers.CloseAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Flushes and closes the segments. A started volume is stopped first.</summary>
+    public void Dispose()
+    {
+        Segments.ForEach(s => s.Dispose());
+        Spills.Dispose();
+    }
+
+    private static Task OnThread(Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+}
