@@ -46,7 +46,7 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
 
         bool[] members = [.. Enumerable.Range(0, shape.Copies).Select(copy => plan.IsMember(record, copy))];
         bool isSettled = answers.All(a =>
-            members[a.Target.Copy] && a.State?.Segments.All(s => !record.IsNewerThan(s.Configuration)) == true);
+            members[a.Target.Copy] && a.State?.Segments.All(s => !record.IsNewerThan(s.Configuration) && s.WantedGeneration == 0) == true);
         return new IssuerRound(record, members, isSettled);
     }
 

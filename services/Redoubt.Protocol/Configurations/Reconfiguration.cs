@@ -109,8 +109,12 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
 
         // A member that was silent when its volume was upgraded has no zone yet.
         var zoned = record.Members.Select(m => Wanted((int)m.Copy) is { } process && Has(process, m) ? MemberOf(process) : m).ToList();
-        return zoned.SequenceEqual(record.Members) ? null : Issue(record, zoned);
+        return zoned.SequenceEqual(record.Members) && !WantsNewer(record) ? null : Issue(record, zoned);
     }
+
+    /// <summary>A member has lost a branch's folder. Its earlier votes there count for as long as the generation lasts.</summary>
+    private bool WantsNewer(VolumeConfiguration record) => Segments.Any(
+        s => s.WantedGeneration > record.Generation && record.Members.Any(m => m.Disks[(int)s.Segment.Group] == s.Disk));
 
     /// <summary>
     /// Callers reach one process for each copy, so a member that moves loses its vote for the joint phase: its successor copies first,

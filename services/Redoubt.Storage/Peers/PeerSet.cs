@@ -29,6 +29,12 @@ internal sealed class PeerSet : IDisposable
 
     public IReadOnlyList<Peer> All => _peers;
 
+    /// <summary>False: the channels are another set's.</summary>
+    private bool OwnsPeers { get; init; } = true;
+
+    /// <summary>The same processes as copies of a branch. They share this set's channels, which outlive the result.</summary>
+    public PeerSet For(string volume) => new(volume, _peers) { OwnsPeers = false };
+
     /// <summary>The id under which peers know a group.</summary>
     public SegmentId Id(int group) => new() { Volume = _volume, Group = (uint)group };
 
@@ -67,5 +73,11 @@ internal sealed class PeerSet : IDisposable
     /// <inheritdoc cref="Peer.CloseIfUnused"/>
     public void CloseUnused() => _peers.ForEach(p => p.CloseIfUnused());
 
-    public void Dispose() => _peers.ForEach(p => p.Dispose());
+    public void Dispose()
+    {
+        if (OwnsPeers)
+        {
+            _peers.ForEach(p => p.Dispose());
+        }
+    }
 }

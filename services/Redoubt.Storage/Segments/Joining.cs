@@ -50,12 +50,15 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
         }
     }
 
-    /// <summary>Stores a configuration if it is newer, and calls its members from now on.</summary>
+    /// <summary>Stores a configuration if it is newer, and calls its members from now on. A branch does neither.</summary>
     /// <exception cref="ArgumentException">It does not fit the volume.</exception>
     public void Configure(VolumeConfiguration? configuration)
     {
         ledger.Configure(configuration);
-        peers.Follow(configuration);
+        if (context.Seat is null)
+        {
+            peers.Follow(configuration);
+        }
     }
 
     /// <summary>
@@ -86,7 +89,8 @@ internal sealed class Joining(SegmentContext context, SegmentLedger ledger, Peer
             ledger.LearnedPins(quorum.Generation);
         }
 
-        return ledger.Join(quorum.Generation, states.Max(s => s.State.Epoch), [.. members.Select(s => (s.State.Held, LastTruncation(s.State)))]);
+        return ledger.Join(quorum.Generation, states.Max(s => s.State.Epoch), [.. members.Select(s => (s.State.Held, LastTruncation(s.State)))])
+            || ledger.IsJoined() == true;
     }
 
     private static ulong LastTruncation(SegmentState state) => state.Truncations.Count == 0 ? 0 : state.Truncations[^1].Epoch;

@@ -57,15 +57,20 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 }
 
                 await joining.TryAsync(cancellation).ConfigureAwait(false);
-                if (ledger.Need() != PeerNeed.None)
+                if (ledger.Lags)
+                {
+                    await MakeUpAsync(cancellation).ConfigureAwait(false);
+                }
+                else if (ledger.Need() != PeerNeed.None)
                 {
                     if (await IsStuckAsync(cancellation).ConfigureAwait(false))
                     {
                         await CatchUpOnceAsync(cancellation).ConfigureAwait(false);
                     }
                 }
-                else
+                else if (context.Seat is null || ledger.HasWriter)
                 {
+                    // A poll opens a branch on the peer, so copies without a writer would keep each other open.
                     await LookAtAsync(peers.All[random.Next(peers.All.Count)], cancellation).ConfigureAwait(false);
                 }
 
@@ -111,9 +116,10 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <summary>Takes this copy out when its disk lies again and again and the others are a write quorum without it, and in again when they are not.</summary>
     private async Task<bool> IsOutAsync(CancellationToken cancellation)
     {
-        if (!context.Trust.IsLost && !ledger.IsQuarantined)
+        if (context.Seat is not null || (!context.Trust.IsLost && !ledger.IsQuarantined))
         {
-            return false;
+            // The root decides for the whole disk.
+            return ledger.IsQuarantined;
         }
 
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
@@ -195,6 +201,19 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         ledger.HearFromPeer(state);
     }
 
+    /// <summary>One attempt: <c>BranchSync</c> says so again if the branch still lags.</summary>
+    private async Task MakeUpAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await CatchUpOnceAsync(cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            ledger.Lags = false;
+        }
+    }
+
     private async Task CatchUpOnceAsync(CancellationToken cancellation)
     {
         while (Interlocked.Exchange(ref _fetching, 1) != 0)
@@ -236,10 +255,28 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                     await CatchUpFromAsync(peer, cancellation).ConfigureAwait(false);
                 }
             }
+
+            if (context.Seat is not null)
+            {
+                await TakeTheRestAsync(states, cancellation).ConfigureAwait(false);
+            }
         }
         finally
         {
             Volatile.Write(ref _fetching, 0);
+        }
+    }
+
+    /// <summary>What a branch may get from no writer any more: the VDL, and for joining the WAL that a member holds beyond a gap.</summary>
+    private async Task TakeTheRestAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
+    {
+        foreach (var (peer, state) in states.Where(s => s.State.Joined))
+        {
+            ledger.HearFromPeer(state);
+            if (!ledger.HasJoined && state.Scl <= ledger.Scl && state.Held > ledger.Scl)
+            {
+                await CatchUpFromAsync(peer, cancellation).ConfigureAwait(false);
+            }
         }
     }
 

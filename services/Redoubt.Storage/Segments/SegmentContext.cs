@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
@@ -22,6 +23,9 @@ internal sealed record SegmentContext(
 {
     private readonly Repeated _failures = new();
     private volatile bool _isHeldBack;
+
+    /// <summary>Of a branch: its place in the root's membership; null: the segment is a root's.</summary>
+    public BranchSeat? Seat { get; init; }
 
     /// <summary>Where log and segment file are.</summary>
     public IDisk Disk { get; init; } = RealDisk.Instance;

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
+using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -55,6 +56,14 @@ internal sealed record SegmentFile
 
     /// <summary>This disk votes: it is a member, or is in the next set and holds everything that the disk before may have promised.</summary>
     public bool Joined { get; init; }
+
+    /// <summary>The generation since which this disk has voted without a break; 0: since the volume's first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong MemberSince { get; init; }
+
+    /// <summary>Of a root, by volume id: how this disk stands in the branches that it has opened or joined; null: there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Dictionary<string, BranchStanding>? Standings { get; init; }
 
     /// <summary>While not joined: what must be reached first.</summary>
     public ulong JoinTarget { get; init; }

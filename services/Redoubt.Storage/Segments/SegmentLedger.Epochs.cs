@@ -10,8 +10,9 @@ internal sealed partial class SegmentLedger
     private readonly EndedEpochs _ended = new();
 
     private string JoiningMessage => _configuration is null ? "new disk: waits for a configuration from the operator or the supervisor"
+        : _voice?.Obstacle is { } obstacle ? obstacle
         : !IsNamed ? $"learner: copies the volume until the operator or the supervisor makes it a member; complete to {new Lsn(_core.Chain.Scl)}"
-        : _file.JoinTarget == 0 ? $"joining: asks the members that have configuration {Generation}"
+        : !HasJoinTarget ? $"joining: asks the members that have configuration {Generation}"
         : $"joining: complete to {new Lsn(_core.Chain.Scl)} of {new Lsn(_file.JoinTarget)}";
 
     private string LackingMessage =>
@@ -29,7 +30,7 @@ internal sealed partial class SegmentLedger
         lock (_gate)
         {
             RequireGeneration(generation);
-            if (!_file.Joined)
+            if (!Joined)
             {
                 throw DoesNotCount();
             }
@@ -124,12 +125,18 @@ internal sealed partial class SegmentLedger
     /// <summary>Whether this copy counts in quorums; null: the peers have to be asked.</summary>
     public bool? IsJoined()
     {
+        if (_context.Seat is { } seat)
+        {
+            return TryJoinBranch(seat);
+        }
+
         using var change = _changes.EnterScope();
         lock (_gate)
         {
             if (!_file.Joined && HasReachedTarget)
             {
                 Persist(_file with { Joined = true });
+                TellBranches();
                 _context.Logger.Joined(_context.Group, new Lsn(_core.Chain.Scl));
             }
 
@@ -142,15 +149,15 @@ internal sealed partial class SegmentLedger
     /// <param name="epoch">The newest that any peer obeys.</param>
     /// <param name="joined">The highest end of what each of them holds, beyond gaps too, with the epoch of the newest truncation that it knows: a newer one has cut it, here or
     /// soon there.</param>
-    /// <returns>True when it counts now.</returns>
+    /// <returns>True when it counts now. A branch does only after <see cref="IsJoined"/>.</returns>
     public bool Join(ulong generation, ulong epoch, IReadOnlyList<(ulong Held, ulong Epoch)> joined)
     {
         using var change = _changes.EnterScope();
         lock (_gate)
         {
-            if (generation != Generation || _file.Joined || !IsNamed)
+            if (generation != Generation || Joined || !IsNamed)
             {
-                return _file.Joined;
+                return Joined;
             }
 
             if (joined.Any(p => p.Epoch > _core.Epochs.History.LastEpoch))
@@ -160,10 +167,17 @@ internal sealed partial class SegmentLedger
             }
 
             ulong target = joined.Max(p => Math.Min(p.Held, _core.Epochs.History.Cut(p.Epoch)));
+            if (_context.Seat is not null)
+            {
+                AimAt(target, epoch);
+                return false;
+            }
+
             var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
             var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned };
             Persist(file);
             _core.Adopt(next);
+            TellBranches();
             if (!_file.Joined)
             {
                 _context.Logger.Rejoining(_context.Group, new Lsn(target));
@@ -178,10 +192,10 @@ internal sealed partial class SegmentLedger
 
     /// <summary>Why this copy does not count.</summary>
     public SegmentNotReadyException DoesNotCount() => Locked(() => new SegmentNotReadyException(
-        NotReadyReason.Joining, $"{_context.Name} does not count in quorums: {OutOfService ?? (_file.Joined ? LackingMessage : JoiningMessage)}"));
+        NotReadyReason.Joining, $"{_context.Name} does not count in quorums: {OutOfService ?? (Joined ? LackingMessage : JoiningMessage)}"));
 
     /// <summary>True while this copy has taken itself out, as its disk cannot be trusted.</summary>
-    public bool IsQuarantined => Locked(() => _file.Quarantine.Length > 0);
+    public bool IsQuarantined => Locked(() => OutOfService is not null);
 
     /// <summary>Takes this copy out: it counts in no quorum, takes no log and serves nothing, also after a restart; or, as others are needed more, in again:
     /// then it is as one that was away.</summary>
@@ -197,6 +211,7 @@ internal sealed partial class SegmentLedger
             }
 
             Persist(_file with { Quarantine = why ?? "" });
+            TellBranches();
             _context.Metrics.Quarantined(why is not null);
             _context.Logger.Quarantined(_context.Group, why ?? "this copy leaves quarantine: without it there is no write quorum");
             if (why is not null)
@@ -206,9 +221,9 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    private bool CountsLocked => _file.Joined && !_core.LacksLog && OutOfService is null;
+    private bool CountsLocked => Joined && !_core.LacksLog && OutOfService is null;
 
-    private string? OutOfService => _file.Quarantine.Length > 0 ? _file.Quarantine : null;
+    private string? OutOfService => (_voice?.Root.Quarantine ?? _file.Quarantine) is { Length: > 0 } why ? why : null;
 
     private void RequireInService()
     {

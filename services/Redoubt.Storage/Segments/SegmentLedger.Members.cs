@@ -1,14 +1,46 @@
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <content>The volume's configuration, and whether this disk votes under it (docs/decisions/0115).</content>
+/// <content>The volume's configuration, and whether this disk votes under it (docs/decisions/0115). A branch stores neither: it follows
+/// its root (docs/decisions/0143).</content>
 internal sealed partial class SegmentLedger
 {
     private volatile VolumeConfiguration? _configuration;  // the file's, with the addresses that were heard since the start
+
+    // Of a root.
+    private volatile RootSeat _seat;
+    private ulong _wantedGeneration;
+
+    // Of a branch.
+    private volatile BranchVoice? _voice;
+    private ulong _joinGeneration;  // to which the file's JoinTarget and PinsLearned belong
+    private ulong? _joinEpoch;      // the highest that the members obeyed when the target was set; null: there is no target
+    private bool _lags;
+
+    /// <summary>Raised under the lock, before a caller can see the change. Handlers take only a branch's inner lock.</summary>
+    public event Action? SeatChanged;
+
+    /// <summary>Of a root: what its branches follow. Takes no lock.</summary>
+    public RootSeat Seat => _seat;
+
+    /// <summary>Of a root, by volume id; null: none. Takes no lock.</summary>
+    public IReadOnlyDictionary<string, BranchStanding>? Standings => Volatile.Read(ref _file).Standings;
+
+    /// <summary>True while a writer's stream is open.</summary>
+    public bool HasWriter => Locked(() => _writers.Count > 0);
+
+    /// <summary>Of a branch: a peer has WAL or truncations that are not known here.</summary>
+    public bool Lags
+    {
+        get => Locked(() => _lags);
+        set => Locked(() => _lags = value);
+    }
 
     /// <summary>The newest configuration that is stored here; null: none.</summary>
     public VolumeConfiguration? Configuration => _configuration;
@@ -23,17 +55,21 @@ internal sealed partial class SegmentLedger
     public Quorum Quorum => QuorumOf(_configuration);
 
     /// <summary>By which configurations name this disk.</summary>
-    public string DiskId => Volatile.Read(ref _file).DiskId;
+    public string DiskId => _voice?.Root.Disk ?? Volatile.Read(ref _file).DiskId;
 
     /// <summary>This disk's vote; null while it is a learner.</summary>
     public Vote? Vote => Locked(() => VoteLocked);
 
     /// <summary>True while this disk is in the next set and has not learned what it must catch up with.</summary>
-    public bool AwaitsJoinTarget => Locked(() => !_file.Joined && _file.JoinTarget == 0 && IsNamed);
+    public bool AwaitsJoinTarget => Locked(() => !Joined && !HasJoinTarget && IsNamed);
 
-    private Vote? VoteLocked => _file.Joined && _configuration is not null ? new Vote { Disk = _file.DiskId, Generation = Generation } : null;
+    private bool Joined => _context.Seat is null ? _file.Joined : _voice is { Votes: true };
 
-    private bool IsNamed => Quorum.SeatOf(_file.DiskId).Counts;
+    private Vote? VoteLocked => Joined && _configuration is not null ? new Vote { Disk = DiskId, Generation = Generation } : null;
+
+    private bool IsNamed => _context.Seat is null ? Quorum.SeatOf(_file.DiskId).Counts : _voice is { Obstacle: null };
+
+    private bool HasJoinTarget => _context.Seat is null ? _file.JoinTarget != 0 : _joinGeneration == Generation && _joinEpoch is not null;
 
     private bool HasReachedTarget => _file.JoinTarget != 0 && _core.Chain.Scl >= _file.JoinTarget && _file.PinsLearned;
 
@@ -47,6 +83,13 @@ internal sealed partial class SegmentLedger
     {
         if (configuration is null || configuration.Generation < Generation || configuration.Equals(_configuration))
         {
+            return;
+        }
+
+        if (_context.Seat is { } branch)
+        {
+            // A branch's compute is not trusted with the root's membership.
+            branch.HearOf(configuration.Generation);
             return;
         }
 
@@ -71,18 +114,79 @@ internal sealed partial class SegmentLedger
             });
             _configuration = configuration;
             _context.Logger.Configured(_context.Group, Generation, _file.DiskId, seat.InMembers ? "a member" : seat.InNext ? "joining" : "a learner");
-            foreach (var writer in _writers.Where(w => _greeted.Contains(w) || !_file.Joined))
-            {
-                writer.Fail(new GenerationRefusedException($"{_context.Name} has configuration {Generation} now"));
-            }
-
-            // A compute of release 33c64ee names no generation. It sees the new one in the next acknowledgement, and greets again.
-            WakeWriters();
+            EndOlderVotes();
+            TellBranches();
         }
 
         Reconfigured.Set();
         PeersWanted.Set();
         PinsWanted.Set();
+    }
+
+    /// <summary>Of a root: changes <see cref="Standings"/> durably. Commits go on meanwhile.</summary>
+    /// <param name="change">Edits a copy while the seat cannot change; false: it changed nothing.</param>
+    public void ChangeStandings(Func<Dictionary<string, BranchStanding>, bool> change)
+    {
+        using var changing = _changes.EnterScope();
+        var standings = new Dictionary<string, BranchStanding>(_file.Standings ?? []);
+        if (change(standings))
+        {
+            Persist(_file with { Standings = standings.Count > 0 ? standings : null });
+            ulong wanted = BranchStanding.WantedGeneration(standings);
+            Locked(() => _wantedGeneration = wanted);
+        }
+    }
+
+    /// <summary>Of a branch: takes over the root's seat, and this disk's standing in the branch, as they are now.</summary>
+    public void FollowRoot()
+    {
+        lock (_gate)
+        {
+            var (before, vote) = (_configuration, VoteLocked);
+            _voice = _context.Seat!.Voice();
+            _configuration = _voice.Root.Configuration;
+            if (OutOfService is { } why)
+            {
+                _writers.ForEach(w => w.Fail(new SegmentNotReadyException(NotReadyReason.Joining, why)));
+            }
+            else if (!Equals(vote, VoteLocked))
+            {
+                EndOlderVotes();
+            }
+            else if (before is not null)
+            {
+                TellNewAddresses(before);
+            }
+
+            if (!Joined)
+            {
+                Reconfigured.Set();
+                PeersWanted.Set();
+                PinsWanted.Set();
+            }
+        }
+    }
+
+    /// <summary>Of a branch: what its peers compare themselves with.</summary>
+    public BranchState Summary() => Locked(() => new BranchState
+    {
+        Volume = _file.Volume,
+        Epoch = _core.Epochs.Epoch,
+        TruncationEpoch = _core.Epochs.History.LastEpoch,
+        Scl = _core.Chain.Scl,
+        GroupVdl = _core.GroupVdl,
+        Pins = BranchStates.DigestOf(_file.Pins),
+        Sound = !_core.LacksLog && _damage.Count == 0 && NeedLocked() != PeerNeed.Pages,
+    });
+
+    /// <summary>Of a branch that closes: persists the VDL, which no writer may come to tell again.</summary>
+    public void KeepVdl()
+    {
+        using var change = _changes.EnterScope();
+        if (Locked(() => _core.Vdl) != _file.Vdl)
+        {
+            Persist(_file);
+        }
     }
 
     /// <summary>Makes an answer, with the vote under which all of it was made.</summary>
@@ -103,13 +207,87 @@ internal sealed partial class SegmentLedger
             _configuration = mine.WithAddresses(m => m.Address.Length > 0
                 ? m.Address
                 : heard.Members.Concat(heard.Next).FirstOrDefault(h => h.Disks.Equals(m.Disks))?.Address ?? "");
+            TellNewAddresses(mine);
+            TellBranches();
+        }
+    }
 
-            // Writers hear addresses only when they greet, and would go on calling a member where it was before it moved.
-            if (_configuration.Members.Except(mine.Members).Any(m => m.Address != Membership.AddressOf(_context.Options.Segments[(int)m.Copy])))
+    /// <summary>Writers hear addresses only when they greet, and would go on calling a member where it was before it moved.</summary>
+    private void TellNewAddresses(VolumeConfiguration before)
+    {
+        if (_configuration!.Members.Except(before.Members).Any(m => m.Address != Membership.AddressOf(_context.Options.Segments[(int)m.Copy])))
+        {
+            _writers.FindAll(_greeted.Contains).ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has learned a member's new address")));
+        }
+    }
+
+    private void EndOlderVotes()
+    {
+        foreach (var writer in _writers.Where(w => _greeted.Contains(w) || !Joined))
+        {
+            writer.Fail(new GenerationRefusedException($"{_context.Name} has configuration {Generation} now"));
+        }
+
+        // A compute of release 33c64ee names no generation. It sees the new one in the next acknowledgement, and greets again.
+        WakeWriters();
+    }
+
+    private RootSeat SeatLocked() => new(_file.DiskId, _configuration, VoteLocked is not null, _file.MemberSince, _file.Quarantine);
+
+    private void TellBranches()
+    {
+        _seat = SeatLocked();
+        SeatChanged?.Invoke();
+    }
+
+    /// <summary>
+    /// The epoch is adopted only when the target is reached. Its writer may have died before it truncated, a copy in such an epoch takes
+    /// no WAL from peers, and a branch may never get another writer.
+    /// </summary>
+    private void AimAt(ulong target, ulong epoch)
+    {
+        if (_joinGeneration == Generation)
+        {
+            Persist(_file with { JoinTarget = target });
+            _joinEpoch = epoch;
+        }
+    }
+
+    /// <inheritdoc cref="IsJoined"/>
+    private bool? TryJoinBranch(BranchSeat seat)
+    {
+        ulong generation;
+        using (_changes.EnterScope())
+        {
+            lock (_gate)
             {
-                _writers.FindAll(_greeted.Contains).ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has learned a member's new address")));
+                if (Joined || !IsNamed)
+                {
+                    return Joined;
+                }
+
+                generation = Generation;
+                if (_joinGeneration != generation)
+                {
+                    Persist(_file with { JoinTarget = 0, PinsLearned = false });
+                    (_joinGeneration, _joinEpoch) = (generation, null);
+                }
+
+                if (_joinEpoch is not { } epoch || _core.Chain.Scl < _file.JoinTarget || !_file.PinsLearned)
+                {
+                    return _joinEpoch is null ? null : false;
+                }
+
+                var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
+                Persist(_file.With(next));
+                _core.Adopt(next);
             }
         }
+
+        // Outside this ledger's locks: the root's come first.
+        seat.Join(generation);
+        _context.Logger.Joined(_context.Group, new Lsn(Scl));
+        return HasJoined;
     }
 
     /// <param name="generation">The caller's; 0: a program of release 33c64ee, which goes by <see cref="ReleasedMembers"/>.</param>

@@ -408,7 +408,7 @@ internal sealed partial class SegmentLedger
 
     private PeerNeed NeedLocked() =>
         _storeDamaged || _applied < _core.Chain.Base ? PeerNeed.Pages
-        : !_file.Joined || _damage.Count > 0 || _core.LacksLog ? PeerNeed.LogAtOnce
+        : !Joined || _damage.Count > 0 || _core.LacksLog ? PeerNeed.LogAtOnce
         : _core.IsBehind ? PeerNeed.Log
         : PeerNeed.None;
 }

@@ -53,7 +53,7 @@ internal sealed partial class SegmentLedger
         {
             RequireGeneration(generation);
             _core.RequireReadable(epoch, pin.GroupEnd);
-            if (!_file.Joined || _core.LacksLog)
+            if (!Joined || _core.LacksLog)
             {
                 throw new SegmentNotReadyException(NotReadyReason.Joining, $"{_context.Name} counts in no quorum now");
             }
@@ -165,7 +165,7 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>True when this copy has joined the volume: its silence about a pin means that it never took it.</summary>
-    public bool HasJoined => Locked(() => _file.Joined);
+    public bool HasJoined => Locked(() => Joined);
 
     /// <summary>Forgets deleted pins that no copy has in force.</summary>
     /// <param name="others">What all other copies answered.</param>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -55,13 +56,15 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             kick();
         };
         _hasPeers = context.Options.Segments.Count > 1;
-        _heardOfOthers = !_hasPeers;
+        _heardOfOthers = !_hasPeers || context.Seat is not null;
         _pins = new ReadPins(context.Time);
         PeersWanted = new WakeUp(context.Time);
         PinsWanted = new WakeUp(context.Time);
         Reconfigured = new WakeUp(context.Time);
         _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group, context.Random);
-        _configuration = _file.Configuration?.ToMessage();
+        _configuration = context.Seat is null ? _file.Configuration?.ToMessage() : null;
+        _wantedGeneration = BranchStanding.WantedGeneration(_file.Standings);
+        _seat = SeatLocked();
 
         // Below which horizon it said that it would take no pin is forgotten; that was not far above the VDL that went to the disk with its own.
         _pinFloor = _file.Vdl;
@@ -113,7 +116,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     }
 
     /// <summary>True while there is a writer, or WAL to apply, or anything to repair.</summary>
-    public bool HasWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers
+    public bool HasWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers || _lags
         || (OutOfService ?? _logFailure ?? _applyFailure ?? _repairing) is not null);
 
     /// <summary>Where pages can be read that are made from the log up to <paramref name="applied"/>.</summary>
@@ -141,6 +144,8 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         {
             _context.Logger.LogLacking(_context.Group, new Lsn(_core.Chain.Scl), new Lsn(_core.Promised));
         }
+
+        _context.Seat?.Enter(this, _file.DiskId);
     }
 
     /// <summary>Marks in the log what was promised, when nothing has been written for a while.</summary>
@@ -169,6 +174,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
         MarkLog(TimeSpan.Zero);
         Log.Dispose();
+        _context.Seat?.Leave(this);
     }
 
     /// <summary>Takes a writer's stream in.</summary>
@@ -181,7 +187,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         {
             RequireInService();
             _core.RequireWriter(writer.Epoch);
-            if (!_file.Joined)
+            if (!Joined)
             {
                 throw DoesNotCount();
             }
@@ -430,6 +436,11 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         }
 
         next = Locked(() => next with { Vdl = _core.Vdl, GroupVdl = _core.GroupVdl });
+        if (next is { Joined: true, Configuration.Generation: > 1 } && !_file.Joined)
+        {
+            next = next with { MemberSince = next.Configuration.Generation };
+        }
+
         next.Write(_context.Disk, _context.Folder);
         lock (_gate)
         {
@@ -476,15 +487,20 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             Pins = (uint)_file.Pins.Count(p => p.IsInForce()),
             PinsHeld = (uint)_file.Pins.Count(p => p.Holds()),
             Archived = _archived,
-            Disk = _file.DiskId,
+            Disk = DiskId,
             Configuration = _configuration,
             Vote = VoteLocked,
             Membership = Generation,
+            WantedGeneration = _wantedGeneration > Generation ? _wantedGeneration : 0,
             ReplicasXmin = _pins.ReplicasXmin,
         };
-        ReleasedMembers.Describe(state, _file, _context.Options.Index, Quorum.SeatOf(_file.DiskId));
+        if (_context.Seat is null)
+        {
+            ReleasedMembers.Describe(state, _file, _context.Options.Index, Quorum.SeatOf(_file.DiskId));
+        }
+
         state.Truncations.AddRange(HistoryLocked());
-        (state.State, state.Message) = (OutOfService ?? _logFailure ?? _applyFailure, _repairing, _file.Joined) switch
+        (state.State, state.Message) = (OutOfService ?? _logFailure ?? _applyFailure, _repairing, Joined) switch
         {
             ({ } failure, _, _) => (SegmentStates.Failed, failure),
             (_, { } repair, _) => (SegmentStates.Repairing, repair),

@@ -19,8 +19,8 @@ internal sealed record BranchEntry
     /// <summary>Limit of what it adds to one copy.</summary>
     public required long MaxBytes { get; init; }
 
-    /// <summary>The disks that the root's configuration named when the branch was made.</summary>
-    public IReadOnlyList<string> Founders { get; init; } = [];
+    /// <summary>Of the root's configuration when the branch was made; the same on all copies. Who voted then is a founder.</summary>
+    public ulong Generation { get; init; }
 
     /// <summary>Deleted or reset: it serves only its children.</summary>
     public bool IsHidden { get; init; }

@@ -1,0 +1,68 @@
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Branches.Members;
+
+/// <summary>This process's membership in the branches of its root (docs/decisions/0143). It opens none of them. Thread-safe.</summary>
+internal sealed class BranchMembers
+{
+    private readonly IBranchCatalog _catalog;
+    private readonly GroupBranches[] _groups;
+    private readonly BranchSync[] _syncs;
+
+    /// <param name="roots">The root's segments, by group.</param>
+    /// <param name="catalog">The root's branches.</param>
+    /// <param name="peers">The root's.</param>
+    public BranchMembers(IReadOnlyList<(SegmentContext Context, SegmentLedger Ledger)> roots, IBranchCatalog catalog, PeerSet peers)
+    {
+        _catalog = catalog;
+        _groups = [.. roots.Select(root => new GroupBranches(root.Context, root.Ledger, catalog))];
+        _syncs = [.. roots.Select((root, g) => new BranchSync(root.Context, _groups[g], catalog, peers, TellWanted))];
+        foreach (var (group, sync) in _groups.Zip(_syncs))
+        {
+            group.Root.SeatChanged += sync.Wake;
+            catalog.Changed += sync.Wake;
+            try
+            {
+                // Before the first answer, so that an issuer which only looks at starting processes hears of lost folders.
+                group.LookAtFolders();
+            }
+            catch (IOException)
+            {
+                // The first round repeats and reports it.
+            }
+        }
+    }
+
+    /// <summary>Raised after each round of gossip that leaves <see cref="Wanted"/> non-empty, outside all locks.</summary>
+    public event Action? WantedChanged;
+
+    /// <summary>Closed branches to open in the background, parents first. Each then has work until it has joined or caught up.</summary>
+    public IReadOnlyList<string> Wanted =>
+        [.. _catalog.Entries.Where(e => Array.Exists(_groups, g => g.IsWanted(e))).Select(e => e.Volume)];
+
+    /// <summary>Branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
+    public int Incomplete => _catalog.Entries.Count(e => !Counts(e));
+
+    /// <summary>True when this copy counts in the quorums of all groups of a branch.</summary>
+    public bool Counts(BranchEntry entry) => Array.TrueForAll(_groups, g => g.IsComplete(entry));
+
+    /// <summary>For the context of a branch's segment.</summary>
+    public BranchSeat SeatOf(BranchEntry entry, int group) => new(_groups[group], entry.Volume, entry.Generation);
+
+    /// <summary>Answers a peer. The caller has checked that the request names a segment of the root.</summary>
+    public BranchStatesReply Answer(BranchStatesRequest request) => _groups[request.Segment.Group].Answer(request);
+
+    /// <summary>Gossips until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(_syncs.Select(s => s.RunAsync(cancellation)));
+
+    private void TellWanted()
+    {
+        if (Wanted.Count > 0)
+        {
+            WantedChanged?.Invoke();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Branches.Members;
+
+/// <summary>Ties the ledger of one group of a branch to the root's membership.</summary>
+/// <param name="group">The branches of the root's group.</param>
+/// <param name="volume">The branch's.</param>
+/// <param name="made">The generation under which the branch was made.</param>
+internal sealed class BranchSeat(GroupBranches group, string volume, ulong made)
+{
+    /// <summary>As of now. Takes no lock.</summary>
+    public BranchVoice Voice() => group.VoiceIn(volume, made);
+
+    /// <inheritdoc cref="GroupBranches.Enter"/>
+    public void Enter(SegmentLedger ledger, string folderId) => group.Enter(volume, ledger, folderId);
+
+    /// <inheritdoc cref="GroupBranches.Leave"/>
+    public void Leave(SegmentLedger ledger) => group.Leave(volume, ledger);
+
+    /// <inheritdoc cref="GroupBranches.Join"/>
+    public void Join(ulong generation) => group.Join([volume], generation);
+
+    /// <summary>Somebody claims a generation. If it is news, the root asks its own peers.</summary>
+    public void HearOf(ulong generation)
+    {
+        if (generation > group.Root.Generation)
+        {
+            group.Root.PeersWanted.Set();
+        }
+    }
+}

@@ -1,0 +1,54 @@
+using System.Buffers.Binary;
+using System.Text;
+using Google.Protobuf;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Branches.Members;
+
+/// <summary>Compares the states of a branch's copies, and keeps that of a closed one in its folder.</summary>
+internal static class BranchStates
+{
+    /// <summary>The message and its CRC-32C. It is not synced: without it the branch is opened once to find out.</summary>
+    private const string FileName = "closed";
+
+    /// <summary>Equal for copies with the same pins in force, in any order.</summary>
+    public static uint DigestOf(IEnumerable<SnapshotPin> pins) =>
+        pins.Where(p => p.IsInForce()).Aggregate(0u, (sum, pin) => unchecked(sum + Crc32C.Compute(Encoding.UTF8.GetBytes(pin.Id))));
+
+    /// <summary>True when a copy can get something from a peer. One that awaits its epoch's truncation can get only that.</summary>
+    public static bool IsBehind(this BranchState mine, BranchState peer) => peer.TruncationEpoch >= Math.Max(mine.Epoch, 1)
+        && (peer.TruncationEpoch > mine.TruncationEpoch || peer.Scl > mine.Scl
+            || (peer.Epoch == peer.TruncationEpoch && peer.GroupVdl > mine.GroupVdl));
+
+    /// <summary>The state at closing; null: the branch was not closed in order.</summary>
+    public static BranchState? Read(IDisk disk, string folder)
+    {
+        string path = Path.Combine(folder, FileName);
+        byte[] bytes = disk.FileExists(path) ? disk.ReadAll(path) : [];
+        int length = bytes.Length - sizeof(uint);
+        return length > 0 && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(length)) == Crc32C.Compute(bytes.AsSpan(0, length))
+            ? BranchState.Parser.ParseFrom(bytes, 0, length)
+            : null;
+    }
+
+    public static void Write(IDisk disk, string folder, BranchState state)
+    {
+        byte[] message = state.ToByteArray(), bytes = [.. message, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(message.Length), Crc32C.Compute(message));
+        disk.WriteAll(Path.Combine(folder, FileName), bytes);
+    }
+
+    /// <summary>Durably: after a crash it would hide WAL that other copies lack.</summary>
+    public static void Remove(IDisk disk, string folder)
+    {
+        string path = Path.Combine(folder, FileName);
+        if (disk.FileExists(path))
+        {
+            disk.Delete(path);
+            disk.SyncFolder(folder);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+using Grpc.Core;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Branches.Members;
+
+/// <summary>
+/// Gossip for all branches of one protection group, in one call to a peer. It joins those that have never been opened, and finds those
+/// that have to be opened to join or to catch up.
+/// </summary>
+/// <param name="context">Of the root's segment.</param>
+/// <param name="group">Its branches.</param>
+/// <param name="catalog">Of the root.</param>
+/// <param name="peers">The root's.</param>
+/// <param name="looked">Called after each round.</param>
+internal sealed class BranchSync(SegmentContext context, GroupBranches group, IBranchCatalog catalog, PeerSet peers, Action looked)
+{
+    /// <summary>Rounds are so many of the root's gossip rounds apart, and as many times more while the process is idle.</summary>
+    private const int Slowdown = 5, IdleSlowdown = 20;
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1.5);
+    private readonly WakeUp _wanted = new(context.Time);
+
+    /// <summary>The seat or the catalog has changed.</summary>
+    public void Wake() => _wanted.Set();
+
+    /// <summary>Goes on until cancelled. Without branches it does nothing.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var usual = context.Options.GossipEvery * Slowdown;
+        var retry = FirstRetry;
+        long? polledAt = null;
+        while (!cancellation.IsCancellationRequested)
+        {
+            try
+            {
+                bool isDue = polledAt is not { } at || context.Time.GetElapsedTime(at) >= usual / 2;
+                bool isJoining = catalog.Entries.Any(e => group.VoiceIn(e).MayJoin);
+                if (isDue || isJoining)
+                {
+                    bool askAll = isJoining || polledAt is null;
+                    polledAt = context.Time.GetTimestamp();
+                    isJoining = await RoundAsync(askAll, cancellation).ConfigureAwait(false);
+                }
+
+                var pause = isJoining ? retry : usual * (0.75 + (context.Random.NextDouble() / 2));
+                retry = !isJoining ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+                await (catalog.Entries.Count == 0 && group.Root.Standings is null
+                    ? _wanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
+                    : context.Idleness.WaitAsync(_wanted, pause, isJoining ? pause : pause * IdleSlowdown, cancellation)).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception e)
+            {
+                context.BackgroundFailed(e.Message);
+                await Pause.ForAsync(LongestRetry, context.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <returns>True while there are branches left to join.</returns>
+    private async Task<bool> RoundAsync(bool askAll, CancellationToken cancellation)
+    {
+        group.LookAtFolders();
+        var entries = catalog.Entries;
+        if (entries.Count > 0 && peers.All.Count > 0 && group.Root.Seat is { Votes: true, Quarantine: "" })
+        {
+            // Read before the voices, so that it is not newer than the generation that allows them to join.
+            var quorum = group.Root.Quorum;
+            var unjoined = entries.Where(e => group.VoiceIn(e) is { MayJoin: true } voice && voice.Root.Generation == quorum.Generation);
+            var request = new BranchStatesRequest { Segment = peers.Id(context.Group), Unjoined = { unjoined.Select(e => e.Volume) } };
+            var asked = askAll || request.Unjoined.Count > 0 ? peers.All : [peers.All[context.Random.Next(peers.All.Count)]];
+            var answers = await Task.WhenAll(asked.Select(p => AskAsync(p, request, cancellation))).ConfigureAwait(false);
+            List<BranchStatesReply> replies = [.. answers.OfType<BranchStatesReply>()];
+            Join(request.Unjoined, quorum, replies);
+            Compare(entries, replies);
+        }
+
+        looked();
+        return entries.Any(e => group.VoiceIn(e).MayJoin);
+    }
+
+    /// <summary>
+    /// A blocking set that has never opened a branch shows that no quorum has formed in it under an older generation. Any other branch
+    /// is opened to join, but only when that can succeed, because asking opens it on the peers too.
+    /// </summary>
+    private void Join(IEnumerable<string> unjoined, Quorum quorum, List<BranchStatesReply> replies)
+    {
+        var untouched = replies.SelectMany(r => r.Untouched.Select(volume => (Volume: volume, r.Vote))).ToLookup(v => v.Volume, v => v.Vote);
+        var opened = replies.SelectMany(r => r.Opened.Select(state => (state.Volume, r.Vote))).ToLookup(v => v.Volume, v => v.Vote);
+        var unused = new List<string>();
+        foreach (string volume in unjoined)
+        {
+            if (quorum.IsMet(QuorumKind.Blocking, untouched[volume]))
+            {
+                unused.Add(volume);
+            }
+            else if (quorum.IsMet(QuorumKind.Blocking, untouched[volume].Concat(opened[volume])))
+            {
+                group.MarkBehind(volume, lacksLog: true);
+            }
+        }
+
+        if (unused.Count > 0)
+        {
+            group.Join(unused, quorum.Generation);
+            context.Logger.JoinedUnopened(context.Group, unused.Count);
+        }
+    }
+
+    private void Compare(IReadOnlyList<BranchEntry> entries, List<BranchStatesReply> replies)
+    {
+        var theirs = replies.SelectMany(r => r.Opened).Where(s => s.Sound).ToLookup(s => s.Volume);
+        foreach (var entry in entries.Where(e => theirs.Contains(e.Volume) && group.VoiceIn(e).Votes))
+        {
+            var mine = group.StateOf(entry.Volume);
+            bool lacksLog = theirs[entry.Volume].Any(mine.IsBehind);
+            if (lacksLog || theirs[entry.Volume].Any(peer => peer.Pins != mine.Pins))
+            {
+                group.MarkBehind(entry.Volume, lacksLog);
+            }
+        }
+    }
+
+    private static async Task<BranchStatesReply?> AskAsync(Peer peer, BranchStatesRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await peer.Client.GetBranchStatesAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (RpcException)
+        {
+            peer.Failed();
+            return null;
+        }
+    }
+}

@@ -1,0 +1,251 @@
+using System.Collections.Concurrent;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Branches.Members;
+
+/// <summary>How this disk stands in the branches of one protection group, open or closed. Thread-safe; it calls no peer.</summary>
+/// <remarks>Locks are taken in this order: its own, the root ledger's, a branch ledger's.</remarks>
+internal sealed class GroupBranches
+{
+    private static readonly BranchState Unopened = new() { Sound = true };
+    private readonly SegmentContext _context;
+    private readonly IBranchCatalog _catalog;
+
+    /// <summary>Held while a branch opens or closes, and while the folder of a closed one is judged.</summary>
+    private readonly Lock _doors = new();
+    private readonly ConcurrentDictionary<string, SegmentLedger> _open = [];
+    private readonly ConcurrentDictionary<string, BranchState> _closed = [];
+
+    /// <summary>Closed branches that have something to get from a peer.</summary>
+    private readonly ConcurrentDictionary<string, bool> _behind = [];
+
+    public GroupBranches(SegmentContext context, SegmentLedger root, IBranchCatalog catalog)
+    {
+        (_context, Root, _catalog) = (context, root, catalog);
+        root.SeatChanged += () =>
+        {
+            foreach (var ledger in _open.Values)
+            {
+                ledger.FollowRoot();
+            }
+        };
+    }
+
+    public SegmentLedger Root { get; }
+
+    public BranchVoice VoiceIn(string volume, ulong made) => BranchVoice.Of(Root.Seat, StandingIn(volume), made);
+
+    public BranchVoice VoiceIn(BranchEntry entry) => VoiceIn(entry.Volume, entry.Generation);
+
+    /// <summary>Its state; not <c>Sound</c> where that is unknown.</summary>
+    public BranchState StateOf(string volume) => _open.TryGetValue(volume, out var ledger) ? ledger.Summary()
+        : StandingIn(volume).Folder is null ? Unopened
+        : _closed.GetValueOrDefault(volume) ?? new BranchState { Volume = volume };
+
+    /// <summary>True when this disk votes in a branch, and has nothing to repair there.</summary>
+    public bool IsComplete(BranchEntry entry) => VoiceIn(entry).Votes && StateOf(entry.Volume).Sound;
+
+    /// <summary>True when a closed branch has to be opened: to join, to catch up, to be repaired, or after a crash.</summary>
+    public bool IsWanted(BranchEntry entry) => !_open.ContainsKey(entry.Volume) && Root.Seat is { Votes: true, Quarantine: "" }
+        && (_behind.ContainsKey(entry.Volume) || !StateOf(entry.Volume).Sound);
+
+    /// <summary>The ledger has read its folder, and has not voted yet. A first opening is durable when this returns.</summary>
+    /// <param name="volume">The branch's.</param>
+    /// <param name="ledger">Follows the root from now on.</param>
+    /// <param name="folderId">From its segment file; another than the recorded one means that the folder was lost and made anew.</param>
+    /// <exception cref="SegmentNotReadyException">The branch is gone, and its record may be.</exception>
+    public void Enter(string volume, SegmentLedger ledger, string folderId)
+    {
+        using var door = _doors.EnterScope();
+        if (_catalog.IsGone(volume))
+        {
+            throw new SegmentNotReadyException(NotReadyReason.Joining, $"branch {volume} has been deleted");
+        }
+
+        _closed.TryRemove(volume, out _);
+        BranchStates.Remove(_context.Disk, FolderOf(volume));
+        if (StandingIn(volume).Folder != folderId)
+        {
+            Root.ChangeStandings(standings =>
+            {
+                var standing = StandingIn(volume);
+                standings[volume] = (standing.Folder is null ? standing : Lose(volume)) with { Folder = folderId };
+                return true;
+            });
+        }
+
+        _open[volume] = ledger;
+        ledger.FollowRoot();
+        if (_behind.TryRemove(volume, out _))
+        {
+            Alert(ledger, lacksLog: true);
+        }
+    }
+
+    /// <summary>The ledger takes no more WAL. Its state is kept for as long as the branch is closed.</summary>
+    public void Leave(string volume, SegmentLedger ledger)
+    {
+        using var door = _doors.EnterScope();
+        if (_open.GetValueOrDefault(volume) != ledger)
+        {
+            return;
+        }
+
+        try
+        {
+            var state = _closed[volume] = ledger.Summary();
+            ledger.KeepVdl();
+            BranchStates.Write(_context.Disk, FolderOf(volume), state);
+        }
+        catch (IOException e)
+        {
+            _context.BackgroundFailed(e.Message);
+        }
+        finally
+        {
+            _open.TryRemove(volume, out _);
+        }
+    }
+
+    /// <summary>This disk has all that a blocking set of members held under a generation. Durable when it returns.</summary>
+    public void Join(IReadOnlyCollection<string> volumes, ulong generation)
+    {
+        Root.ChangeStandings(standings =>
+        {
+            var news = volumes.Where(v => StandingIn(v).JoinedUnder < generation).ToList();
+            news.ForEach(v => standings[v] = StandingIn(v) with { JoinedUnder = generation });
+            return news.Count > 0;
+        });
+        foreach (string volume in volumes)
+        {
+            _open.GetValueOrDefault(volume)?.FollowRoot();
+        }
+    }
+
+    /// <summary>A peer has something for a branch. An open one asks at once, and a closed one becomes wanted.</summary>
+    /// <param name="volume">The branch's.</param>
+    /// <param name="lacksLog">False: only pins differ.</param>
+    public void MarkBehind(string volume, bool lacksLog)
+    {
+        if (_open.TryGetValue(volume, out var ledger))
+        {
+            Alert(ledger, lacksLog);
+        }
+        else
+        {
+            _behind[volume] = true;
+        }
+    }
+
+    /// <summary>Reads the states of closed branches, records lost folders, and forgets branches that are gone with their folders.</summary>
+    public void LookAtFolders()
+    {
+        foreach (string volume in Root.Standings?.Keys ?? [])
+        {
+            using var door = _doors.EnterScope();
+            if (!_open.ContainsKey(volume))
+            {
+                LookAtFolder(volume);
+            }
+        }
+
+        using (_doors.EnterScope())
+        {
+            var gone = Root.Standings?.Keys.Where(IsRemoved).ToList() ?? [];
+            if (gone.Count > 0)
+            {
+                Root.ChangeStandings(standings => gone.Count(standings.Remove) > 0);
+            }
+
+            foreach (string volume in _closed.Keys.Concat(_behind.Keys).Where(_catalog.IsGone))
+            {
+                _closed.TryRemove(volume, out _);
+                _behind.TryRemove(volume, out _);
+            }
+        }
+    }
+
+    /// <summary>What a peer is told.</summary>
+    public BranchStatesReply Answer(BranchStatesRequest request)
+    {
+        // The vote first: a branch that is still unopened afterwards can never vote under an older generation.
+        var reply = new BranchStatesReply { Vote = Root.IsQuarantined ? null : Root.Vote };
+        if (reply.Vote is null)
+        {
+            return reply;
+        }
+
+        var unjoined = request.Unjoined.ToHashSet();
+        var seat = Root.Seat;
+        foreach (var entry in _catalog.Entries)
+        {
+            var standing = StandingIn(entry.Volume);
+            if (!BranchVoice.Of(seat, standing, entry.Generation).Votes)
+            {
+                continue;
+            }
+
+            if (standing.Folder is not null)
+            {
+                reply.Opened.Add(StateOf(entry.Volume));
+            }
+            else if (unjoined.Contains(entry.Volume))
+            {
+                reply.Untouched.Add(entry.Volume);
+            }
+        }
+
+        return reply;
+    }
+
+    private static void Alert(SegmentLedger ledger, bool lacksLog)
+    {
+        // With a writer every copy is behind for moments, and polls its peers anyway.
+        if (lacksLog && !ledger.HasWriter)
+        {
+            ledger.Lags = true;
+            ledger.PeersWanted.Set();
+        }
+
+        ledger.PinsWanted.Set();
+    }
+
+    private void LookAtFolder(string volume)
+    {
+        if (StandingIn(volume).Folder is null || _catalog.IsGone(volume))
+        {
+            return;
+        }
+
+        string folder = FolderOf(volume);
+        if (!_context.Disk.FileExists(Path.Combine(folder, SegmentFile.FileName)))
+        {
+            _closed.TryRemove(volume, out _);
+            Root.ChangeStandings(standings =>
+            {
+                standings[volume] = Lose(volume);
+                return true;
+            });
+        }
+        else if (!_closed.ContainsKey(volume) && BranchStates.Read(_context.Disk, folder) is { } state)
+        {
+            _closed[volume] = state;
+        }
+    }
+
+    private BranchStanding Lose(string volume)
+    {
+        _context.Logger.BranchFolderLost(_context.Group, volume);
+        return StandingIn(volume).Lost(Root.Seat);
+    }
+
+    private bool IsRemoved(string volume) =>
+        _catalog.IsGone(volume) && !_open.ContainsKey(volume) && !_context.Disk.FolderExists(FolderOf(volume));
+
+    private BranchStanding StandingIn(string volume) => Root.Standings?.GetValueOrDefault(volume) ?? BranchStanding.None;
+
+    private string FolderOf(string volume) => Path.Combine(_context.Options.DataDir, "volumes", volume, $"group-{_context.Group}");
+}
