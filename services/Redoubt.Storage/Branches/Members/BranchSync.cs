@@ -51,7 +51,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
                 retry = !isJoining ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
                 await (catalog.Entries.Count == 0 && group.Root.Standings is null
                     ? _wanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
-                    : context.Idleness.WaitAsync(_wanted, pause, isJoining ? pause : pause * IdleSlowdown, cancellation)).ConfigureAwait(false);
+                    : context.Budget.WaitAsync(_wanted, pause, isJoining ? pause : pause * IdleSlowdown, cancellation)).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
