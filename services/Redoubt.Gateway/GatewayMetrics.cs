@@ -14,7 +14,9 @@ public sealed class GatewayMetrics
             .WithLabels(ProductVersion.Current).Set(1);
         Sessions = factory.CreateGauge("redoubt_gateway_sessions", "Clients that have logged in.");
         Waiting = factory.CreateGauge("redoubt_gateway_waiting_clients", "Clients waiting for a ready primary.");
-        Links = factory.CreateGauge("redoubt_gateway_links", "Agents linked to this gateway.");
+        Links = factory.CreateGauge("redoubt_gateway_links", "Agents of the cluster itself that are linked to this gateway.");
+        BranchLinks = factory.CreateGauge("redoubt_gateway_branch_links", "Agents of branches that are linked to this gateway.");
+        Branches = factory.CreateGauge("redoubt_gateway_branches", "Branches that clients can select at this gateway.");
         Logins = factory.CreateCounter(
             "redoubt_gateway_logins_total",
             "Logins by result: ok, denied, unavailable, too_many, invalid, error, timeout or abandoned.",
@@ -43,6 +45,10 @@ public sealed class GatewayMetrics
     internal Gauge Waiting { get; }
 
     internal Gauge Links { get; }
+
+    internal Gauge BranchLinks { get; }
+
+    internal Gauge Branches { get; }
 
     internal Counter Logins { get; }
 

@@ -17,6 +17,7 @@ internal interface ISessions : IAsyncDisposable
     void Adopt(LoggedInClient client, Backend backend);
 
     /// <summary>Called after every change of a route's primary, of its state, and after the loss of its link.</summary>
+    /// <remarks>The sessions of a closed route end with 57P01.</remarks>
     void PrimaryChanged(Route route);
 
     /// <summary>Answers the primary of a route. The caller adds the logins under way.</summary>

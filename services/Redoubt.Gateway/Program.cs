@@ -57,7 +57,7 @@ internal static class Program
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Gateway");
         await using var gateway = new GatewayServer(options, metrics, logger);
         app.MapMetrics("/metrics", metrics.Registry);
-        app.MapStatus(gateway, stop.Token);
+        app.MapStatus(gateway, options, stop.Token);
         try
         {
             await app.StartAsync();

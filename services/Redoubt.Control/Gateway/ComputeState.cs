@@ -10,6 +10,12 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
     /// <summary>The name that clients select this compute by; null for the cluster itself.</summary>
     public string? Route { get; init; }
 
+    /// <summary>A branch's volume. It counts only without TLS; otherwise the certificate says it.</summary>
+    public string? Volume { get; init; }
+
+    /// <summary>Why it will not become ready, such as a script that failed. Clients get this at once instead of waiting.</summary>
+    public string? Refusal { get; init; }
+
     /// <summary>Why it is not ready, for a client that has waited in vain.</summary>
     public string? Message { get; init; }
 

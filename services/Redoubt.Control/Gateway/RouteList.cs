@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Redoubt.Control.Values;
+using Redoubt.Protocol;
 
 namespace Redoubt.Control.Gateway;
 
@@ -14,6 +16,12 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
 {
     /// <summary>Path of the request.</summary>
     public const string Path = "/routes";
+
+    /// <summary>The longest body that a gateway takes.</summary>
+    public const int MaxBytes = 4 << 20;
+
+    /// <summary>The most routes that a gateway takes.</summary>
+    public const int MaxRoutes = 10_000;
 
     /// <summary>Reads a request's body.</summary>
     /// <exception cref="JsonException">It is no such document.</exception>
@@ -30,6 +38,22 @@ public sealed partial record RouteList(IReadOnlyList<BranchRoute> Routes)
     /// <param name="body">The request's.</param>
     public static byte[] SignedBytes(string nonce, ReadOnlySpan<byte> body) =>
         Encoding.UTF8.GetBytes($"redoubt routes 1\n{nonce}\n{Hash(body)}");
+
+    /// <summary>Why a gateway of the cluster with that volume refuses the list; null when it takes it.</summary>
+    public string? ProblemFor(string root)
+    {
+        HashSet<string> names = [], volumes = new(StringComparer.OrdinalIgnoreCase) { root };
+        return Routes.Count > MaxRoutes
+            ? $"the list has more than {MaxRoutes} routes"
+            : Routes.Select(Check).FirstOrDefault(problem => problem is not null);
+
+        string? Check(BranchRoute? route) =>
+            route is not { Name: { } name, Volume: { } volume } ? "a route needs a name and a volume"
+            : !BranchName.IsValid(name) ? $"{UserText.Quote(name)} is no name of a branch; {BranchName.Rule}"
+            : !names.Add(name) ? $"the list has {UserText.Quote(name)} twice"
+            : !Guid.TryParseExact(volume, "D", out _) || !volumes.Add(volume) ? $"route {UserText.Quote(name)} needs a UUID of its own"
+            : null;
+    }
 
     /// <summary>The request's body.</summary>
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, RoutesJson.Default.RouteList);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Redoubt.Control.Postgres;
 
 namespace Redoubt.Control.Status;
@@ -79,6 +80,10 @@ public sealed record ComputeReport
 
     /// <summary>Which declared roles, databases and extensions are not as declared, and why; empty otherwise.</summary>
     public string? DeclarationProblem { get; init; }
+
+    /// <summary>Why a branch stays closed: the error of its script, with the line. Otherwise null, and left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ScriptError { get; init; }
 
     /// <summary>Why the given server certificate is not in use; empty otherwise.</summary>
     public string? TlsProblem { get; init; }

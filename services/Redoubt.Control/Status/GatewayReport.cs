@@ -26,4 +26,7 @@ public sealed record GatewayReport
 
     /// <summary>What the signature of the next <see cref="Gateway.RouteList"/> must cover.</summary>
     public string? RoutesNonce { get; init; }
+
+    /// <summary>For <c>/status?wait=S&amp;seen=VERSION</c>. It changes with <see cref="Wanted"/>, each list, and a restart.</summary>
+    public string? Version { get; init; }
 }

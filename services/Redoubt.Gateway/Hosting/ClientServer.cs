@@ -62,20 +62,21 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
     }
 
-    /// <summary>The place's callback may run after its connection has ended.</summary>
-    private static IDisposable Enter(ConnectionPlaces places, CancellationTokenSource displaced) => places.Enter(
-        () =>
+    /// <summary>A place's callback. It may run after its connection has ended.</summary>
+    public static void Displace(CancellationTokenSource displaced)
+    {
+        try
         {
-            try
-            {
-                _ = displaced.CancelAsync();
-            }
-            catch (ObjectDisposedException)
-            {
-                // It has just ended by itself.
-            }
-        },
-        out _);
+            _ = displaced.CancelAsync();
+        }
+        catch (ObjectDisposedException)
+        {
+            // It has just ended by itself.
+        }
+    }
+
+    private static IDisposable Enter(ConnectionPlaces places, CancellationTokenSource displaced) =>
+        places.Enter(() => Displace(displaced), out _);
 
     /// <returns>The startup packet; null when the connection has nothing more to do.</returns>
     private async Task<Opening?> OpenAsync(Connection client)
@@ -169,8 +170,9 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
 
         string name = BranchOption.SelectRoute(opening.ServerName, options.Domains, startup.Branch);
-        var route = routes.Find(name) ?? throw new RefusedException(
+        var route = await routes.FindAsync(name, options.WaitTimeout, cancellation) ?? throw new RefusedException(
             SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host name and {BranchOption.Name}");
+        route.ThrowIfRefused();
         var request = new HbaRequest(
             address, client.Tls is not null, startup.Replication == ReplicationMode.Physical ? null : startup.Database);
         return new BackendConnector(route, startup, request, sessions, options);
@@ -195,7 +197,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         string result = refusal.SqlState switch
         {
             SqlStates.InvalidAuthorization or SqlStates.InvalidPassword => "denied",
-            SqlStates.CannotConnectNow => "unavailable",
+            SqlStates.CannotConnectNow or SqlStates.AdminShutdown => "unavailable",
             SqlStates.TooManyConnections => "too_many",
             SqlStates.ProtocolViolation or SqlStates.FeatureNotSupported or SqlStates.InvalidParameterValue => "invalid",
             _ => "error",

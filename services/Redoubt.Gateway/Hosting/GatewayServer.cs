@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Sessions;
@@ -38,7 +39,7 @@ internal sealed class GatewayServer : IAsyncDisposable
             throw;
         }
 
-        Routes = new RouteTable(metrics);
+        Routes = new RouteTable(options.Volume, metrics);
         Sessions = new SessionHost(options, metrics, logger);
         _clients = new ClientServer(options, Routes, Sessions, metrics, logger);
         _links = new LinkServer(options, Routes, Sessions, metrics, logger);
@@ -59,20 +60,32 @@ internal sealed class GatewayServer : IAsyncDisposable
 
     public ISessions Sessions { get; }
 
+    /// <summary>Clients between their startup packet and their session.</summary>
+    public int Logins => _clients.Logins;
+
     /// <summary>Without any agent it becomes ready too, since only a client can ask for a released pod.</summary>
     public string State => _isStopping ? ProcessStates.Stopping
         : _links.HasLinked || Stopwatch.GetElapsedTime(_started) >= _options.StartTimeout ? ProcessStates.Ready
         : ProcessStates.Starting;
 
-    public GatewayReport Report() => new()
+    public GatewayReport Report() => Report(Routes.State);
+
+    /// <summary>Puts a valid list in force, and ends the sessions of the routes that it removes.</summary>
+    /// <returns>False when the nonce is not the current one; null stands for any.</returns>
+    public bool TakeRoutes(RouteList list, string hash, string? nonce)
     {
-        Name = _options.Name,
-        State = State,
-        Message = State == ProcessStates.Starting ? "no agent has linked yet" : _options.ServerTls?.Problem ?? _options.Tls?.Problem ?? "",
-        Sessions = Sessions.Count,
-        Primary = Routes.Cluster.Primary?.State.Name,
-        Wanted = Routes.Wanted,
-    };
+        if (Routes.Replace(list, hash, nonce) is not { } removed)
+        {
+            return false;
+        }
+
+        foreach (var route in removed)
+        {
+            Sessions.PrimaryChanged(route);
+        }
+
+        return true;
+    }
 
     /// <summary>Reports not ready, accepts logins until load balancers have noticed, and then ends the sessions.</summary>
     public async Task StopAsync()
@@ -93,10 +106,23 @@ internal sealed class GatewayServer : IAsyncDisposable
         await Sessions.DisposeAsync();
     }
 
+    private GatewayReport Report(RoutesState routes) => new()
+    {
+        Name = _options.Name,
+        State = State,
+        Message = State == ProcessStates.Starting ? "no agent has linked yet" : _options.ServerTls?.Problem ?? _options.Tls?.Problem ?? "",
+        Sessions = Sessions.Count,
+        Primary = Routes.Cluster.Primary?.State.Name,
+        Wanted = routes.Wanted,
+        RoutesHash = routes.Hash,
+        RoutesNonce = routes.Nonce,
+        Version = routes.Version,
+    };
+
     private async Task EndLoginsAsync()
     {
         await _refusing.CancelAsync();
-        for (var waited = Stopwatch.StartNew(); _clients.Logins > 0 && waited.Elapsed < TimeSpan.FromSeconds(1);)
+        for (var waited = Stopwatch.StartNew(); Logins > 0 && waited.Elapsed < TimeSpan.FromSeconds(1);)
         {
             await Task.Delay(5);
         }
@@ -105,7 +131,8 @@ internal sealed class GatewayServer : IAsyncDisposable
     private void Collect(GatewayMetrics metrics)
     {
         metrics.Sessions.Set(Sessions.Count);
-        metrics.Waiting.Set(Routes.All.Sum(route => route.Waiting));
+        metrics.Waiting.Set(Routes.Cluster.Waiting + Routes.Branches.Sum(route => route.Waiting));
+        metrics.Branches.Set(Routes.Branches.Count);
         if (_options.ServerTls is { } server)
         {
             metrics.CertificateExpiry.WithLabels("server").Set(server.Current.NotAfter.ToUnixTimeSeconds());

@@ -5,9 +5,11 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Control.Values;
 using Redoubt.Gateway.Routing;
 using Redoubt.Gateway.Wire;
 using Redoubt.Protocol.Sockets;
+using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Hosting;
 
@@ -19,7 +21,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
     private readonly ConnectionPlaces _handshakes = new(MaxHandshakes);
     private readonly LogLimit _logLimit = new();
 
-    /// <summary>Whether an agent has ever linked.</summary>
+    /// <summary>Whether an agent of the cluster itself has ever linked.</summary>
     public bool HasLinked { get; private set; }
 
     public async Task ServeAsync(Socket socket, CancellationToken closing)
@@ -30,25 +32,26 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         stream = options.Tls is null ? stream : new SslStream(stream);
         using var link = new GatewayLink(stream);
         var agent = new AgentLink(link, address);
-        if (await AcceptAsync(stream, link, agent, closing) is not { } first)
+        if (await AcceptAsync(stream, link, agent, closing) is not { } first || Admit(first, stream, address) is not { } route)
         {
             return;
         }
 
-        var route = routes.GetOrAdd(first.Route ?? "");
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(closing, route.Closing);
+        var links = route.IsBranch ? metrics.BranchLinks : metrics.Links;
         string reason = "the agent has closed it";
-        metrics.Links.Inc();
+        links.Inc();
         try
         {
-            await ReceiveAsync(link, agent, route, first, closing);
+            await ReceiveAsync(link, agent, route, first, ending.Token);
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
         {
-            reason = closing.IsCancellationRequested ? "the gateway stops" : e.Message;
+            reason = closing.IsCancellationRequested ? "the gateway stops" : route.ClosedBecause ?? e.Message;
         }
         finally
         {
-            metrics.Links.Dec();
+            links.Dec();
             route.Remove(agent);
             sessions.PrimaryChanged(route);
         }
@@ -56,7 +59,26 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         logger.LinkEnded(first.Name, reason);
     }
 
-    /// <summary>Makes the handshake and reads the first state; null when the peer is no agent of this volume.</summary>
+    /// <summary>The route that an agent serves as long as its link lasts; null when it may not serve the one that it names.</summary>
+    private Route? Admit(ComputeState first, Stream stream, IPAddress address)
+    {
+        string name = first.Route ?? "";
+        string? volume = options.Tls is not null ? CertifiedIdentity.OfPeer(stream)?.Volume : first.Volume ?? options.Volume;
+        var route = routes.Find(name);
+        string? problem = route is null ? "which is not listed"
+            : !route.IsOf(volume) ? $"but belongs to volume {UserText.Quote(volume ?? "")}"
+            : route.TryAdmitLink() ? null : "which has too many links";
+
+        // The agents of branches retry until a new gateway has its list.
+        if (problem is not null && (route is not null || routes.IsListed) && _logLimit.Allows())
+        {
+            logger.LinkRefused(address, $"it offers {(name.Length == 0 ? "the cluster" : $"branch {UserText.Quote(name)}")}, {problem}");
+        }
+
+        return problem is null ? route : null;
+    }
+
+    /// <summary>Makes the handshake and reads the first state; null when the peer is no agent of this cluster or its branches.</summary>
     private async Task<ComputeState?> AcceptAsync(Stream stream, GatewayLink link, AgentLink agent, CancellationToken closing)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(closing);
@@ -66,7 +88,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         {
             if (stream is SslStream tls)
             {
-                await options.Tls!.Current.AuthenticateAsServerAsync(tls, timeout.Token);
+                await options.Tls!.Current.AuthenticateAsServerAsync(tls, admitsBranches: true, timeout.Token);
             }
 
             var first = await link.ReceiveAsync(timeout.Token);
@@ -142,7 +164,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         }
 
         route.Apply(agent, state);
-        HasLinked = true;
+        HasLinked |= !route.IsBranch;
         sessions.PrimaryChanged(route);
     }
 

@@ -1,25 +1,29 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Routing;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Gateway.Hosting;
 
-/// <summary>/healthz, /readyz and /status (docs/reference/configuration.md).</summary>
+/// <summary>/healthz, /readyz, /status and /routes (docs/reference/configuration.md).</summary>
 internal static class StatusEndpoints
 {
     private const int MaxWaitSeconds = 300;
 
-    public static void MapStatus(this IEndpointRouteBuilder routes, GatewayServer gateway, CancellationToken stopping)
+    public static void MapStatus(this IEndpointRouteBuilder routes, GatewayServer gateway, GatewayOptions options, CancellationToken stopping)
     {
         routes.MapGet("/healthz", () => Results.Text("ok\n"));
         routes.MapGet("/readyz", () => gateway.State is var state && state == ProcessStates.Ready
             ? Results.Text("ready\n")
             : Results.Text($"{state}\n", statusCode: StatusCodes.Status503ServiceUnavailable));
-        routes.MapGet("/status", (string? wait, CancellationToken aborted) => GetStatusAsync(gateway, wait, aborted, stopping));
+        routes.MapGet(
+            "/status", (string? wait, string? seen, CancellationToken aborted) => GetStatusAsync(gateway, wait, seen, aborted, stopping));
+        var lists = new RoutesEndpoint(gateway, options);
+        routes.MapPut(RouteList.Path, (HttpRequest request) => lists.PutAsync(request.HttpContext));
     }
 
     private static async Task<IResult> GetStatusAsync(
-        GatewayServer gateway, string? wait, CancellationToken aborted, CancellationToken stopping)
+        GatewayServer gateway, string? wait, string? seen, CancellationToken aborted, CancellationToken stopping)
     {
         if (!int.TryParse(wait ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out int seconds) || seconds > MaxWaitSeconds)
         {
@@ -31,7 +35,8 @@ internal static class StatusEndpoints
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
             timeout.CancelAfter(TimeSpan.FromSeconds(seconds));
-            await gateway.Routes.WhenWantedAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var news = seen is null ? gateway.Routes.WhenWantedAsync(timeout.Token) : gateway.Routes.WhenChangedAsync(seen, timeout.Token);
+            await news.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return Results.Json(gateway.Report(), StatusJson.Gateway);

@@ -9,13 +9,18 @@ namespace Redoubt.Gateway.Routing;
 
 /// <summary>A database that clients can select: the agents linked for it, which of them is the primary, and who waits for one.</summary>
 /// <param name="name">Empty for the cluster itself.</param>
+/// <param name="volume">The only one whose agents serve it.</param>
 /// <param name="metrics">Counts waits and wakes.</param>
-/// <param name="wanted">Called when <see cref="IsWanted"/> may have become true.</param>
-[SuppressMessage("Design", "CA1001", Justification = "A route lives as long as the process, and neither member holds a handle or a timer.")]
-internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
+/// <param name="wanted">Called outside the lock when <see cref="IsWanted"/> may have changed.</param>
+[SuppressMessage("Design", "CA1001", Justification = "No member holds a handle or a timer.")]
+internal sealed class Route(string name, string volume, GatewayMetrics metrics, Action<Route> wanted)
 {
     private const int ConcurrentOpens = 32;
+
+    /// <summary>A branch's certificate is in less trusted hands than the cluster's. Dead links count until TCP notices them.</summary>
+    private const int MaxLinksOfBranch = 8;
     private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _closing = new();
     private readonly List<AgentLink> _links = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _replaced = new();
@@ -23,12 +28,23 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
     private volatile bool _isReady;
     private volatile Logins? _logins;
     private ComputeState? _newest;
+    private volatile string? _closedBecause;
+    private string? _refusal;
+    private int _admittedLinks;
     private bool _wakeSent;
     private long? _wakingSince;
     private int _waiting;
     private int _loggingIn;
 
     public string Name => name;
+
+    public bool IsBranch => name.Length > 0;
+
+    /// <summary>Why the route is not listed any more; null while it is.</summary>
+    public string? ClosedBecause => _closedBecause;
+
+    /// <summary>Signalled when <see cref="ClosedBecause"/> is set.</summary>
+    public CancellationToken Closing => _closing.Token;
 
     /// <summary>The linked agent with the highest epoch ever seen, in any state; null when it is not linked.</summary>
     public Primary? Primary => _primary;
@@ -55,8 +71,69 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
         {
             lock (_lock)
             {
-                return _waiting > 0 && _primary is null && !_links.Exists(link => link.State!.Epoch == 0);
+                return _waiting > 0 && _primary is null && !_links.Exists(link => link.State!.Epoch == 0)
+                    && (_closedBecause ?? _refusal) is null;
             }
+        }
+    }
+
+    public bool IsOf(string? id) => string.Equals(id, volume, StringComparison.OrdinalIgnoreCase);
+
+    /// <exception cref="RefusedException">57P01: the route is closed. 57P03: its list or its agent refuses clients.</exception>
+    public void ThrowIfRefused()
+    {
+        lock (_lock)
+        {
+            if (_closedBecause is { } reason)
+            {
+                throw new RefusedException(SqlStates.AdminShutdown, $"terminating connection because {reason}");
+            }
+
+            if ((_refusal ?? _primary?.State.Refusal) is { } refusal)
+            {
+                throw new RefusedException(SqlStates.CannotConnectNow, $"the database is not accepting connections: {refusal}");
+            }
+        }
+    }
+
+    /// <summary>Sets <see cref="BranchRoute.Refusal"/>.</summary>
+    public void Refuse(string? refusal)
+    {
+        lock (_lock)
+        {
+            if (refusal == _refusal)
+            {
+                return;
+            }
+
+            _refusal = refusal;
+            Signal();
+        }
+
+        wanted(this);
+    }
+
+    /// <summary>Ends the route for good: nobody gets a backend any more.</summary>
+    public void Close(string reason)
+    {
+        lock (_lock)
+        {
+            _closedBecause = reason;
+            Elect();
+        }
+
+        _ = _closing.CancelAsync();
+        wanted(this);
+    }
+
+    /// <summary>Counts a link until <see cref="Remove"/>; false when a branch has too many.</summary>
+    public bool TryAdmitLink()
+    {
+        lock (_lock)
+        {
+            bool admitted = !IsBranch || _admittedLinks < MaxLinksOfBranch;
+            _admittedLinks += admitted ? 1 : 0;
+            return admitted;
         }
     }
 
@@ -76,11 +153,12 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
         : null;
 
     /// <summary>Waits for a ready primary. It wakes a sleeping one, and marks the route as wanted while there is none.</summary>
-    /// <exception cref="RefusedException">57P03: the timeout has passed.</exception>
+    /// <exception cref="RefusedException">57P03: the timeout has passed. See also <see cref="ThrowIfRefused"/>.</exception>
     public async ValueTask<Primary> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         lock (_lock)
         {
+            ThrowIfRefused();
             if (_isReady)
             {
                 return _primary!;
@@ -90,7 +168,7 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
             Wake();
         }
 
-        wanted();
+        wanted(this);
         long started = Stopwatch.GetTimestamp();
         try
         {
@@ -99,6 +177,7 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
                 Task changed;
                 lock (_lock)
                 {
+                    ThrowIfRefused();
                     if (_isReady)
                     {
                         return _primary!;
@@ -122,6 +201,8 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
             {
                 _waiting--;
             }
+
+            wanted(this);
         }
     }
 
@@ -175,18 +256,19 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
             Elect();
         }
 
-        wanted();
+        wanted(this);
     }
 
     public void Remove(AgentLink link)
     {
         lock (_lock)
         {
+            _admittedLinks--;
             _links.Remove(link);
             Elect();
         }
 
-        wanted();
+        wanted(this);
     }
 
     private void Elect()
@@ -195,7 +277,7 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
         AgentLink? elected = null;
         foreach (var link in _links)
         {
-            if (link.State!.Epoch >= (_newest?.Epoch ?? 0))
+            if (_closedBecause is null && link.State!.Epoch >= (_newest?.Epoch ?? 0))
             {
                 (elected, _newest) = (link, link.State);
             }
@@ -219,6 +301,11 @@ internal sealed class Route(string name, GatewayMetrics metrics, Action wanted)
 
         _wakeSent = false;
         Wake();
+        Signal();
+    }
+
+    private void Signal()
+    {
         _changed.SetResult();
         _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -62,6 +62,18 @@ internal sealed class RouteSessions(SessionHost host, Route route)
 
     public void RemoveBackend(Session session) => _withBackend.Remove(session);
 
+    /// <summary>Ends all sessions if the route is closed, also those without a backend: their database is gone.</summary>
+    public bool EndIfClosed()
+    {
+        if (route.ClosedBecause is not { } reason)
+        {
+            return false;
+        }
+
+        _sessions.ToList().ForEach(session => session.Expel(reason));
+        return true;
+    }
+
     public void PrimaryChanged()
     {
         IsDraining &= route.Primary?.Link.Drain is not null;

@@ -185,8 +185,9 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         SetPauses();
     }
 
-    /// <summary>Ends the session with 57P01, because the gateway stops.</summary>
-    public void Expel() => End(ErrorResponse.Fatal(SqlStates.AdminShutdown, "terminating connection because the gateway is shutting down"));
+    /// <summary>Ends the session with 57P01.</summary>
+    public void Expel(string reason = "the gateway is shutting down") =>
+        End(ErrorResponse.Fatal(SqlStates.AdminShutdown, $"terminating connection because {reason}"));
 
     /// <summary>Ends the session without a word.</summary>
     public void Dispose()

@@ -41,6 +41,7 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
             {
                 session.Start(backend);
                 session.CheckPrimary();
+                group.EndIfClosed();
             }
             catch (Exception e)
             {
@@ -49,7 +50,16 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         });
     }
 
-    public void PrimaryChanged(Route route) => Loop.Post(() => Of(route).PrimaryChanged());
+    public void PrimaryChanged(Route route) => Loop.Post(() =>
+    {
+        var group = Of(route);
+        if (group.EndIfClosed())
+        {
+            _routes.Remove(route);
+        }
+
+        group.PrimaryChanged();
+    });
 
     public Task<ActivityAnswer> GetActivityAsync(Route route, ActivityQuery query) =>
         Loop.RunAsync(() => Task.FromResult(Of(route).GetActivity(query)));
@@ -109,5 +119,7 @@ internal sealed class SessionHost(GatewayOptions options, GatewayMetrics metrics
         }
     }
 
-    private RouteSessions Of(Route route) => _routes.TryGetValue(route, out var group) ? group : _routes[route] = new(this, route);
+    // A late call for a closed route must not keep it in memory.
+    private RouteSessions Of(Route route) => _routes.TryGetValue(route, out var group) ? group
+        : route.ClosedBecause is null ? _routes[route] = new(this, route) : new(this, route);
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Gateway.Tests.Harness;
 
@@ -32,17 +33,24 @@ internal sealed class TestAgent : IDisposable
 
     /// <summary>Links as a ready primary, and waits until the gateway has seen that.</summary>
     public static async Task<TestAgent> LinkAsync(
-        TestGateway gateway, TestDatabase database, string name = "compute", long epoch = 1, string? route = null)
+        TestGateway gateway, TestDatabase database, string name = "compute", long epoch = 1, BranchRoute? route = null)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(gateway.Server.LinkAddress);
-        var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
-        await TestCertificates.ForAgent().AuthenticateAsClientAsync(tls);
-        var state = new ComputeState(name, epoch, ProcessStates.Ready, database.Server.Port) { Route = route };
-        var agent = new TestAgent(gateway, database, new GatewayLink(tls), state);
+        var link = await ConnectAsync(gateway, route is null ? TestCertificates.ForAgent() : TestCertificates.ForBranch(route.Volume));
+        var state = new ComputeState(name, epoch, ProcessStates.Ready, database.Server.Port) { Route = route?.Name };
+        var agent = new TestAgent(gateway, database, link, state);
         _ = agent.ReceiveAsync();
         await agent.SetAsync(state);
         return agent;
+    }
+
+    /// <summary>Connects to the link port; without credentials, without TLS.</summary>
+    public static async Task<GatewayLink> ConnectAsync(TestGateway gateway, TlsCredentials? credentials)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(gateway.Server.LinkAddress);
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        await (credentials?.AuthenticateAsClientAsync((SslStream)(stream = new SslStream(stream))) ?? Task.CompletedTask);
+        return new GatewayLink(stream);
     }
 
     /// <summary>Sends a state, and waits until the gateway has applied it.</summary>

@@ -21,7 +21,16 @@ internal static class TestCertificates
         return TlsCredentials.FromPem(volume, issued.Certificate, issued.Key, Authority.Certificate);
     }
 
-    private static IssuedCertificate Issue(Func<CertificateAuthority, IssuedCertificate> issue)
+    public static TlsCredentials ForBranch(string branch, string root = Volume)
+    {
+        var issued = Issue(ca => ca.IssueForBranch("branch", branch, root, DateTimeOffset.UtcNow, Lifetime));
+        return TlsCredentials.FromPem(branch, issued.Certificate, issued.Key, Authority.Certificate);
+    }
+
+    /// <summary>The value of a signature header.</summary>
+    public static string Sign(byte[] message) => Issue(ca => Convert.ToBase64String(ca.Sign(message)));
+
+    private static T Issue<T>(Func<CertificateAuthority, T> issue)
     {
         using var authority = CertificateAuthority.Load(Authority.Certificate, Authority.Key);
         return issue(authority);

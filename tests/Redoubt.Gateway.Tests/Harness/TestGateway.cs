@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Hosting;
 using Redoubt.Gateway.Startup;
 using Redoubt.Protocol.Tls;
@@ -30,8 +31,11 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
             LoginTimeout = Eventually.Deadline,
             StopDelay = TimeSpan.Zero,
         };
-        Server = new GatewayServer(configure?.Invoke(options) ?? options, Metrics, this);
+        Options = configure?.Invoke(options) ?? options;
+        Server = new GatewayServer(Options, Metrics, this);
     }
+
+    public GatewayOptions Options { get; }
 
     public GatewayServer Server { get; }
 
@@ -42,6 +46,9 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
     public string ServerTlsFolder => Path.Combine(_folder, "server");
 
     public int Port => Server.ClientAddress.Port;
+
+    /// <summary>Puts a list of branches in force.</summary>
+    public void List(params BranchRoute[] routes) => Assert.True(Server.TakeRoutes(new RouteList(routes), "", nonce: null));
 
     /// <summary>Opens an Npgsql connection without pooling.</summary>
     /// <param name="user">The role.</param>

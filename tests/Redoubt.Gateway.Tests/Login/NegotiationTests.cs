@@ -132,7 +132,9 @@ public sealed class NegotiationTests(LoginDatabase shared) : LinkedGatewayTest(s
             WaitTimeout = sqlState is null ? options.WaitTimeout : TimeSpan.FromMilliseconds(1),
         });
         await Agent.UnlinkAsync();
-        using var branch = await TestAgent.LinkAsync(Gateway, Database, route: "dev");
+        var dev = new Control.Gateway.BranchRoute("dev", Guid.NewGuid().ToString());
+        Gateway.List(dev);
+        using var branch = await TestAgent.LinkAsync(Gateway, Database, route: dev);
         using var client = await RawClient.ConnectAsync(Gateway.Port);
         await client.StartTlsAsync(serverName);
         Assert.Equal(sqlState, await client.LogInAsync(RawClient.Startup("app", RequestCodes.Protocol30, "options", switches)));

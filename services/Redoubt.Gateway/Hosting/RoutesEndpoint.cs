@@ -1,0 +1,72 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.Features;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Replicas;
+using Redoubt.Control.Status;
+using Redoubt.Protocol.Sockets;
+
+namespace Redoubt.Gateway.Hosting;
+
+/// <summary><c>PUT /routes</c>. Anybody can reach the status port, so a list counts only with the signature of the cluster's CA.</summary>
+/// <remarks>Without TLS there is no CA, and every list is taken, as every agent is.</remarks>
+internal sealed class RoutesEndpoint(GatewayServer gateway, GatewayOptions options)
+{
+    private const string NotSigned = "the list is not signed by a CA that this process trusts, or not for the current routesNonce";
+
+    // A body is in memory before its signature can be checked. One more upload ends the oldest, so slow ones block nobody.
+    private const int MaxUploads = 4;
+    private readonly ConnectionPlaces _uploads = new(MaxUploads);
+
+    public async Task<IResult> PutAsync(HttpContext context)
+    {
+        string header = context.Request.Headers[AgentOrder.SignatureHeader].ToString();
+        byte[] signature = new byte[header.Length];
+        if (!Convert.TryFromBase64String(header, signature, out int length) || (length == 0 && options.Tls is not null))
+        {
+            return Refuse(StatusCodes.Status403Forbidden, NotSigned);
+        }
+
+        try
+        {
+            return Take(await ReadAsync(context), signature[..length]);
+        }
+        catch (BadHttpRequestException e) when (e.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return Refuse(e.StatusCode, $"the list is longer than {RouteList.MaxBytes} bytes");
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            return Refuse(StatusCodes.Status400BadRequest, "the list did not arrive completely; send it again");
+        }
+        catch (JsonException e)
+        {
+            return Refuse(StatusCodes.Status400BadRequest, $"the body is no list of routes: {e.Message}");
+        }
+    }
+
+    private static IResult Refuse(int status, string sentence) => Results.Text(sentence + "\n", statusCode: status);
+
+    private async Task<byte[]> ReadAsync(HttpContext context)
+    {
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = RouteList.MaxBytes;
+        using var displaced = new CancellationTokenSource();
+        using var place = _uploads.Enter(() => ClientServer.Displace(displaced), out _);
+        using var body = new MemoryStream();
+        await context.Request.Body.CopyToAsync(body, displaced.Token);
+        return body.ToArray();
+    }
+
+    private IResult Take(byte[] body, byte[] signature)
+    {
+        string? nonce = options.Tls is null ? null : gateway.Routes.State.Nonce;
+        if (nonce is not null && !options.Tls!.Current.IsSignedByAuthority(RouteList.SignedBytes(nonce, body), signature))
+        {
+            return Refuse(StatusCodes.Status403Forbidden, NotSigned);
+        }
+
+        var list = RouteList.Parse(body);
+        return list.ProblemFor(options.Volume) is { } problem ? Refuse(StatusCodes.Status400BadRequest, problem)
+            : gateway.TakeRoutes(list, RouteList.Hash(body), nonce) ? Results.Json(gateway.Report(), StatusJson.Gateway)
+            : Refuse(StatusCodes.Status403Forbidden, NotSigned);
+    }
+}
