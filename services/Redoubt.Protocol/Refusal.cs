@@ -56,4 +56,10 @@ public enum Refusal
 
     /// <summary>It has another configuration than the caller.</summary>
     Generation,
+
+    /// <summary>The branch has been deleted or reset, or has expired. That is final.</summary>
+    BranchGone,
+
+    /// <summary>The caller's certificate does not allow the call.</summary>
+    Forbidden,
 }

@@ -25,7 +25,8 @@ public static class RefusalStatus
         Protocol.Refusal.Joining or Protocol.Refusal.Stopping or Protocol.Refusal.Generation => StatusCode.Unavailable,
         Protocol.Refusal.Horizon => StatusCode.OutOfRange,
         Protocol.Refusal.Shape or Protocol.Refusal.Malformed => StatusCode.InvalidArgument,
-        Protocol.Refusal.Segment or Protocol.Refusal.NoSnapshot => StatusCode.NotFound,
+        Protocol.Refusal.Segment or Protocol.Refusal.NoSnapshot or Protocol.Refusal.BranchGone => StatusCode.NotFound,
+        Protocol.Refusal.Forbidden => StatusCode.PermissionDenied,
         Protocol.Refusal.Taken => StatusCode.AlreadyExists,
         Protocol.Refusal.Contradiction => StatusCode.Aborted,
         Protocol.Refusal.Corrupt => StatusCode.DataLoss,
@@ -51,6 +52,8 @@ public static class RefusalStatus
         Protocol.Refusal.Malformed => "malformed",
         Protocol.Refusal.Cancelled => "cancelled",
         Protocol.Refusal.Generation => "generation",
+        Protocol.Refusal.BranchGone => "branch-gone",
+        Protocol.Refusal.Forbidden => "forbidden",
         _ => "internal",
     };
 }

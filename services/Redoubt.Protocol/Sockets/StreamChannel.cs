@@ -33,6 +33,9 @@ public sealed class StreamChannel : IDisposable
 
     public Socket Socket { get; }
 
+    /// <summary>Whose certificate the other end has shown; null without TLS.</summary>
+    public CertifiedIdentity? Peer => CertifiedIdentity.OfPeer(_stream);
+
     /// <summary>Something that was taken is not in the socket yet: when there is room, call <see cref="Flush"/>.</summary>
     public bool HasUnsent => _socket.HasUnsent;
 
@@ -40,6 +43,10 @@ public sealed class StreamChannel : IDisposable
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
     /// <exception cref="SocketException">The stream is broken.</exception>
     public Task AuthenticateAsServerAsync(TlsCredentials credentials) => Guard(credentials.AuthenticateAsServerAsync(Wrap()));
+
+    /// <summary>The same for a server that may accept the certificates of branches, and then checks <see cref="Peer"/>.</summary>
+    public Task AuthenticateAsServerAsync(TlsCredentials credentials, bool admitsBranches) =>
+        Guard(credentials.AuthenticateAsServerAsync(Wrap(), admitsBranches, CancellationToken.None));
 
     /// <summary>Begins the handshake of the side that connects; it goes on in <see cref="Readable"/>.</summary>
     /// <exception cref="AuthenticationException">The peer is refused, or speaks no TLS.</exception>
