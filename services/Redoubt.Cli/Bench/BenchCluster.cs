@@ -42,6 +42,9 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <summary>Npgsql's, to the primary.</summary>
     public string ConnectionString => LocalDatabase.ConnectionString(Status);
 
+    /// <summary>Where it is.</summary>
+    public ClusterPaths Paths => _paths;
+
     /// <summary>Its supervisor.</summary>
     public Supervisor Supervisor => _supervisor;
 
@@ -49,9 +52,9 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     public string ServerTlsFolder => _paths.TlsOf(ClusterPaths.ServerRole);
 
     /// <summary>Makes one and waits until it is ready.</summary>
-    public static Task<BenchCluster> StartAsync(BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null, bool hasGateway = false)
+    public static Task<BenchCluster> StartAsync(BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null, bool hasGateway = false, string suffix = "")
     {
-        var spec = SpecOf(options, archive is null ? "" : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive, Gateway = hasGateway ? new LocalGatewaySpec(FreePorts.Take(1)[0]) : null };
+        var spec = SpecOf(options, archive is null ? suffix : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive, Gateway = hasGateway ? new LocalGatewaySpec(FreePorts.Take(1)[0]) : null };
         return StartAsync(spec, ClusterPaths.Of(spec.Name, null), options.Say, cancellation);
     }
 

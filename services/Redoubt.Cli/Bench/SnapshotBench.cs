@@ -85,7 +85,7 @@ internal static class SnapshotBench
     }
 
     /// <summary>Of the ratio of the sums, by how much neighbours differ from it.</summary>
-    private static double StandardError(List<double> with, List<double> without)
+    public static double StandardError(List<double> with, List<double> without)
     {
         double ratio = with.Sum() / without.Sum();
         return Math.Sqrt(with.Zip(without, (w, o) => Math.Pow(w - (ratio * o), 2)).Sum()) / without.Sum();

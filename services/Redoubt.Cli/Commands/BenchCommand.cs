@@ -2,6 +2,7 @@ using System.CommandLine;
 using Npgsql;
 using Redoubt.Cli.Bench;
 using Redoubt.Cli.Bench.Archiving;
+using Redoubt.Cli.Bench.Branches;
 using Redoubt.Cli.Bench.Cold;
 using Redoubt.Cli.Bench.Gateway;
 using Redoubt.Cli.Bench.Replicas;
@@ -21,7 +22,7 @@ internal static class BenchCommand
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
-        Gateway(), BenchFailoverCommand.Create(),
+        Gateway(), Branch(), BenchFailoverCommand.Create(),
     };
 
     private static Command Traffic()
@@ -201,6 +202,32 @@ internal static class BenchCommand
             parsed.WarnNoEffect($"with --part {only}", [.. new Option[] { seconds, wakes, connections }.Except(used)]);
             return GatewayBench.RunAsync(
                 options with { Seconds = parsed.GetValue(seconds) }, new GatewayBenchOptions(only, parsed.GetValue(wakes), parsed.GetValue(connections)), cancellation);
+        });
+    }
+
+    private static Command Branch()
+    {
+        var seconds = Seconds(10);
+        var mib = NumbersOption.Create("--mb", "Sizes of the parent database, in MiB. The part space uses the smallest.", MostMiB, 100, 5120);
+        var rounds = new Option<int>("--rounds") { Description = "Number of measurements of each kind.", DefaultValueFactory = _ => 10 }.Within(1, 1000);
+        var branches = new Option<int>("--branches") { Description = "Number of idle branches.", DefaultValueFactory = _ => 1000 }.Within(1, 10_000);
+        var part = new Option<string?>("--part")
+        {
+            Description = "Run one part. create: the time to a branch and to its first answer; space: what one changed row adds to a copy; "
+                + "idle: the parent's commits beside idle branches.",
+        };
+        part.AcceptOnlyFromAmong(BranchBench.Parts);
+        const string does = "Measure the time and the space that a branch takes, against CREATE DATABASE … TEMPLATE, and what idle branches cost their parent.";
+        return Make("branch", does, "branch --part create --mb 100,5120", [seconds, mib, rounds, branches, part], (options, parsed, cancellation) =>
+        {
+            string? only = parsed.GetValue(part);
+            Option[] all = [seconds, mib, rounds, branches];
+            Option[] used = only switch { null => all, BranchBench.Create => [mib, rounds], BranchBench.Space => [mib], _ => [seconds, rounds, branches] };
+            parsed.WarnNoEffect($"with --part {only}", [.. all.Except(used)]);
+            return BranchBench.RunAsync(
+                options with { Seconds = parsed.GetValue(seconds), MiB = parsed.GetValue(mib)!.Values },
+                new BranchBenchOptions(only, parsed.GetValue(rounds), parsed.GetValue(branches)),
+                cancellation);
         });
     }
 

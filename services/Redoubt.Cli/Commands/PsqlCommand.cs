@@ -1,32 +1,44 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Redoubt.Cli.Branches;
+using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 
 namespace Redoubt.Cli.Commands;
 
 /// <summary><c>./redoubt psql</c>.</summary>
-internal static class PsqlCommand
+internal static partial class PsqlCommand
 {
     public static Command Create()
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var replica = UriCommand.Replica();
+        var branch = BranchOptions.Branch();
         var arguments = new Argument<string[]>("ARGS") { Description = "Arguments for psql, after --.", Arity = ArgumentArity.ZeroOrMore };
-        var command = new Command("psql", "Connect to a cluster with psql.\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, arguments };
+        var command = new Command("psql", "Connect to a cluster with psql.\n\nExample: ./redoubt psql -- -c 'SELECT version()'") { name, dir, replica, branch, arguments };
         command.SetAction(async (parsed, cancellation) =>
         {
             var paths = ClusterOptions.Paths(parsed, name, dir);
-            var uri = new Uri(await UriCommand.FindAsync(paths, parsed.GetValue(replica), cancellation));
+            var uri = new Uri(await UriCommand.FindAsync(paths, parsed.GetValue(replica), parsed.GetValue(branch), cancellation));
             string psql = PostgresBinaries.RequireClient("psql", ClusterSpec.Load(paths.Spec)?.Postgres ?? 17);
 
             // As defaults, not as an argument: beside -d, psql would take a URI for a user's name and connect elsewhere.
             var start = new ProcessStartInfo(psql, parsed.GetValue(arguments) ?? []);
             start.Environment["PGHOST"] = uri.Host;
             start.Environment["PGPORT"] = $"{uri.Port}";
-            start.Environment["PGUSER"] = uri.UserInfo;
+            start.Environment["PGUSER"] = uri.UserInfo.Split(':')[0];
             start.Environment["PGDATABASE"] = Uri.UnescapeDataString(uri.AbsolutePath[1..]);
+            if (BranchUri.OptionsOf(uri) is { } options)
+            {
+                RequireOptionsKept(start.ArgumentList);
+                start.Environment["PGOPTIONS"] = $"{options} {Environment.GetEnvironmentVariable("PGOPTIONS")}".TrimEnd();
+                start.Environment["PGPASSWORD"] = start.ArgumentList.Any(NamesUser) && Environment.GetEnvironmentVariable("PGPASSWORD") is { } own
+                    ? own : BranchUri.PasswordOf(uri);
+            }
+
             start.Environment.Remove("PGHOSTADDR");
             start.Environment.Remove("PGSERVICE");
             using var process = Process.Start(start)!;
@@ -35,4 +47,19 @@ internal static class PsqlCommand
         });
         return command;
     }
+
+    private static bool NamesUser(string argument) =>
+        argument.StartsWith("-U", StringComparison.Ordinal) || argument.StartsWith("--username", StringComparison.Ordinal);
+
+    /// <summary>Options in a connection string replace PGOPTIONS, and the session would be in the parent.</summary>
+    private static void RequireOptionsKept(IList<string> arguments)
+    {
+        if (arguments.Where((_, i) => i == 0 || arguments[i - 1] is not ("-c" or "--command" or "-v" or "--set")).Any(OwnOptions().IsMatch))
+        {
+            throw new CliException("The keyword options in a connection string would replace the branch; set PGOPTIONS instead.", CliException.WrongUsage);
+        }
+    }
+
+    [GeneratedRegex(@"^(-d|--dbname=)?(postgres(ql)?://.*[?&]|\s*(\w+\s*=\s*('[^']*'|\S*)\s+)*)options\s*=", RegexOptions.NonBacktracking)]
+    private static partial Regex OwnOptions();
 }

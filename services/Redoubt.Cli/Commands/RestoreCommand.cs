@@ -61,6 +61,11 @@ internal static class RestoreCommand
             var (target, understood) = follows ? (new RecoveryTarget.Standby(), null) : TargetOf(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
             var paths = puts ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : ClusterPaths.Of(made!, parsed.GetValue(restoredDir));
             var before = puts ? InPlaceRestore.Require(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths) : null;
+            if (before is not null)
+            {
+                await Cli.Branches.BranchCalls.RequireNoneAsync(paths, before.Name, "be restored in place", cancellation);
+            }
+
             if (!puts)
             {
                 SnapshotRestoreCommand.RequireNew(made!, paths);

@@ -79,7 +79,13 @@ internal static class SnapshotRestoreCommand
     {
         RequireNew(name, paths);
         _ = await ControlClient.StatusAsync(source, cancellation);
-        var of = ClusterSpec.Load(source.Spec)!;
+        return await PrepareAsync(source, snapshot, Like(ClusterSpec.Load(source.Spec)!, name, port, groups), paths, cancellation);
+    }
+
+    /// <summary>A new cluster with another one's settings.</summary>
+    /// <exception cref="CliException">The port or the groups are not possible.</exception>
+    public static ClusterSpec Like(ClusterSpec of, string name, int? port, int? groups)
+    {
         var spec = of with
         {
             Name = name,
@@ -90,11 +96,12 @@ internal static class SnapshotRestoreCommand
             Follows = null,
             Fork = null,
             Folders = null,
+            Replacing = null,
             Gateway = of.Gateway is { } gateway ? gateway with { Port = FreePorts.Take(1)[0] } : null,
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
         };
         spec.Validate();
-        return await PrepareAsync(source, snapshot, spec, paths, cancellation);
+        return spec;
     }
 
     /// <summary>Pins the snapshot for the new cluster and writes what that needs to start.</summary>

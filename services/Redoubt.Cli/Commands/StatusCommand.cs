@@ -103,7 +103,7 @@ internal static class StatusCommand
         var table = new Table().RoundedBorder().Title(
             Markup.Escape($"{status.Name}: {status.Phase}, PostgreSQL {status.Postgres}, epoch {status.Epoch}, VDL {status.Vdl ?? "-"}, quorum {status.WriteQuorum} of {status.Copies}"));
         table.AddColumns("process", "zone", "pid", "state", "SCL", "applied", "restarts");
-        foreach (var member in status.Processes)
+        foreach (var member in status.Processes.Concat(status.Branches?.Processes ?? []))
         {
             string Each(Func<ClusterStatus.Segment, string> value) => member.Segments is { Count: > 0 } segments ? string.Join('\n', segments.Select(value)) : "";
             table.AddRow(
@@ -118,7 +118,7 @@ internal static class StatusCommand
 
         if (status.Message is not null || status.Endpoints is not null)
         {
-            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null }.OfType<string>())));
+            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null, status.Branches is { } branches ? Processes.Plural.Of(branches.Count, "branch", "branches") : null }.OfType<string>())));
         }
 
         return table;

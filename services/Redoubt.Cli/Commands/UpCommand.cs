@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Manifests;
 using Redoubt.Cli.Up;
@@ -68,6 +69,11 @@ internal static class UpCommand
         var existing = ClusterSpec.Load(paths.Spec);
         request = ManifestBootstrap.AssignKeys(request);
         var spec = DesiredSpec.Of(existing, request);
+        if (existing?.Gateway is not null && spec.Gateway is null)
+        {
+            await BranchCalls.RequireNoneAsync(paths, spec.Name, "do without its gateway", cancellation);
+        }
+
         if (isNamed && spec.Name != request.Name)
         {
             Console.Error.WriteLine($"{paths.Folder} holds the cluster {spec.Name}; the name {request.Name} has no effect.");

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Redoubt.Cli.Branches;
+using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
 
@@ -9,23 +11,30 @@ internal static class UriCommand
 {
     public static Command Create()
     {
-        var (name, dir, replica) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica());
+        var (name, dir, replica, branch) = (ClusterOptions.Name(), ClusterOptions.Dir(), Replica(), BranchOptions.Branch());
         var command = new Command("uri", "Print a cluster's connection URI and nothing else.\n\nExample: ./redoubt uri --replica 0")
         {
-            name, dir, replica,
+            name, dir, replica, branch,
         };
-        command.SetAction(async (parsed, cancellation) =>
-            Console.WriteLine(await FindAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), cancellation)));
+        command.SetAction(async (parsed, cancellation) => Console.WriteLine(
+            await FindAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(replica), parsed.GetValue(branch), cancellation)));
         return command;
     }
 
     public static Option<int?> Replica() =>
         new("--replica") { Description = "Use a replica instead of the primary. 0 is replica-0, or else the first in the list." };
 
-    /// <summary>The URI of the application's database if the cluster has one, on the gateway, else the primary, or on a replica.</summary>
-    /// <exception cref="CliException">The cluster does not run, or has no such replica.</exception>
-    public static async Task<string> FindAsync(ClusterPaths paths, int? replica, CancellationToken cancellation)
+    /// <summary>The URI of the application's database if the cluster has one, on the gateway, the primary, a replica or a branch.</summary>
+    /// <exception cref="CliException">The cluster does not run, or has no such replica or branch.</exception>
+    public static async Task<string> FindAsync(ClusterPaths paths, int? replica, string? branch, CancellationToken cancellation)
     {
+        if (branch is not null)
+        {
+            var request = replica is null ? new BranchRequest(BranchVerb.Show, BranchOptions.RequireName(branch))
+                : throw new CliException("A branch has no replicas; give --branch or --replica.", CliException.WrongUsage);
+            return (await BranchCalls.AskAsync(paths, request, cancellation)).Branches[0].Uri;
+        }
+
         var status = await ControlClient.StatusAsync(paths, cancellation);
         string uri = replica is not { } number ? status.DefaultUri!
             : status.Processes.FirstOrDefault(p => p.Role == ProcessRoles.Replica && p.Name == $"replica-{number}")?.Uri

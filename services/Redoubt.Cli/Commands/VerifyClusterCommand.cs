@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Verify;
@@ -14,13 +15,26 @@ internal static class VerifyClusterCommand
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
         var output = ClusterOptions.Output();
+        var branch = BranchOptions.Branch();
         var command = new Command(
             "cluster", "Compare all copies at one LSN, compare storage with the caches of the primary and replicas, and run amcheck.\n\nExample: ./redoubt verify cluster -o json")
         {
-            name, dir, output,
+            name, dir, branch, output,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(output) == "json", cancellation));
+        command.SetAction((parsed, cancellation) =>
+        {
+            var (paths, json) = (ClusterOptions.Paths(parsed, name, dir), parsed.GetValue(output) == "json");
+            return parsed.GetValue(branch) is { } named
+                ? RunOnBranchAsync(paths, BranchOptions.RequireName(named), json, cancellation)
+                : RunAsync(paths, json, cancellation);
+        });
         return command;
+    }
+
+    private static async Task<int> RunOnBranchAsync(ClusterPaths paths, string name, bool json, CancellationToken cancellation)
+    {
+        await using var branch = await VerifiedBranch.OpenAsync(paths, name, cancellation);
+        return await CompareAsync(paths, branch.Status, branch.Volume, json, cancellation);
     }
 
     private static async Task<int> RunAsync(ClusterPaths paths, bool json, CancellationToken cancellation)
@@ -33,8 +47,13 @@ internal static class VerifyClusterCommand
             throw new CliException($"{status.Name} is {status.Phase} ({status.Message}); it can be verified when it serves.");
         }
 
+        return await CompareAsync(paths, status, volume: null, json, cancellation);
+    }
+
+    private static async Task<int> CompareAsync(ClusterPaths paths, ClusterStatus status, Guid? volume, bool json, CancellationToken cancellation)
+    {
         var spec = ClusterSpec.Load(paths.Spec)!;
-        using var verifier = new ClusterVerifier(status, spec, paths.Identity(spec), line =>
+        using var verifier = new ClusterVerifier(status, spec with { Volume = volume ?? spec.Volume }, paths.Identity(spec), line =>
         {
             if (!json)
             {

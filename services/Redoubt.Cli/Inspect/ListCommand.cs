@@ -42,13 +42,18 @@ internal static class ListCommand
     {
         var table = new Table().RoundedBorder();
         table.AddColumns(new TableColumn("cluster").NoWrap(), new("state"), new("port"), new TableColumn("size").RightAligned().NoWrap());
+        bool hasBranches = clusters.Any(cluster => cluster.Branches is not null);
+        table.AddColumns(hasBranches ? [new TableColumn("branches").RightAligned()] : Array.Empty<TableColumn>());
         foreach (var cluster in clusters)
         {
-            table.AddRow(
+            string[] cells =
+            [
                 Markup.Escape(cluster.Name),
                 Markup.Escape(cluster.Message is { } message ? $"{cluster.State}: {message}" : cluster.State),
                 cluster.Port?.ToString(CultureInfo.InvariantCulture) ?? "-",
-                cluster.Bytes is { } bytes ? Size(bytes) : "-");
+                cluster.Bytes is { } bytes ? Size(bytes) : "-",
+            ];
+            table.AddRow(hasBranches ? [.. cells, $"{cluster.Branches ?? 0}"] : cells);
         }
 
         AnsiConsole.Write(table);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
@@ -16,6 +17,9 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
 {
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>How many branches it has; null: none.</summary>
+    public int? Branches { get; init; }
+
     /// <summary>Looks at one cluster. What is wrong with it goes into the row.</summary>
     public static async Task<ListedCluster> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
@@ -29,11 +33,12 @@ internal sealed record ListedCluster(string Name, string State, int? Port, long?
             if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), timeout.Token) is { Status: { } status })
             {
                 int? port = status.DefaultUri is { } uri ? new Uri(uri).Port : null;
-                return row with { State = status.Phase, Port = port, Message = status.Message };
+                return row with { State = status.Phase, Port = port, Message = status.Message, Branches = status.Branches?.Count };
             }
 
             await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
-            return row with { Port = (spec.Follows is null ? spec.Gateway?.Port : null) ?? spec.Port };
+            int? branches = new BranchFolder(paths).Names().Count is > 0 and var count ? count : null;
+            return row with { Port = (spec.Follows is null ? spec.Gateway?.Port : null) ?? spec.Port, Branches = branches };
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

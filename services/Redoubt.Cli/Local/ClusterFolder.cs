@@ -42,6 +42,7 @@ internal static partial class ClusterFolder
         [
             .. Delete(paths.Logs, LogFileName()),
             .. Delete(paths.Tls, TlsEntry()),
+            .. Delete(paths.Branches, BranchEntry()),
             .. Directory.Exists(paths.NeededBy) ? Folders.Delete(paths.NeededBy) : [],
             .. DeleteEntries(paths.Folder, ProcessFolder()),
             .. DeleteEntries(paths.Folder, ClusterFile()),
@@ -96,8 +97,12 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|certificates|gateway|membership|restore|supervisor)\.log(\.1)?\z")]
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|branch-[a-z0-9-]+|certificates|gateway|membership|restore|supervisor)"
+        + @"\.log(\.1)?\z")]
     private static partial Regex LogFileName();
+
+    [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.json(\.new)?)?\z")]
+    private static partial Regex BranchEntry();
 
     [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|gateway|server|source)\z")]
     private static partial Regex TlsEntry();

@@ -34,6 +34,9 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>A file for each cluster that copies from this one: its folder.</summary>
     public string NeededBy => Path.Combine(Folder, "needed-by");
 
+    /// <summary>The branches' passwords and scripts, and the files of their computes.</summary>
+    public string Branches => Path.Combine(Folder, "branches");
+
     /// <summary>Folder of certificates and keys: only its owner can enter.</summary>
     public string Tls => Path.Combine(Folder, "tls");
 

@@ -45,6 +45,9 @@ public sealed record ClusterStatus
     /// <summary>Every process.</summary>
     public IReadOnlyList<Member> Processes { get; init; } = [];
 
+    /// <summary>Null while there is no branch.</summary>
+    public Branches.BranchesStatus? Branches { get; init; }
+
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 
@@ -77,7 +80,7 @@ public sealed record ClusterStatus
         /// <summary>Such as <c>storage-0</c>.</summary>
         public required string Name { get; init; }
 
-        /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>, <c>gateway</c>.</summary>
+        /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>, <c>gateway</c>; <c>branch</c> in <see cref="ClusterStatus.Branches"/>.</summary>
         public required string Role { get; init; }
 
         /// <summary>Zone of storage.</summary>
@@ -139,6 +142,9 @@ public sealed record ClusterStatus
 
         /// <summary>Progress of storage in the state <c>restoring</c>.</summary>
         public SeedingReport? Seeding { get; init; }
+
+        /// <summary>The branches in storage.</summary>
+        public BranchesReport? Branches { get; init; }
 
         /// <summary>Room on the disk of storage.</summary>
         public DiskReport? Disk { get; init; }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local.Gateway;
 
 namespace Redoubt.Cli.Local;
@@ -22,7 +23,7 @@ internal sealed class ControlServer : IAsyncDisposable
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         _listener.Bind(new UnixDomainSocketEndPoint(path));
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        _listener.Listen(16);
+        _listener.Listen(512);
         _accepting = AcceptAsync();
     }
 
@@ -66,6 +67,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
                 "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
                 "wake" => await DoneAsync(_supervisor.WakeAsync()),
+                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!)),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
                 _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
             };
@@ -105,24 +107,28 @@ internal sealed class ControlServer : IAsyncDisposable
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it, answered once it has something to say), down, reload, replace (a storage process by a new one), replica add, replica remove, failover,
-/// switchover, promote, gateway, sleep, wake, or a drill.
+/// switchover, promote, gateway, sleep, wake, branch, or a drill.
 /// </param>
 /// <param name="Target">Of replace or a drill; the replica that is removed or becomes the primary; the moment that an added one shows.</param>
 /// <param name="Amount">Of a drill.</param>
 /// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
-internal sealed record ControlRequest(string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null);
+/// <param name="Branch">Of branch.</param>
+internal sealed record ControlRequest(
+    string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null);
 
 /// <summary>What it answers.</summary>
 /// <param name="Error">Why not; null when done.</param>
 /// <param name="ExitCode">For the command.</param>
 /// <param name="Status">Of "status".</param>
 /// <param name="Done">What was done, in words.</param>
-internal sealed record ControlAnswer(string? Error, int ExitCode, ClusterStatus? Status, string? Done);
+/// <param name="Branches">Of "branch".</param>
+internal sealed record ControlAnswer(string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null);
 
 /// <summary>Serializers made at compile time: reflection would cost every command's start.</summary>
 [JsonSerializable(typeof(ControlRequest))]
 [JsonSerializable(typeof(ControlAnswer))]
 [JsonSerializable(typeof(ClusterSpec))]
+[JsonSerializable(typeof(BranchRecord))]
 internal sealed partial class ControlJson : JsonSerializerContext
 {
     /// <summary>One line a document.</summary>

@@ -25,6 +25,9 @@ internal sealed class LocalIssuer(
     /// <summary>For so long after a start or a new configuration, every tick is a round.</summary>
     private static readonly TimeSpan FastFor = TimeSpan.FromSeconds(3);
 
+    /// <summary>A copy that has lost a branch's folder asks for a new generation, whenever it finds that out.</summary>
+    private static readonly TimeSpan BranchPoll = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<string, GrpcChannel> _channels = [];
     private readonly Stopwatch _sinceChange = new();
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
@@ -96,8 +99,17 @@ internal sealed class LocalIssuer(
             await Task.Delay(Tick, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isSettled && _sinceChange.Elapsed > FastFor)
             {
-                await ((Task)_changes.Reader.ReadAsync(cancellation).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                _sinceChange.Restart();
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+                timeout.CancelAfter(Directory.Exists(paths.Branches) ? BranchPoll : Timeout.InfiniteTimeSpan);
+                await ((Task)_changes.Reader.ReadAsync(timeout.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (timeout.IsCancellationRequested)
+                {
+                    isSettled = false;
+                }
+                else
+                {
+                    _sinceChange.Restart();
+                }
             }
         }
 

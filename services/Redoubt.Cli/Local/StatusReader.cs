@@ -73,6 +73,12 @@ internal sealed class StatusReader : IDisposable
     /// <summary>A compute's status; null: it does not answer.</summary>
     public Task<ComputeReport?> AskComputeAsync(ManagedProcess process) => AskAsync(process, StatusJson.Compute);
 
+    /// <summary>A storage process's status; null: it does not answer.</summary>
+    public Task<StorageReport?> AskStorageAsync(ManagedProcess process) => AskAsync(process, StatusJson.Storage);
+
+    /// <summary>A process that has no part in the cluster's phase.</summary>
+    public async Task<ClusterStatus.Member> DescribeAsync(ManagedProcess process) => Describe(await ObserveAsync(process), []);
+
     /// <summary>A gateway's status; null: it does not answer.</summary>
     public Task<GatewayReport?> AskGatewayAsync(ManagedProcess process) => AskAsync(process, StatusJson.Gateway);
 
@@ -220,6 +226,7 @@ internal sealed class StatusReader : IDisposable
             Endpoint = process.Is.Endpoint,
             Segments = process.Is.Role != ProcessRoles.Storage ? null : [.. (storage?.Segments ?? []).Select(s => DescribeSegment(process.Is.Name, s, cutOff))],
             Seeding = storage?.Seeding,
+            Branches = storage?.Branches,
             Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,

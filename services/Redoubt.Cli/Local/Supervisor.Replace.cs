@@ -1,3 +1,4 @@
+using Redoubt.Cli.Branches;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 
@@ -28,6 +29,11 @@ internal sealed partial class Supervisor
 
         try
         {
+            foreach (var other in StorageProcesses().Copies.Where(p => p != old && Directory.Exists(_paths.Branches)))
+            {
+                await BranchRepair.WaitAsync(other, _status, _stop.Token);
+            }
+
             var next = Successor(old.Is);
             Directory.CreateDirectory(next.DataDir);
             Folders.Empty(next.DataDir);
@@ -53,7 +59,16 @@ internal sealed partial class Supervisor
 
             // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
             await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await old.StopAsync(StoragePatience);
+            await Branches.Computes.MoveAsync(next.Environment[Variables.Segments]);
+            try
+            {
+                await BranchRepair.WaitAsync(successor, _status, _stop.Token);
+            }
+            finally
+            {
+                await old.StopAsync(StoragePatience);
+            }
+
             await SettleAsync(successor);
             return $"{target} is a new process at {next.Endpoint} now, with its disk in {next.DataDir}; the old one has ended and its disk is empty";
         }
@@ -104,6 +119,7 @@ internal sealed partial class Supervisor
     private async Task SettleAsync(ManagedProcess holder)
     {
         await AwaitMemberAsync(holder);
+        await BranchRepair.WaitAsync(holder, _status, _stop.Token);
         foreach (string folder in Directory.GetDirectories(Path.GetDirectoryName(holder.Is.DataDir)!)
             .Where(f => f != holder.Is.DataDir && Path.GetFileName(f).Split('.')[0] == holder.Is.Name))
         {

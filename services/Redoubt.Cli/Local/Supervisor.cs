@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Snapshots;
 using Redoubt.Control.Status;
@@ -50,6 +51,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         })];
         _gateway = new LocalGateway(spec, paths, port, _spawner);
         _sleep = new PrimarySleep(spec.Name, () => _processes[^1], _status);
+        Branches = new LocalBranches(
+            new BranchHost(spec, paths, _spawner, _status, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
         _log = new LogFile(paths.LogOf("certificates"));
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
@@ -69,6 +72,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>Ends when somebody asked the cluster to stop.</summary>
     public CancellationToken Stopping => _stop.Token;
+
+    /// <summary>The cluster's branches.</summary>
+    public LocalBranches Branches { get; }
 
     /// <summary>Starts everything.</summary>
     /// <exception cref="CliException">Another supervisor has this cluster.</exception>
@@ -94,6 +100,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
         await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
+        supervisor.Branches.Start();
         if (spec.Replacing is not null)
         {
             await supervisor._replacing.WaitAsync();
@@ -107,7 +114,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public IReadOnlyList<ManagedProcess.Definition> Definitions => [.. _processes.Select(process => process.Is)];
 
     /// <summary>The cluster as it is now.</summary>
-    public async Task<ClusterStatus> StatusAsync() => await WithPortsAsync(await _status.ReadAsync(_spec, _processes, Replicas, _port));
+    public async Task<ClusterStatus> StatusAsync()
+    {
+        var branches = Branches.StatusAsync();
+        return await WithPortsAsync(await _status.ReadAsync(_spec, _processes, Replicas, _port)) with { Branches = await branches };
+    }
 
     /// <summary>The cluster as far as one who waits for its start needs it: answers when it is ready or failed, or after a while.</summary>
     public async Task<ClusterStatus> StartingAsync(CancellationToken cancellation)
@@ -137,6 +148,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
             _ = ProcessTree.Signal(process.Pid!.Value, ProcessTree.Hangup);
         }
 
+        foreach (var branch in Branches.Computes.All)
+        {
+            branch.Reconfigure();
+        }
+
         return "reloaded";
     }
 
@@ -149,6 +165,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         try
         {
             await _gateway.ApplyAsync(wanted);
+            Branches.Notify();
             if (_processes[^1] is var primary && await _status.SaysAsync(primary) is (_, ProcessStates.Ready) && primary.Pid is { } pid)
             {
                 _ = ProcessTree.Signal(pid, ProcessTree.Hangup); // it reads the file now, not within 2 s
@@ -181,7 +198,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>Does a drill.</summary>
     /// <param name="kind">kill, stop, start, wipe, corrupt, partition, heal, slow, flap, fill or archive.</param>
-    /// <param name="target">compute, storage-N, gateway, zone-a; of archive the fault.</param>
+    /// <param name="target">compute, storage-N, gateway, branch-NAME, zone-a; of archive the fault.</param>
     /// <param name="amount">Bytes to corrupt, milliseconds to be slow by, or from one flap to the next.</param>
     /// <exception cref="CliException">No such target, or the process refused.</exception>
     public async Task<string> DrillAsync(string kind, string target, long amount)
@@ -215,7 +232,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             case "corrupt":
                 var victim = Only(targets, ProcessRoles.Storage, kind);
                 return $"{Corruption.Flip(victim.Is.DataDir, amount)} of {victim.Is.Name}";
-            case "partition" or "heal" when targets.Exists(t => t.Is.Role is ProcessRoles.Replica or ProcessRoles.Gateway):
+            case "partition" or "heal" when targets.Exists(t => t.Is.Role is ProcessRoles.Replica or ProcessRoles.Gateway or BranchCompute.Role):
                 throw new CliException($"drill {kind} takes compute, storage or a zone; ./redoubt drill stop {target} takes a {targets[0].Is.Role} away.", CliException.WrongUsage);
             case "partition" or "heal":
                 // Storage keeps the switch: compute is cut off when no copy hears it.
@@ -240,7 +257,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _reads.DisposeAsync();
-        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()));
+        var branches = Branches.DisposeAsync().AsTask();
+        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()).Append(branches));
         await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage).Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
         await _stop.CancelAsync();
         await _certificates;
@@ -301,11 +319,14 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     private List<ManagedProcess> Find(string target)
     {
-        var all = _processes.Concat(Replicas).Append(_gateway.Process).OfType<ManagedProcess>().ToList();
+        var all = _processes.Concat(Replicas).Append(_gateway.Process).Concat(Branches.Computes.All.Select(branch => branch.Process))
+            .OfType<ManagedProcess>().ToList();
         var found = ZonePattern().Match(target) is { Success: true } zone
             ? _processes.Where(p => p.Is.Zone == zone.Groups[1].Value).ToList()
             : all.FindAll(p => p.Is.Name == target);
         return found.Count > 0 ? found
+            : target.StartsWith(BranchCompute.NameOf(""), StringComparison.Ordinal)
+                ? throw new CliException($"{Control.Values.UserText.Quote(target)} has no process: a branch gets one when a client connects; see ./redoubt branch list.")
             : throw new CliException($"There is no '{target}' here; use one of {string.Join(", ", all.Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.", CliException.WrongUsage);
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Redoubt.Cli.Commands;
+using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
 using Redoubt.Cli.Inspect;
 using Redoubt.Cli.Packaging;
@@ -46,6 +47,7 @@ internal static class CommandTree
             ReplicaCommand.Create(),
             FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),
             FailoverCommand.Create("switchover", "Shut the primary down cleanly and promote a replica on the same port."),
+            BranchCommand.Create(),
             SnapshotCommand.Create(),
             ArchiveCommand.Create(),
             RestoreCommand.Create(),

@@ -1,3 +1,4 @@
+using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Status;
@@ -48,7 +49,7 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
     /// <summary>Ends a cluster's need of its source, when the cluster is destroyed before it was whole.</summary>
     public static async Task LetGoAsync(ClusterSpec spec, CancellationToken cancellation)
     {
-        if (spec.RestoredFrom is { } from && await ReleaseAsync(spec.Name, from, cancellation) is { } problem)
+        if (spec.RestoredFrom is { } from && await ReleaseAsync(spec.Name, from, isCopied: false, cancellation) is { } problem && from.Branch is null)
         {
             await Console.Error.WriteLineAsync($"{from.Cluster} keeps the versions of its snapshot for {spec.Name} until ./redoubt snapshot delete {from.PinName} {new ClusterPaths(from.Folder!).Options(from.Cluster)} ({problem}).");
         }
@@ -64,7 +65,7 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
 
     private async Task LetGoAsync(RestoredFrom from, CancellationToken cancellation)
     {
-        while (await ReleaseAsync(spec.Name, from, cancellation) is { } problem)
+        while (await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem)
         {
             Say($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
             await Task.Delay(LookEvery, cancellation);
@@ -75,7 +76,7 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
     }
 
     /// <returns>Why not; null: it is done, or the source is gone.</returns>
-    private static async Task<string?> ReleaseAsync(string name, RestoredFrom from, CancellationToken cancellation)
+    private static async Task<string?> ReleaseAsync(string name, RestoredFrom from, bool isCopied, CancellationToken cancellation)
     {
         if (from.Origin is not VolumeOrigin.Snapshot { Holder: { } folder })
         {
@@ -83,13 +84,19 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
         }
 
         var source = new ClusterPaths(folder);
-        if (ClusterSpec.Load(source.Spec)?.Volume != from.Volume)
+        if (ClusterSpec.Load(source.Spec)?.Volume != from.ClusterVolume)
         {
             return null;
         }
 
         try
         {
+            if (from.Branch is not null)
+            {
+                await ReleaseBranchAsync(source, name, from, isCopied, cancellation);
+                return null;
+            }
+
             using var client = await SnapshotClient.OpenAsync(source, cancellation);
             if ((await client.ListAsync(cancellation)).Any(s => s.Name == from.PinName))
             {
@@ -102,6 +109,24 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
         catch (CliException e)
         {
             return e.Message;
+        }
+    }
+
+    /// <summary>A branch is closed while a cluster is registered as its copy: until it is deleted, or the copy is given up.</summary>
+    private static async Task ReleaseBranchAsync(ClusterPaths source, string name, RestoredFrom from, bool isCopied, CancellationToken cancellation)
+    {
+        bool isRegistered = RestoreFiles.Detaching(source).GetValueOrDefault(from.Volume.ToString("D")) == name;
+        if (isRegistered && !isCopied)
+        {
+            RestoreFiles.Unregister(source, name);
+        }
+
+        // A branch that has opened again may have newer data than this copy.
+        if (isRegistered)
+        {
+            var verb = isCopied ? BranchVerb.EndDetach : BranchVerb.AbortDetach;
+            _ = await BranchCalls.AskAsync(source, new BranchRequest(verb, from.Volume.ToString("D")), cancellation);
+            RestoreFiles.Unregister(source, name);
         }
     }
 

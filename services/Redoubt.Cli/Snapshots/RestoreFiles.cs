@@ -26,11 +26,33 @@ internal static class RestoreFiles
     [
         .. Directory.EnumerateFiles(source.NeededBy)
             .Select(file => Path.GetFileName(file))
-            .Where(name => ClusterSpec.Load(FolderOf(source, name).Spec)?.RestoredFrom?.Volume == spec.Volume),
+            .Where(name => ClusterSpec.Load(FolderOf(source, name).Spec)?.RestoredFrom?.ClusterVolume == spec.Volume),
     ];
 
-    /// <summary>A certificate by which storage processes of another volume read this one's snapshots.</summary>
-    public static void IssueCertificate(ClusterPaths source, ClusterSpec spec, ClusterPaths restored)
+    /// <summary>The branches of a cluster that are being detached: their volumes, and the clusters that copy them.</summary>
+    public static Dictionary<string, string> Detaching(ClusterPaths source)
+    {
+        var found = new Dictionary<string, string>();
+        foreach (string name in Directory.Exists(source.NeededBy) ? Directory.GetFiles(source.NeededBy).Select(file => Path.GetFileName(file)) : [])
+        {
+            try
+            {
+                if (FolderOf(source, name).TryLoad()?.RestoredFrom is { Branch: not null } from)
+                {
+                    found[from.Volume.ToString("D")] = name;
+                }
+            }
+            catch (FileNotFoundException)
+            {
+                // It has just let go.
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>A certificate by which storage processes of another volume read the snapshots of this one, or only those of a branch's volume.</summary>
+    public static void IssueCertificate(ClusterPaths source, ClusterSpec spec, ClusterPaths restored, string? branch = null)
     {
         if (spec.WithoutTls)
         {
@@ -46,8 +68,11 @@ internal static class RestoreFiles
                 Directory.CreateDirectory(made, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             }
 
-            ClusterCertificates.Write(
-                folder, authority.Issue(ClusterPaths.SourceRole, spec.Volume.ToString("D"), serves: false, DateTimeOffset.UtcNow, CertificateAuthority.Lifetime), trusted);
+            var (volume, now) = (spec.Volume.ToString("D"), DateTimeOffset.UtcNow);
+            var issued = branch is null
+                ? authority.Issue(ClusterPaths.SourceRole, volume, serves: false, now, CertificateAuthority.Lifetime)
+                : authority.IssueForBranch(ClusterPaths.SourceRole, branch, volume, now, CertificateAuthority.Lifetime);
+            ClusterCertificates.Write(folder, issued, trusted);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TlsFilesException)
         {

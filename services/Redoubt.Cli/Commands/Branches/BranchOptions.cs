@@ -1,0 +1,108 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Redoubt.Cli.Branches;
+using Redoubt.Control.Values;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Cli.Commands.Branches;
+
+/// <summary>The options of branches, and their values. A bad value is a <see cref="CliException"/> for wrong usage.</summary>
+internal static partial class BranchOptions
+{
+    private const long SmallestSize = 16 << 20;
+    private const long LargestSize = 1L << 50;
+
+    public static Argument<string> Name() => new("NAME") { Description = "Branch name, of lower-case letters, digits and '-'." };
+
+    /// <summary><c>--branch</c> of a command that otherwise acts on the cluster.</summary>
+    public static Option<string?> Branch() => new("--branch") { Description = "Use this branch instead of the cluster." };
+
+    public static Option<string?> At() => new("--at")
+    {
+        Description = "The parent's state to start from: an LSN, a snapshot's name, or a time such as '30 seconds ago' (default: now).",
+    };
+
+    public static Option<string?> Expires() =>
+        new("--expires") { Description = "Delete the branch after this time from now, such as 7d or 12h, or never (default: never)." };
+
+    public static Option<string?> MaxSize() =>
+        new("--max-size") { Description = "Limit of what the branch adds to one storage copy, such as 500MiB (default: 10GiB)." };
+
+    public static Option<string?> SleepAfter() =>
+        new("--sleep-after") { Description = "Stop the branch's PostgreSQL after this idle time, or never (default: 5m)." };
+
+    public static string RequireName(string name) =>
+        BranchName.IsValid(name) ? name : throw Wrong($"{UserText.Quote(name)} is not a valid branch name; {BranchName.Rule}.");
+
+    public static BranchPoint? ReadPoint(string? text)
+    {
+        if (text is null)
+        {
+            return null;
+        }
+
+        if (Lsn.TryParse(text, out var lsn))
+        {
+            return new BranchPoint(Lsn: lsn.Value);
+        }
+
+        string? snapshot = text.All(c => c == '-' || char.IsAsciiDigit(c) || char.IsAsciiLetterLower(c)) ? text : null;
+        try
+        {
+            var now = DateTimeOffset.FromUnixTimeMilliseconds(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 1);
+            var time = PastTime.Parse("--at", text, now);
+            long unixUs = (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+            return new BranchPoint(Snapshot: snapshot, UnixUs: time == now ? BranchPoint.Now : unixUs);
+        }
+        catch (CliException) when (snapshot is not null)
+        {
+            return new BranchPoint(Snapshot: snapshot);
+        }
+    }
+
+    /// <returns>Milliseconds; 0 for never, and null when the option is not given.</returns>
+    public static long? ReadDuration(ParseResult parsed, Option<string?> option)
+    {
+        if (parsed.GetValue(option) is not { } text)
+        {
+            return null;
+        }
+
+        try
+        {
+            return text.ToLowerInvariant() is "never" or "none" or "off" ? 0
+                : Duration.Parse(text).Length is var length && length >= TimeSpan.FromSeconds(1) ? (long)length.TotalMilliseconds
+                : throw Wrong($"{option.Name} {UserText.Quote(text)} is too short; write 1s or more, or never.");
+        }
+        catch (FormatException e)
+        {
+            throw Wrong($"{option.Name} {e.Message}");
+        }
+    }
+
+    /// <summary>Reads a size. Units are powers of 1024, as in PostgreSQL.</summary>
+    public static long? ReadSize(string? text)
+    {
+        if (text is null)
+        {
+            return null;
+        }
+
+        if (SizePattern().Match(text) is not { Success: true } size)
+        {
+            throw Wrong($"--max-size {UserText.Quote(text)} is not a size; write one such as 500MiB or 20GiB.");
+        }
+
+        int shift = 10 * ("KMGT".IndexOf(char.ToUpperInvariant(size.Groups[2].Value[0]), StringComparison.Ordinal) + 1);
+        double bytes = double.Parse(size.Groups[1].Value, CultureInfo.InvariantCulture) * (1L << shift);
+        return bytes is >= SmallestSize and <= LargestSize ? (long)bytes
+            : throw Wrong($"--max-size {UserText.Quote(text)} is not possible; use {SmallestSize >> 20}MiB to {LargestSize >> 40}TiB.");
+    }
+
+    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
+
+    [GeneratedRegex(@"^ *([0-9]{1,20}(?:\.[0-9]{1,9})?) *([kmgt])i?b? *\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SizePattern();
+}

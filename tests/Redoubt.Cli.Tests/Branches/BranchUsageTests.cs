@@ -1,0 +1,103 @@
+using System.CommandLine;
+using Npgsql;
+using Redoubt.Cli.Branches;
+using Redoubt.Cli.Commands.Branches;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Shell;
+
+namespace Redoubt.Cli.Tests.Branches;
+
+/// <summary>What the commands for branches do without a running cluster.</summary>
+public sealed class BranchUsageTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-branches-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("branch create Feature/1", "'Feature/1' is not a valid branch name")]
+    [InlineData("branch create dev-", "is not a valid branch name")]
+    [InlineData("branch create dev --from a_b", "'a_b' is not a valid branch name")]
+    [InlineData("branch create dev --expires 7", "--expires '7' has no unit")]
+    [InlineData("branch create dev --expires 0", "is too short")]
+    [InlineData("branch create dev --expires 1month", "has no fixed length")]
+    [InlineData("branch create dev --at 2999-01-01T00:00:00Z", "is in the future")]
+    [InlineData("branch create dev --at 0/XYZ", "--at '0/XYZ'")]
+    [InlineData("branch create dev --max-size 100", "is not a size")]
+    [InlineData("branch create dev --max-size 1kB", "use 16MiB to")]
+    [InlineData("branch create dev --script-database app", "needs a script")]
+    [InlineData("branch create dev --script no-such-file.sql", "does not exist")]
+    [InlineData("branch update dev", "Nothing is to be changed")]
+    [InlineData("branch detach dev --as Big", "is not a valid cluster name")]
+    [InlineData("uri --branch dev --replica 0", "A branch has no replicas")]
+    [InlineData("verify cluster --branch A", "is not a valid branch name")]
+    public async Task Wrong_usage_is_refused_before_any_cluster_is_asked(string line, string expected)
+    {
+        var refusal = await RefusalAsync(line.Split(' '));
+        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(CliException.WrongUsage, refusal.ExitCode);
+    }
+
+    [Theory]
+    [InlineData("20", "is empty")]
+    [InlineData("FFFE5300", "is not UTF-8")]
+    [InlineData("530045004C00", "is not UTF-8")]
+    [InlineData("53454C45435420313B0A5C692078", "line 2")]
+    public void A_file_that_is_no_script_is_refused(string hex, string expected)
+    {
+        string file = Path.Combine(_folder, "script.sql");
+        File.WriteAllBytes(file, Convert.FromHexString(hex));
+        Assert.Contains(expected, Assert.Throws<CliException>(() => ScriptFile.Read(file)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("500MB", 500L << 20)]
+    [InlineData("1.5 GiB", 3L << 29)]
+    [InlineData("2Gi", 2L << 30)]
+    [InlineData("1t", 1L << 40)]
+    public void Sizes_are_powers_of_1024(string text, long bytes) => Assert.Equal(bytes, BranchOptions.ReadSize(text));
+
+    [Fact]
+    public void A_point_keeps_every_reading_of_its_text()
+    {
+        Assert.Equal(new BranchPoint(Lsn: 0x1_0000_00A0), BranchOptions.ReadPoint("1/a0"));
+        Assert.Equal(new BranchPoint(Snapshot: "before-upgrade"), BranchOptions.ReadPoint("before-upgrade"));
+        Assert.Equal(new BranchPoint(Snapshot: "now", UnixUs: BranchPoint.Now), BranchOptions.ReadPoint("now"));
+        Assert.Equal(new BranchPoint(Snapshot: "1970-01-02", UnixUs: 86_400_000_000), BranchOptions.ReadPoint("1970-01-02"));
+        Assert.Equal(new BranchPoint(UnixUs: 1_000_001), BranchOptions.ReadPoint("1970-01-01 01:00:01.000001+01"));
+    }
+
+    [Fact]
+    public void A_uri_selects_its_branch_whatever_the_database_is_called()
+    {
+        string uri = BranchUri.Of(6000, "dev", "secret", "a/b?c");
+        Assert.Equal("postgresql://postgres:secret@127.0.0.1:6000/a%2Fb%3Fc?options=-c%20redoubt.branch%3Ddev", uri);
+        var settings = new NpgsqlConnectionStringBuilder(BranchUri.ConnectionString(uri));
+        Assert.Equal(("a/b?c", "secret", "-c redoubt.branch=dev"), (settings.Database, settings.Password, settings.Options));
+    }
+
+    [Fact]
+    public async Task A_stopped_cluster_keeps_its_gateway_for_branches_that_have_not_expired_and_is_destroyed_with_them()
+    {
+        var paths = new ClusterPaths(Path.Combine(_folder, "cluster"));
+        Directory.CreateDirectory(paths.Logs);
+        new ClusterSpec { Name = "demo", Volume = Guid.NewGuid(), Gateway = new(6000) }.Save(paths.Spec);
+        var folder = new BranchFolder(paths);
+        string live = Guid.NewGuid().ToString(), expired = Guid.NewGuid().ToString();
+        folder.Write(live, BranchRecord.New("live", live));
+        folder.Write(expired, BranchRecord.New("expired", expired) with { ExpiresUnixMs = 1 });
+        Directory.CreateDirectory(Path.Combine(folder.ComputeFolder(live), "data"));
+        await File.WriteAllTextAsync(paths.LogOf("branch-live"), "");
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(folder.RecordFile(live)));
+        Assert.Contains("it has 1 branch (live)", (await RefusalAsync("up", "--gateway", "off")).Message, StringComparison.Ordinal);
+        Assert.Contains("is not running", (await RefusalAsync("branch", "create", "dev")).Message, StringComparison.Ordinal);
+
+        _ = ClusterFolder.Destroy(paths);
+        Assert.False(Directory.Exists(paths.Folder));
+    }
+
+    private Task<CliException> RefusalAsync(params string[] arguments) => Assert.ThrowsAsync<CliException>(() =>
+        CommandTree.Parse([.. arguments, "--dir", Path.Combine(_folder, "cluster")])
+            .InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }));
+}
