@@ -24,27 +24,24 @@ internal sealed partial class ApplyBatch
 
     private void CopyFreeSpace(DatabaseId database, DatabaseId template)
     {
-        Span<byte> row = stackalloc byte[StoreKeys.StripeLength];
-        foreach (byte kind in (ReadOnlySpan<byte>)[StoreKeys.FreeSpaceStale, StoreKeys.FreeSpace])
+        byte[] prefix = StoreKeys.Numbers(template.SpcOid, template.DbOid), stale = [StoreKeys.FreeSpaceStale, .. prefix];
+        using (var scan = _store.NewIterator(scan: true))
         {
-            byte[] prefix = [kind, .. StoreKeys.Numbers(template.SpcOid, template.DbOid)];
-            using var scan = _store.NewIterator(scan: true);
-            for (scan.Seek(prefix); scan.Valid() && scan.GetKeySpan().StartsWith(prefix); scan.Next())
+            for (scan.Seek(stale); scan.Valid() && scan.GetKeySpan().StartsWith(stale); scan.Next())
             {
-                var source = StoreKeys.ReadStripe(scan.GetKeySpan());
-                var target = source with { Rel = new RelFileLocator(database, source.Rel.RelNumber) };
-                if (kind == StoreKeys.FreeSpaceStale)
-                {
-                    _marks[target] = StaleBlocks.All;
-                }
-                else
-                {
-                    StoreKeys.WriteStripe(row, StoreKeys.FreeSpace, target);
-                    Put(row, scan.GetValueSpan());
-                }
+                _marks[InCopy(StoreKeys.ReadStripe(scan.GetKeySpan()))] = StaleBlocks.All;
             }
 
             PageStore.Check(scan);
         }
+
+        Span<byte> key = stackalloc byte[StoreKeys.StripeLength];
+        foreach (var (stripe, row) in _store.FreeSpace.Rows(prefix))
+        {
+            StoreKeys.WriteStripe(key, StoreKeys.FreeSpace, InCopy(stripe));
+            Put(key, row.Bytes);
+        }
+
+        HeapStripe InCopy(in HeapStripe source) => source with { Rel = new RelFileLocator(database, source.Rel.RelNumber) };
     }
 }

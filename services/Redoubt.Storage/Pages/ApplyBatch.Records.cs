@@ -9,7 +9,6 @@ namespace Redoubt.Storage.Pages;
 /// <content>What each kind of thing that a record or an import item says becomes in the store.</content>
 internal sealed partial class ApplyBatch
 {
-    private const byte AllForks = 255;
     private static readonly byte[] Forks = [(byte)Fork.Main, (byte)Fork.FreeSpaceMap, (byte)Fork.VisibilityMap, (byte)Fork.Init];
 
     private void Import(ImportItem item)
@@ -89,7 +88,7 @@ internal sealed partial class ApplyBatch
 
         if (any)
         {
-            Cut(rel, AllForks, 0);
+            Cut(rel, PageCut.AllForks, 0);
         }
 
         if (_undecided.Count > 0)
@@ -152,7 +151,7 @@ internal sealed partial class ApplyBatch
         {
             var target = new RelFileLocator(database, rel.RelNumber);
             SetSize(target, fork, blocks);
-            foreach (var key in KeysOf(view.Rows, rel, fork, blocks))
+            foreach (var key in KeysOf(view, rel, fork, blocks, at))
             {
                 if (reader.Read(view, key, at, page))
                 {
@@ -185,7 +184,7 @@ internal sealed partial class ApplyBatch
                 SetSize(rel, fork, null);
             }
         });
-        Cut(new RelFileLocator(database, 0), AllForks, 0);
+        Cut(new RelFileLocator(database, 0), PageCut.AllForks, 0);
         Unmade(r => r.Database == database);
         ForEachFile(RelPath.DatabaseFolder(_version, database) + "/", at,
             (path, _) => Small(StoreKeys.SmallFile, StoreKeys.PathName(path), [], exists: false));
@@ -200,35 +199,14 @@ internal sealed partial class ApplyBatch
             }
         });
 
-    private static List<PageKey> KeysOf(Rocks.Iterator scan, RelFileLocator rel, byte fork, uint blocks)
+    private static List<PageKey> KeysOf(in PageView view, RelFileLocator rel, byte fork, uint blocks, ulong at)
     {
         var keys = new List<PageKey>();
-        Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
-        uint block = 0;
-        while (block < blocks)
+        for (var key = view.FirstPage(new PageKey(rel, (Fork)fork, 0), at, out _);
+             key is { } found && found.Rel == rel && (byte)found.Fork == fork && found.Block < blocks;
+             key = view.NextPage(found, at, out _))
         {
-            StoreKeys.WritePage(seek, new PageKey(rel, (Fork)fork, block), 0, 0);
-            scan.Seek((ReadOnlySpan<byte>)seek);
-            if (!scan.Valid())
-            {
-                PageStore.Check(scan);
-                break;
-            }
-
-            var found = scan.GetKeySpan();
-            if (found[0] != StoreKeys.Page)
-            {
-                break;
-            }
-
-            var key = PageKey.Read(found[1..]);
-            if (key.Rel != rel || (byte)key.Fork != fork || key.Block >= blocks)
-            {
-                break;
-            }
-
-            keys.Add(key);
-            block = key.Block + 1;
+            keys.Add(found);
         }
 
         return keys;

@@ -58,6 +58,9 @@ internal sealed class ChangeRun
         return ItemOverhead + change.Encode(item);
     }
 
+    /// <summary>Adds a change as another run holds it.</summary>
+    public void AddEncoded(ulong lsn, ReadOnlySpan<byte> change) => change.CopyTo(Take(lsn, change.Length));
+
     /// <summary>The row's value.</summary>
     public ReadOnlySpan<byte> Seal()
     {

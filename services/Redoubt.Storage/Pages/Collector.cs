@@ -1,14 +1,24 @@
+using Redoubt.Storage.Chain;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
 /// <summary>Removes versions that no read at or above the horizon, nor at a snapshot's LSN below it, can need: walks the store in slices, over and over.</summary>
+/// <remarks>
+/// A page costs by its rows, not by the pins: only points that have rows between them and the point before are visited. In a branch, the
+/// row that a chain begins with goes only for a later image, first change or cut, and cuts stay: the parent's page never shows again.
+/// </remarks>
 internal sealed class Collector
 {
     /// <summary>A chain below the horizon that is at least so long becomes one image.</summary>
     private const int ImageAfter = 32;
 
+    /// <summary>LSNs of the rows of one page that stay.</summary>
+    private readonly List<ulong> _kept = [];
+
+    /// <summary>LSNs of cuts that hide a row which an earlier pin needs, as far as this walk has come.</summary>
+    private readonly HashSet<ulong> _hiding = [];
     private byte[] _cursor = [];
     private ulong _passHorizon;
     private ulong[] _passRetained = [];
@@ -41,12 +51,13 @@ internal sealed class Collector
                 return 0;
             }
 
-            // A cut hides what a snapshot before it still needs: it stays as long as that.
             (_passHorizon, _passRetained) = (horizon, retained);
-            _cuts = CutsBelow(store, retained.Length == 0 ? horizon : Math.Min(horizon, retained[0]));
+            _cuts = store.Parent is null ? CutsBelow(store, horizon) : [];
+            _hiding.Clear();
         }
 
-        _points = [.. retained.Where(at => at < _passHorizon), _passHorizon];
+        using var rewriting = store.Rewriting.EnterScope();
+        _points = [.. retained.AsSpan(0, FirstFrom(retained, _passHorizon)), _passHorizon];
 
         // What is remembered of a heap is good for one slice: it may grow.
         _heap = default;
@@ -138,13 +149,9 @@ internal sealed class Collector
         long removed = 0;
         int next = 0;
         bool any = false;
-        foreach (ulong point in _points)
+        while (PointOf(rows, next) is { } point)
         {
-            int newest = rows.FindLastIndex(r => r.Last <= point);
-            if (newest < next)
-            {
-                continue;
-            }
+            int newest = LastFrom(rows, point);
 
             // A thing that is gone, and was not there before either, needs no row to say so.
             bool gone = !any && rows[0].Key[0] switch
@@ -164,7 +171,8 @@ internal sealed class Collector
     private long CollectPage(PageStore store, PgVersion version, List<Row> rows, WriteBatch batch, List<PageKey> damaged)
     {
         var key = PageKey.Read(rows[0].Key.AsSpan(1));
-        if (store.Cuts.Floor(key, _passHorizon) == 0 && (rows.Count == 1 || rows[1].First > _passHorizon))
+        ulong floor = store.Cuts.Floor(key, _passHorizon);
+        if (floor == 0 && (rows.Count == 1 || rows[1].First > _passHorizon))
         {
             // The first row is needed, whatever its changes are.
             return 0;
@@ -172,27 +180,61 @@ internal sealed class Collector
 
         long removed = 0;
         int next = 0;
-        foreach (ulong point in _points)
+        _kept.Clear();
+        while (PointOf(rows, next) is { } point)
         {
-            removed += CollectPageUpTo(point, key, store, version, rows, ref next, batch, damaged);
+            int first = next;
+            next = LastFrom(rows, point) + 1;
+            int keep = CollectPageUpTo(point, key, store, version, rows, first, batch, damaged);
+            removed += Remove(rows, first, keep, batch);
+            for (int i = keep; i < next; i++)
+            {
+                _kept.Add(rows[i].First);
+            }
         }
 
+        KeepCuts(store.Cuts, key, floor);
         return removed;
     }
 
-    /// <summary>Removes what a read at a point does not need of the rows between it and the point before.</summary>
-    /// <param name="next">The first row that no point before needs; gets the first one that this point does not need either.</param>
+    /// <summary>The first point that may need a row; null: the row is above all points, or there is no such row.</summary>
+    private ulong? PointOf(List<Row> rows, int row) =>
+        row < rows.Count && rows[row].First <= _passHorizon ? _points[FirstFrom(_points, rows[row].First)] : null;
+
+    /// <summary>For each row that stays although it is hidden at the horizon, keeps the cut of the first point that must not see it.</summary>
+    private void KeepCuts(CutTable cuts, in PageKey key, ulong floor)
+    {
+        ulong hidden = 0;
+        foreach (ulong lsn in _kept)
+        {
+            if (lsn <= hidden || lsn > floor)
+            {
+                continue;
+            }
+
+            int low = 0, high = _points.Length - 1;
+            while (low < high)
+            {
+                int middle = (low + high) / 2;
+                (low, high) = cuts.Floor(key, _points[middle]) < lsn ? (middle + 1, high) : (low, middle);
+            }
+
+            _hiding.Add(hidden = cuts.Floor(key, _points[low]));
+        }
+    }
+
+    /// <summary>Finds what a read at a point does not need of the rows between it and the point before.</summary>
+    /// <param name="first">The first row that no point before needs.</param>
+    /// <returns>The first row that stays.</returns>
     /// <remarks>A run that reaches beyond the point stays whole, and an image never stands in the middle of one. Rows do not overlap: what a row in a
     /// blob file holds is looked at only where the keys of its neighbours do not say enough.</remarks>
-    private static long CollectPageUpTo(
-        ulong point, in PageKey key, PageStore store, PgVersion version, List<Row> rows, ref int next, WriteBatch batch, List<PageKey> damaged)
+    private int CollectPageUpTo(
+        ulong point, in PageKey key, PageStore store, PgVersion version, List<Row> rows, int first, WriteBatch batch, List<PageKey> damaged)
     {
-        int first = next;
         int newest = LastUpTo(store, rows, point);
-        next = Math.Max(first, rows.FindLastIndex(r => r.First <= point) + 1);
         if (newest < first)
         {
-            return 0;
+            return first;
         }
 
         ulong floor = store.Cuts.Floor(key, point);
@@ -225,17 +267,22 @@ internal sealed class Collector
                 var imageKey = new byte[StoreKeys.PageLength];
                 StoreKeys.WritePage(imageKey, key, at, StoreKeys.AfterAll);
                 batch.Put(imageKey, RowValue.OfImage(page));
+                _kept.Add(at);
                 remove = newest + 1;
+            }
+            catch (SegmentNotReadyException)
+            {
+                // The chain begins in a parent that cannot be read now. A later walk makes the image.
             }
             catch (StoreCorruptException e) when (!e.IsStore)
             {
-                // What a cut hides goes all the same: the cut is not looked at again after this walk.
+                // What a cut hides goes all the same.
                 damaged.Add(key);
                 remove = hidden;
             }
         }
 
-        return Remove(rows, first, remove, batch);
+        return remove;
     }
 
     private static int Remove(List<Row> rows, int from, int to, WriteBatch batch)
@@ -251,7 +298,7 @@ internal sealed class Collector
     /// <summary>Index of the last row that ends at or below an LSN; -1: none does.</summary>
     private static int LastUpTo(PageStore store, List<Row> rows, ulong lsn)
     {
-        int i = rows.FindLastIndex(r => r.First <= lsn);
+        int i = LastFrom(rows, lsn);
         if (i >= 0)
         {
             Look(store, rows, i);
@@ -259,6 +306,22 @@ internal sealed class Collector
 
         return i >= 0 && rows[i].Last > lsn ? i - 1 : i;
     }
+
+    /// <summary>Index of the last row that begins at or below an LSN; -1: none does.</summary>
+    private static int LastFrom(List<Row> rows, ulong lsn)
+    {
+        int low = 0, high = rows.Count;
+        while (low < high)
+        {
+            int middle = (low + high) / 2;
+            (low, high) = rows[middle].First <= lsn ? (middle + 1, high) : (low, middle);
+        }
+
+        return low - 1;
+    }
+
+    /// <summary>Index of the first point at or above an LSN.</summary>
+    private static int FirstFrom(ulong[] points, ulong lsn) => Array.BinarySearch(points, lsn) is var at && at >= 0 ? at : ~at;
 
     private static void Look(PageStore store, List<Row> rows, int i)
     {
@@ -286,9 +349,10 @@ internal sealed class Collector
         return cuts;
     }
 
-    /// <summary>After a whole pass nothing is left that these cuts hide.</summary>
+    /// <summary>After a whole pass nothing is left that these cuts hide, but for the rows that pins need.</summary>
     private long RemoveCuts(PageStore store)
     {
+        _cuts.RemoveAll(cut => _hiding.Contains(cut.Cut.Lsn));
         using var batch = new WriteBatch();
         foreach (var (key, _, _) in _cuts)
         {

@@ -9,12 +9,15 @@ namespace Redoubt.Storage.Pages;
 /// </summary>
 internal sealed class CutTable
 {
-    public static readonly CutTable Empty = new(ImmutableDictionary<RelFileLocator, ImmutableArray<PageCut>>.Empty);
+    public static readonly CutTable Empty = new(ImmutableDictionary<RelFileLocator, ForkCuts[]>.Empty);
 
-    private const byte AllForks = 255;
-    private readonly ImmutableDictionary<RelFileLocator, ImmutableArray<PageCut>> _cuts;
+    private readonly ImmutableDictionary<RelFileLocator, ForkCuts[]> _cuts;
 
-    private CutTable(ImmutableDictionary<RelFileLocator, ImmutableArray<PageCut>> cuts) => _cuts = cuts;
+    private CutTable(ImmutableDictionary<RelFileLocator, ForkCuts[]> cuts) => _cuts = cuts;
+
+    /// <summary>A table of cuts as <see cref="With"/> takes them, those of a fork with ascending LSNs.</summary>
+    public static CutTable Of(IEnumerable<(RelFileLocator Rel, PageCut Cut)> cuts) =>
+        new(cuts.GroupBy(c => c.Rel, c => c.Cut).ToImmutableDictionary(own => own.Key, ByFork));
 
     /// <summary>With a cut more; adding it again changes nothing.</summary>
     /// <param name="rel">Relation number 0: the whole database in that tablespace; 0/0/0: an SLRU.</param>
@@ -22,46 +25,40 @@ internal sealed class CutTable
     public CutTable With(RelFileLocator rel, PageCut cut)
     {
         var own = _cuts.GetValueOrDefault(rel, []);
-        return own.Contains(cut) ? this : new CutTable(_cuts.SetItem(rel, own.Add(cut)));
+        var fork = Array.Find(own, f => f.Fork == cut.Fork)?.With(cut) ?? new ForkCuts([cut]);
+        return new CutTable(_cuts.SetItem(rel, [.. own.Where(f => f.Fork != cut.Fork), fork]));
     }
 
-    /// <summary>Without a cut.</summary>
-    public CutTable Without(RelFileLocator rel, PageCut cut)
+    /// <summary>Without some cuts.</summary>
+    public CutTable Without(IEnumerable<(RelFileLocator Rel, PageCut Cut)> gone)
     {
-        var left = _cuts.GetValueOrDefault(rel, []).Remove(cut);
-        return new CutTable(left.IsEmpty ? _cuts.Remove(rel) : _cuts.SetItem(rel, left));
+        var cuts = _cuts;
+        foreach (var own in gone.GroupBy(c => c.Rel, c => c.Cut))
+        {
+            var left = ByFork(cuts.GetValueOrDefault(own.Key, []).SelectMany(f => f.All).Except(own));
+            cuts = left.Length == 0 ? cuts.Remove(own.Key) : cuts.SetItem(own.Key, left);
+        }
+
+        return new CutTable(cuts);
     }
 
     /// <summary>Versions of the page at or below the result do not exist for a read at <paramref name="readPoint"/>; 0: none is hidden.</summary>
-    public ulong Floor(in PageKey key, ulong readPoint)
+    public ulong Floor(in PageKey key, ulong readPoint) =>
+        Math.Max(FloorOf(key.Rel, key, readPoint), key.IsSlru ? 0 : FloorOf(key.Rel with { RelNumber = 0 }, key, readPoint));
+
+    private static ForkCuts[] ByFork(IEnumerable<PageCut> cuts) => [.. cuts.GroupBy(c => c.Fork).Select(own => new ForkCuts([.. own]))];
+
+    private ulong FloorOf(in RelFileLocator rel, in PageKey key, ulong readPoint)
     {
         ulong floor = 0;
-        if (_cuts.TryGetValue(key.Rel, out var own))
+        if (_cuts.TryGetValue(rel, out var own))
         {
-            foreach (var cut in own)
+            foreach (var fork in own)
             {
-                if (cut.Lsn <= readPoint && cut.Lsn > floor && (cut.Fork == AllForks || cut.Fork == (byte)key.Fork) && IsGone(key, cut))
-                {
-                    floor = cut.Lsn;
-                }
-            }
-        }
-
-        if (!key.IsSlru && _cuts.TryGetValue(key.Rel with { RelNumber = 0 }, out var database))
-        {
-            foreach (var cut in database)
-            {
-                floor = cut.Lsn <= readPoint && cut.Lsn > floor ? cut.Lsn : floor;
+                floor = fork.Fork == PageCut.AllForks || fork.Fork == (byte)key.Fork ? Math.Max(floor, fork.Floor(key, readPoint)) : floor;
             }
         }
 
         return floor;
     }
-
-    private static bool IsGone(in PageKey key, in PageCut cut) => key.Fork switch
-    {
-        Fork.SlruMultiXactMembers => SlruOrder.IsMembersPageIn(key.Block, cut.From, cut.Blocks),
-        >= Fork.SlruXact => SlruOrder.IsRemoved(key.Fork, key.Block, cut.Blocks),
-        _ => key.Block >= cut.Blocks,
-    };
 }

@@ -38,6 +38,25 @@ internal sealed class FreeSpaceRow
         _bytes[16 + (block % HeapStripe.Blocks)] = category;
     }
 
+    /// <summary>Takes over what another row of the stripe says of blocks that are not known here.</summary>
+    public void FillFrom(FreeSpaceRow other)
+    {
+        for (var missing = other.Known & ~Known; missing != 0; missing &= missing - 1)
+        {
+            int block = (int)UInt128.TrailingZeroCount(missing);
+            Set((uint)block, other.Categories[block]);
+        }
+    }
+
+    /// <summary>Forgets all but the first blocks of the stripe.</summary>
+    public void ForgetFrom(uint blocks)
+    {
+        for (uint block = blocks; block < HeapStripe.Blocks; block++)
+        {
+            Forget(block);
+        }
+    }
+
     /// <summary>The block has gone, or cannot be read.</summary>
     public void Forget(uint block)
     {

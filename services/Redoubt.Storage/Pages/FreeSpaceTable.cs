@@ -104,9 +104,11 @@ internal sealed class FreeSpaceTable(PageStore store)
     public bool ReadBlocks(
         PgVersion version, in RelFileLocator rel, uint first, Span<byte> categories, Span<byte> known, List<PageKey> damaged, TimeSpan patience, CancellationToken cancellation)
     {
+        long began = Stopwatch.GetTimestamp();
+        bool any = InheritedSpace.ReadBlocks(store, version, rel, first, categories, known, patience / 2, cancellation);
         uint last = (uint)Math.Min(uint.MaxValue, first + (long)categories.Length - 1);
         var stale = new Queue<HeapStripe>(StaleStripes(rel, first / HeapStripe.Blocks, last / HeapStripe.Blocks));
-        for (long began = Stopwatch.GetTimestamp(); stale.Count > 0 && patience - Stopwatch.GetElapsedTime(began) is { Ticks: > 0 } left && _refreshing.TryEnter(left);)
+        while (stale.Count > 0 && patience - Stopwatch.GetElapsedTime(began) is { Ticks: > 0 } left && _refreshing.TryEnter(left))
         {
             try
             {
@@ -120,7 +122,6 @@ internal sealed class FreeSpaceTable(PageStore store)
         }
 
         uint size = SizeOf(rel);
-        bool any = false;
         using var scan = store.NewIterator(scan: true);
         for (Seek(scan, StoreKeys.FreeSpace, new HeapStripe(rel, first / HeapStripe.Blocks));
              TryStripe(scan, StoreKeys.FreeSpace, out var stripe) && stripe.Rel == rel && stripe.First <= last; scan.Next())
@@ -163,7 +164,7 @@ internal sealed class FreeSpaceTable(PageStore store)
         }
 
         uint size = SizeOf(rel);
-        bool any = false;
+        bool any = InheritedSpace.ReadSlots(store, rel, blocksPerSlot, first, categories);
         var start = new HeapStripe(rel, (uint)(begin / HeapStripe.Blocks));
         using var scan = store.NewIterator(scan: true);
         for (Seek(scan, StoreKeys.FreeSpace, start);
@@ -196,6 +197,26 @@ internal sealed class FreeSpaceTable(PageStore store)
                 slot = Math.Max(slot, category);
             }
         }
+    }
+
+    /// <summary>The rows of heaps whose names begin with a prefix, in a branch with what it inherits. They may be stale.</summary>
+    public Dictionary<HeapStripe, FreeSpaceRow> Rows(byte[] prefix)
+    {
+        var rows = InheritedSpace.Rows(store, prefix);
+        byte[] start = [StoreKeys.FreeSpace, .. prefix];
+        using var scan = store.NewIterator(scan: true);
+        for (scan.Seek(start); TryStripe(scan, StoreKeys.FreeSpace, out var stripe) && scan.GetKeySpan().StartsWith(start); scan.Next())
+        {
+            var row = new FreeSpaceRow(scan.GetValueSpan());
+            if (rows.TryGetValue(stripe, out var inherited))
+            {
+                row.FillFrom(inherited);
+            }
+
+            rows[stripe] = row;
+        }
+
+        return rows;
     }
 
     /// <summary>Blocks of a stale stripe that may have more room than its row says.</summary>

@@ -9,6 +9,8 @@ namespace Redoubt.Storage.Pages;
 /// <param name="From">Of multixact members: the page where what is gone begins.</param>
 internal readonly record struct PageCut(byte Fork, uint Blocks, ulong Lsn, uint From = 0)
 {
+    public const byte AllForks = 255;
+
     /// <summary>The value of its row, whose key has the rest.</summary>
     public static PageCut Read(byte fork, ulong lsn, ReadOnlySpan<byte> value) =>
         new(fork, BinaryPrimitives.ReadUInt32LittleEndian(value), lsn, value.Length == 8 ? BinaryPrimitives.ReadUInt32LittleEndian(value[4..]) : 0);

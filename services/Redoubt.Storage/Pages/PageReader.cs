@@ -1,8 +1,10 @@
+using Redoubt.Storage.Chain;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Pages;
 
 /// <summary>Makes pages out of images and changes. Keeps its buffers; one at a time per instance.</summary>
+/// <remarks>In a branch, a chain without an image, a first change or a cut at its beginning goes on in the parent at the pin.</remarks>
 internal sealed class PageReader(PgVersion version)
 {
     // Beyond these, seeking a page's newest version costs less than passing its old ones.
@@ -14,7 +16,17 @@ internal sealed class PageReader(PgVersion version)
     private int _used;
     private (int Offset, int Length) _image;
 
-    /// <summary>Changes that the last <see cref="Read"/> applied.</summary>
+    /// <summary>The rows so far need no earlier page.</summary>
+    private bool _hasBase;
+
+    /// <summary>Reads in the parent of a branch.</summary>
+    private PageReader? _parent;
+    private bool _isInherited;
+
+    /// <summary>The last call left the parent's iterator at the next page's first row.</summary>
+    private bool _isParentThere;
+
+    /// <summary>Changes in the store's own rows that the last <see cref="Read"/> applied.</summary>
     public int ChainLength { get; private set; }
 
     /// <summary>LSN of the version that the last <see cref="Read"/> made; 0 for none.</summary>
@@ -24,7 +36,10 @@ internal sealed class PageReader(PgVersion version)
     public bool HasRows { get; private set; }
 
     /// <summary>The page of the last read, if it is stored packed and has not changed since; otherwise empty.</summary>
-    public ReadOnlySpan<byte> StoredPacked => ChainLength == 0 && _image.Length < PackedPage.MostBytes ? _bytes.AsSpan(_image.Offset, _image.Length) : default;
+    public ReadOnlySpan<byte> StoredPacked =>
+        ChainLength > 0 ? default
+        : _isInherited ? _parent!.StoredPacked
+        : _image.Length < PackedPage.MostBytes ? _bytes.AsSpan(_image.Offset, _image.Length) : default;
 
     /// <summary>Makes the newest version at or below <paramref name="readPoint"/>.</summary>
     /// <param name="view">Of the store.</param>
@@ -33,6 +48,7 @@ internal sealed class PageReader(PgVersion version)
     /// <param name="page">8192 bytes; all zero when there is no version.</param>
     /// <returns>False when there is no version.</returns>
     /// <exception cref="StoreCorruptException">A row fails its CRC, or redo refuses a change. The bytes of <paramref name="page"/> mean nothing.</exception>
+    /// <exception cref="SegmentNotReadyException">It needs the page of a parent that cannot be read now.</exception>
     public bool Read(in PageView view, in PageKey key, ulong readPoint, Span<byte> page)
     {
         Reset();
@@ -57,6 +73,7 @@ internal sealed class PageReader(PgVersion version)
 
             HasRows = true;
             var payload = RowValue.Open(key, lsn, iterator.GetValueSpan(), out var kind);
+            _hasBase = kind != RowKind.Change;
             if (kind == RowKind.Image)
             {
                 KeepImage(lsn, payload);
@@ -77,6 +94,21 @@ internal sealed class PageReader(PgVersion version)
             PageStore.Check(iterator);
         }
 
+        if (!_hasBase && floor == 0 && view.Parent is { } parent)
+        {
+            var (inherited, at) = parent.Open();
+            try
+            {
+                (_parent ??= new PageReader(version)).Read(inherited, key, at, page);
+            }
+            catch (StoreCorruptException e)
+            {
+                throw parent.Blame(key, e);
+            }
+
+            Inherit(_parent);
+        }
+
         _changes.Reverse();
         Make(key, page);
         return HasRows;
@@ -91,6 +123,7 @@ internal sealed class PageReader(PgVersion version)
     /// <returns>False if the page has many old versions, or some row is damaged, perhaps one that is not needed: <see cref="Read"/> it.</returns>
     public bool TryReadOn(in PageView view, in PageKey key, ulong readPoint, bool isThere, Span<byte> page)
     {
+        bool isParentThere = isThere && _isParentThere;
         Reset();
         ulong floor = view.Floor(key, readPoint);
         var iterator = view.Rows;
@@ -123,6 +156,18 @@ internal sealed class PageReader(PgVersion version)
                 PageStore.Check(iterator);
             }
 
+            if (!_hasBase && floor == 0 && view.Parent is { } parent)
+            {
+                var (inherited, at) = parent.Open();
+                if (!(_parent ??= new PageReader(version)).TryReadOn(inherited, key, at, isParentThere, page))
+                {
+                    return false;
+                }
+
+                _isParentThere = true;
+                Inherit(_parent);
+            }
+
             Make(key, page);
             return true;
         }
@@ -138,6 +183,7 @@ internal sealed class PageReader(PgVersion version)
         if (kind != RowKind.Change)
         {
             Reset();
+            _hasBase = true;
         }
 
         HasRows = true;
@@ -155,16 +201,21 @@ internal sealed class PageReader(PgVersion version)
     {
         _changes.Clear();
         (_used, _image, VersionLsn, HasRows, ChainLength) = (0, default, 0, false, 0);
+        (_hasBase, _isInherited, _isParentThere) = (false, false, false);
     }
 
-    /// <summary>Applies the changes, which are in the order of their LSNs, to the image.</summary>
+    /// <summary>The caller's page now holds what the parent's reader has made.</summary>
+    private void Inherit(PageReader parent) =>
+        (_isInherited, HasRows, VersionLsn) = (true, HasRows || parent.HasRows, Math.Max(VersionLsn, parent.VersionLsn));
+
+    /// <summary>Applies the changes, which are in the order of their LSNs, to the image or to the parent's page.</summary>
     private void Make(in PageKey key, Span<byte> page)
     {
-        if (_image.Length == 0)
+        if (_image.Length == 0 && !_isInherited)
         {
             page.Clear();
         }
-        else if (!PackedPage.TryUnpack(_bytes.AsSpan(_image.Offset, _image.Length), page))
+        else if (_image.Length > 0 && !PackedPage.TryUnpack(_bytes.AsSpan(_image.Offset, _image.Length), page))
         {
             throw new StoreCorruptException($"the image of {key} at or before {new Lsn(VersionLsn)} cannot be unpacked");
         }

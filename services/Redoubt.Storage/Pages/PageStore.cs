@@ -41,6 +41,12 @@ internal sealed class PageStore : IDisposable
     /// <summary>Truncations and drops, as they are now. To read pages, take a <see cref="PageView"/>.</summary>
     public CutTable Cuts => Volatile.Read(ref _cuts);
 
+    /// <summary>Has the pages that this store, a branch's, has not written; null: it is no branch's.</summary>
+    public IParentPages? Parent { get; private set; }
+
+    /// <summary>Held by whoever looks at old rows and then replaces them: the collector, and the repair of a page at a pin.</summary>
+    public Lock Rewriting { get; } = new();
+
     /// <summary>Where its pages last changed.</summary>
     public ChangeStamps Stamps { get; } = new();
 
@@ -129,6 +135,12 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>Opens a store on rows that are not RocksDB's.</summary>
     public static PageStore Open(string folder, IRowStore rows) => new PageStore(folder, rows).Load();
+
+    /// <summary>Sets <see cref="Parent"/>, before the first read.</summary>
+    /// <exception cref="StoreCorruptException">The store is another branch's, or a branch's and gets no parent: pages would be wrong.</exception>
+    public void ReadThrough(IParentPages? parent) => Parent = BranchMark.Read(this) is { } branch && branch != parent?.PinId
+        ? throw new StoreCorruptException($"page store {Folder} belongs to branch {branch}, and cannot be read without that branch's parent")
+        : parent;
 
     /// <summary>The applied LSN as of the last write.</summary>
     public ulong ReadApplied() => Get(StoreKeys.Applied) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;
@@ -326,7 +338,7 @@ internal sealed class PageStore : IDisposable
         if (gone.Count > 0)
         {
             Volatile.Write(ref _era, Interlocked.Increment(ref _eras));
-            Change(cuts => gone.Aggregate(cuts, (left, cut) => left.Without(cut.Rel, cut.Cut)));
+            Change(cuts => cuts.Without(gone));
         }
     }
 
@@ -377,15 +389,15 @@ internal sealed class PageStore : IDisposable
 
     private void LoadCuts()
     {
-        var cuts = CutTable.Empty;
+        var cuts = new List<(RelFileLocator, PageCut)>();
         using var iterator = NewIterator();
         for (iterator.Seek([StoreKeys.Cut]); iterator.Valid() && iterator.GetKeySpan()[0] == StoreKeys.Cut; iterator.Next())
         {
             var (rel, fork, lsn) = StoreKeys.ReadFork(iterator.GetKeySpan());
-            cuts = cuts.With(rel, PageCut.Read(fork, lsn, iterator.GetValueSpan()));
+            cuts.Add((rel, PageCut.Read(fork, lsn, iterator.GetValueSpan())));
         }
 
         Check(iterator);
-        Volatile.Write(ref _cuts, cuts);
+        Volatile.Write(ref _cuts, CutTable.Of(cuts));
     }
 }

@@ -11,49 +11,22 @@ internal static class SlruFiles
     /// <summary>Files in which a page is visible at a read point, in order. The first always: of what initdb made, pages of zeros are only counted.</summary>
     public static IEnumerable<uint> At(PageStore store, Fork slru, ulong readPoint)
     {
-        var seek = new byte[StoreKeys.PageLength];
         using var view = new PageView(store, scan: true);
-        var iterator = view.Rows;
         yield return 0;
-        for (var next = PageKey.Slru(slru, PagesPerFile); ;)
+        for (ulong next = PagesPerFile; next <= uint.MaxValue;)
         {
-            StoreKeys.WritePage(seek, next, 0, 0);
-            iterator.Seek(seek);
-            if (!iterator.Valid())
-            {
-                PageStore.Check(iterator);
-                yield break;
-            }
-
-            if (iterator.GetKeySpan()[0] != StoreKeys.Page || PageKey.Read(iterator.GetKeySpan()[1..]) is var found && (!found.IsSlru || found.Fork != slru))
+            if (view.FirstPage(PageKey.Slru(slru, (uint)next), readPoint, out _) is not { } found || found.Fork != slru)
             {
                 yield break;
             }
 
-            bool visible = IsVisible(view, found, readPoint);
-            uint file = found.Block / PagesPerFile;
-            if (visible)
+            next = found.Block + 1UL;
+            if (view.HasVersion(found, readPoint))
             {
+                uint file = found.Block / PagesPerFile;
                 yield return file;
+                next = (file + 1UL) * PagesPerFile;
             }
-
-            ulong after = visible ? (file + 1UL) * PagesPerFile : found.Block + 1UL;
-            if (after > uint.MaxValue)
-            {
-                yield break;
-            }
-
-            next = PageKey.Slru(slru, (uint)after);
         }
-    }
-
-    private static bool IsVisible(in PageView view, in PageKey key, ulong readPoint)
-    {
-        var iterator = view.Rows;
-        Span<byte> newest = stackalloc byte[StoreKeys.PageLength];
-        StoreKeys.WritePage(newest, key, readPoint, StoreKeys.AfterAll);
-        iterator.SeekForPrev((ReadOnlySpan<byte>)newest);
-        return iterator.Valid() && iterator.GetKeySpan().StartsWith(newest[..StoreKeys.PagePrefix])
-            && StoreKeys.PageLsn(iterator.GetKeySpan()) > view.Floor(key, readPoint);
     }
 }

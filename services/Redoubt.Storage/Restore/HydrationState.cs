@@ -5,10 +5,16 @@ internal sealed class HydrationState
 {
     private volatile Hydration? _current;
 
-    /// <summary>Null: nothing is missing.</summary>
+    /// <summary>A branch lacks the pages that its parent lacks; null: this is no branch's.</summary>
+    public HydrationState? Parent { get; set; }
+
+    /// <summary>What fills this segment's store; null: nothing does.</summary>
+    public Hydration? Own => _current is { IsDone: false } current ? current : null;
+
+    /// <summary>Null: nothing is missing, here or in an ancestor.</summary>
     public Hydration? Current
     {
-        get => _current is { IsDone: false } current ? current : null;
+        get => Own ?? Parent?.Current;
         set => _current = value;
     }
 }

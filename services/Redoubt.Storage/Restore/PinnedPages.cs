@@ -22,7 +22,6 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
 
     /// <summary>Keys that are looked at before the store is let go again: pages that are newer than the snapshot may be many.</summary>
     private const int MostLooked = 4096;
-    private static readonly byte[] Kinds = [StoreKeys.ForkSize, StoreKeys.SmallFile, StoreKeys.Database, StoreKeys.Tablespace, StoreKeys.Prepared, StoreKeys.Origin, StoreKeys.Undecided];
 
     /// <summary>CRC-32C of what a chunk carries.</summary>
     public static uint Checksum(PinnedPagesChunk chunk) => Crc32C.Compute(chunk.Pages.Span) ^ Crc32C.Compute(chunk.Keys.Span);
@@ -54,36 +53,18 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
                 Groups = (uint)options.Shape.Groups,
             };
             var rows = new StoreRows();
-            ulong blocks = 0;
-            if (pin.Control.Length > 0)
-            {
-                // Where the log goes on behind it: who applies it begins with these.
-                rows.Add(StoreKeys.Versioned(StoreKeys.Control, [], pin.GroupEnd), pin.Control);
-            }
-
+            ulong blocks;
             using (var lease = reads.Acquire(pin.GroupEnd))
             {
-                foreach (byte kind in Kinds)
-                {
-                    lease.Store.ForEachNewest(kind, [], pin.At, (name, value) =>
-                    {
-                        uint? size = kind == StoreKeys.ForkSize ? PageStore.DecodeSize(value) : null;
-                        if (kind == StoreKeys.ForkSize ? size is not null : value[0] == 1)
-                        {
-                            blocks += size ?? 0;
-                            rows.Add(StoreKeys.Versioned(kind, name, pin.At), value);
-                        }
-                    });
-                }
+                blocks = PinnedRows.Read(lease.Store, pin, rows.Add);
 
                 // Advice without versions: wrong where the heap has changed since, and then no worse than nothing.
-                using var scan = lease.Store.NewIterator(scan: true);
-                for (scan.Seek([StoreKeys.FreeSpace]); scan.Valid() && scan.GetKeySpan()[0] == StoreKeys.FreeSpace; scan.Next())
+                var key = new byte[StoreKeys.StripeLength];
+                foreach (var (stripe, space) in lease.Store.FreeSpace.Rows([]))
                 {
-                    rows.Add(scan.GetKeySpan(), scan.GetValueSpan());
+                    StoreKeys.WriteStripe(key, StoreKeys.FreeSpace, stripe);
+                    rows.Add(key, space.Bytes);
                 }
-
-                PageStore.Check(scan);
             }
 
             chunk.Pages = blocks / (ulong)options.Shape.Groups;
@@ -153,6 +134,8 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         var started = new Queue<Task<PinnedPagesChunk>>();
         try
         {
+            // The keys are listed before any page is read.
+            await reads.AwaitAppliedAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
             PageKey? after = request.After.Length == PageKey.EncodedLength ? PageKey.Read(request.After.Span) : null;
             Predicate<PageKey> isWanted = _ => true;
             if (request.OfGroups > 0)
@@ -218,18 +201,17 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
     private (List<PageKey> Keys, PageKey? Next) NextKeys(SnapshotPin pin, PageKey? after, bool slru, Predicate<PageKey> isWanted)
     {
         using var lease = reads.Acquire(pin.GroupEnd);
-        using var scan = lease.Store.NewWalk();
+        using var view = new PageView(lease.Store, walk: true);
         var keys = new List<PageKey>();
         for (int looked = 0; keys.Count < PagesPerChunk && looked < MostLooked; looked++)
         {
-            if (PageReads.NextPage(scan, after) is not { } key || (slru && !key.IsSlru))
+            if (view.NextPage(after, pin.At, out bool isOld) is not { } key || (slru && !key.IsSlru))
             {
                 return (keys, null);
             }
 
-            // It stands at the oldest version.
             after = key;
-            if (key.IsSlru == slru && StoreKeys.PageLsn(scan.GetKeySpan()) <= pin.At && isWanted(key))
+            if (key.IsSlru == slru && isOld && isWanted(key))
             {
                 keys.Add(key);
             }

@@ -18,7 +18,7 @@ namespace Redoubt.Storage.Restore;
 /// <see cref="Hydration"/> copies while the volume is used.</summary>
 internal static class Seeding
 {
-    private const int FirstGeneration = 1;
+    public const int FirstGeneration = 1;
     private const int ArchiveAttempts = 3;
 
     /// <summary>In the group's folder while log is applied to a store that has all rows of the base. It names the restore.</summary>
@@ -109,6 +109,19 @@ internal static class Seeding
         }
     }
 
+    /// <summary>The file of a segment whose log begins where a pin is.</summary>
+    public static SegmentFile FileAt(SnapshotPin end, StorageOptions options, int group) => new SegmentFile
+    {
+        Volume = options.Volume,
+        Group = group,
+        BaseEnd = end.GroupEnd,
+        BaseStart = end.RecordStart,
+        Horizon = end.At,
+        Vdl = end.At,
+        GroupVdl = end.GroupEnd,
+        StoreGeneration = FirstGeneration,
+    }.Fix((int)options.PgVersion, options.Shape);
+
     private static string FolderOf(StorageOptions options, int group) => Path.Combine(options.DataDir, $"group-{group}");
 
     private static bool IsSeeded(string folder) => RealDisk.Instance.FileExists(Path.Combine(folder, SegmentFile.FileName));
@@ -157,22 +170,14 @@ internal static class Seeding
                 throw new StoreCorruptException($"{path} has lost the rows of the base backup");
             }
 
-            end = await SeedingLog.ApplyAsync(options, group, store, pages, SnapshotPin.Of(pin), progress, cancellation).ConfigureAwait(false);
+            var log = new SeedingLog.Source(
+                pages.LogEnd, pages.LogAsync, AwaitPages: () => SeedingLog.CopyAll(store, pages, pin.At, progress, cancellation));
+            end = await SeedingLog.ApplyAsync(options, group, store, log, SnapshotPin.Of(pin), progress, cancellation).ConfigureAwait(false);
             ForgetSlots(store, end.At, batch);
             store.Flush();
         }
 
-        new SegmentFile
-        {
-            Volume = options.Volume,
-            Group = group,
-            BaseEnd = end.GroupEnd,
-            BaseStart = end.RecordStart,
-            Horizon = end.At,
-            Vdl = end.At,
-            GroupVdl = end.GroupEnd,
-            StoreGeneration = FirstGeneration,
-        }.Fix((int)options.PgVersion, options.Shape).Write(RealDisk.Instance, folder);
+        FileAt(end, options, group).Write(RealDisk.Instance, folder);
         File.Delete(resume);
         return true;
     }
@@ -207,7 +212,7 @@ internal static class Seeding
     }
 
     /// <summary>Replication slots are of the volume that they were made in: their consumers follow that one, and the log that they need is there.</summary>
-    private static void ForgetSlots(PageStore store, ulong at, WriteBatch batch)
+    public static void ForgetSlots(PageStore store, ulong at, WriteBatch batch)
     {
         batch.Clear();
         foreach (string folder in new[] { KeptFile.Slots, KeptFile.Snapshots, KeptFile.Mappings })

@@ -15,27 +15,27 @@ internal static class SeedingLog
     /// <summary>Goes on behind the LSN that the store has applied.</summary>
     /// <returns>Where the segment begins then.</returns>
     public static async Task<SnapshotPin> ApplyAsync(
-        StorageOptions options, int group, PageStore store, IVolumePages pages, SnapshotPin begin, SeedingProgress progress, CancellationToken cancellation)
+        StorageOptions options, int group, PageStore store, Source log, SnapshotPin begin, SeedingProgress progress, CancellationToken cancellation)
     {
-        if (pages.LogEnd <= begin.At)
+        if (log.End <= begin.At)
         {
             return begin;
         }
 
         using var batch = new ApplyBatch(store, new GroupRouter(options.Shape.Groups), group, options.PgVersion, new PageHeat(options.CoalesceAfter))
         {
-            AwaitPages = () => CopyAll(store, pages, begin.At, progress, cancellation),
+            AwaitPages = log.AwaitPages,
         };
         var (end, start) = (batch.Applied, begin.RecordStart);
         long flushed = Stopwatch.GetTimestamp();
-        progress.Applied(group, begin.At, end, pages.LogEnd);
+        progress.Applied(group, begin.At, end, log.End);
 
         // The last entry that was applied is read again: it says where its record starts.
-        await using var frames = pages.LogAsync(end > begin.GroupEnd ? end - 1 : 0, cancellation).GetAsyncEnumerator(cancellation);
+        await using var frames = log.ReadAsync(end > begin.GroupEnd ? end - 1 : 0, cancellation).GetAsyncEnumerator(cancellation);
         while (await NextAsync().ConfigureAwait(false))
         {
-            (end, start) = Apply(batch, frames.Current.Span, pages.LogEnd, end, start);
-            progress.Applied(group, begin.At, end, pages.LogEnd);
+            (end, start) = Apply(batch, frames.Current.Span, log.End, end, start);
+            progress.Applied(group, begin.At, end, log.End);
             if (Stopwatch.GetElapsedTime(flushed) > FlushEvery)
             {
                 Flush();
@@ -43,7 +43,7 @@ internal static class SeedingLog
         }
 
         batch.Commit();
-        return begin with { At = pages.LogEnd, GroupEnd = end, RecordStart = start };
+        return begin with { At = log.End, GroupEnd = end, RecordStart = start };
 
         async ValueTask<bool> NextAsync()
         {
@@ -89,7 +89,7 @@ internal static class SeedingLog
     }
 
     /// <summary>A database is copied, by files: all pages that it may have are needed now.</summary>
-    private static void CopyAll(PageStore store, IVolumePages pages, ulong at, SeedingProgress progress, CancellationToken cancellation)
+    public static void CopyAll(PageStore store, IVolumePages pages, ulong at, SeedingProgress progress, CancellationToken cancellation)
     {
         if (store.Get(StoreKeys.Hydrated) is null)
         {
@@ -108,4 +108,10 @@ internal static class SeedingLog
         batch.Delete(StoreKeys.Hydrated);
         store.Write(batch);
     }
+
+    /// <summary>The log to apply.</summary>
+    /// <param name="End">As <see cref="IVolumePages.LogEnd"/>.</param>
+    /// <param name="ReadAsync">As <see cref="IVolumePages.LogAsync"/>.</param>
+    /// <param name="AwaitPages">As <see cref="ApplyBatch.AwaitPages"/>.</param>
+    internal sealed record Source(ulong End, Func<ulong, CancellationToken, IAsyncEnumerable<ReadOnlyMemory<byte>>> ReadAsync, Action AwaitPages);
 }

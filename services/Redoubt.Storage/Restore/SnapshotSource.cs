@@ -99,7 +99,7 @@ internal sealed class SnapshotSource : RestoreSource
             {
                 try
                 {
-                    var identity = _file.TlsDir is null ? null : TlsIdentity.Open(_file.TlsDir, _file.Volume);
+                    var identity = _file.TlsDir is null ? null : TlsIdentity.OpenForVolumeOrRoot(_file.TlsDir, _file.Volume);
                     _copies = [.. _file.Segments!.Select((uri, i) => new Peer(i, uri, identity, new DrillState()))];
                 }
                 catch (TlsFilesException e)

@@ -282,7 +282,9 @@ internal sealed class Applier : IDisposable
     private void ApplyFailed(Exception e)
     {
         // A full disk gets space again; a record that cannot be applied may be one that a restart with a newer program can.
-        _retryAt = Environment.TickCount64 + (e is RocksDbException ? 1_000 : 60_000);
+        // A branch that copies a database needs its parent's pages, which come or are repaired.
+        bool passes = e is RocksDbException or SegmentNotReadyException or StoreCorruptException { IsParents: true };
+        _retryAt = Environment.TickCount64 + (passes ? 1_000 : 60_000);
         _failure.Failed(e);
         if (_repeated.IsDue(e.Message, out int times))
         {

@@ -68,7 +68,7 @@ internal sealed class FreeSpaceReads(SegmentContext context, SegmentLedger ledge
 
             _freeSpacePassAt = now + (long)context.Options.FreeSpaceEvery.TotalMilliseconds;
         }
-        catch (Exception e) when (e is StoreCorruptException or RocksDbException or ObjectDisposedException)
+        catch (Exception e) when (e is StoreCorruptException or RocksDbException or ObjectDisposedException or SegmentNotReadyException)
         {
             ledger.SuspectStoreAfter(e);
             context.BackgroundFailed(e.Message);

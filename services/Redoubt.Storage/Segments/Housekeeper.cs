@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Control.Status;
+using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
@@ -60,7 +61,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
 
                 any = true;
             }
-            catch (Exception e) when (e is StoreCorruptException or RocksDbException)
+            catch (Exception e) when (e is StoreCorruptException or RocksDbException or SegmentNotReadyException)
             {
                 context.BackgroundFailed(e.Message);
             }

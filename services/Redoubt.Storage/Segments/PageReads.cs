@@ -62,9 +62,16 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         }
     }
 
-    /// <summary>Waits until the log is applied up to a position.</summary>
+    /// <summary>Waits until the log is applied up to a position, and a branch's ancestors' up to their pins.</summary>
     /// <exception cref="SegmentNotReadyException">Not within the time that a read may wait.</exception>
-    public Task AwaitAppliedAsync(ulong at, CancellationToken cancellation) => applier.WaitAsync(at, cancellation);
+    public async Task AwaitAppliedAsync(ulong at, CancellationToken cancellation)
+    {
+        await applier.WaitAsync(at, cancellation).ConfigureAwait(false);
+        if (context.Parent is { } parent)
+        {
+            await parent.AwaitReadableAsync(cancellation).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Reads pages at a snapshot whose read has begun (<see cref="SegmentLedger.BeginPinnedRead"/>).</summary>
     /// <exception cref="SegmentNotReadyException">The segment is not applied far enough.</exception>
@@ -127,7 +134,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         ledger.BeginRead(epoch, readPoint, completeAt);
         try
         {
-            await applier.WaitAsync(completeAt, cancellation).ConfigureAwait(false);
+            await AwaitAppliedAsync(completeAt, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -151,7 +158,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
             $"{context.Name} has opened another page store, applied to {new Lsn(ledger.Applied)}; the read needs {new Lsn(completeAt)}");
     }
 
-    /// <summary>Reads pages whose rows are known to be bad the usual way, which reports them, and repairs them from a peer.</summary>
+    /// <summary>Reads pages whose rows are known to be bad the usual way, which reports them, and repairs them from a peer, also at pins.</summary>
     public void Repair(IEnumerable<PageKey> damaged)
     {
         foreach (var key in damaged)
@@ -186,6 +193,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
     {
         try
         {
+            await repair.Pins.RepairAtPinsAsync(key).ConfigureAwait(false);
             var (epoch, _, applied, _, _) = ledger.Positions();
             var (readPoint, completeAt) = ledger.ReadPoint(applied);
             var at = new ReadAt(epoch, readPoint, completeAt);
@@ -197,9 +205,9 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         }
     }
 
-    private List<(int Index, bool BadRow, string Error)>? ReadPages(ReadOnlySpan<PageKey> keys, in ReadAt at, Span<byte> pages, Span<byte> found)
+    private List<(int Index, bool BadRow, StoreCorruptException Error)>? ReadPages(ReadOnlySpan<PageKey> keys, in ReadAt at, Span<byte> pages, Span<byte> found)
     {
-        List<(int, bool, string)>? damaged = null;
+        List<(int, bool, StoreCorruptException)>? damaged = null;
         using var lease = Acquire(at.CompleteAt);
         var reader = _readers.TryTake(out var pooled) ? pooled : new PageReader(context.Options.PgVersion);
         try
@@ -217,7 +225,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
                 }
                 catch (StoreCorruptException e)
                 {
-                    (damaged ??= []).Add((i, reader.HasRows, e.Message));
+                    (damaged ??= []).Add((i, reader.HasRows, e));
                 }
             }
         }
@@ -239,7 +247,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         int looked = 0, count = 0;
         var reader = new PageReader(context.Options.PgVersion);
         var page = new byte[PageRedo.PageSize];
-        for (; looked < PagesPerChunk && NextPage(view.Rows, after) is { } key; looked++)
+        for (; looked < PagesPerChunk && view.NextPage(after, readPoint, out _) is { } key; looked++)
         {
             after = key;
             if (reader.Read(view, key, readPoint, page))
@@ -257,31 +265,5 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
                 Keys = UnsafeByteOperations.UnsafeWrap(keys.AsMemory(0, count * PageKey.EncodedLength)),
                 Crcs = UnsafeByteOperations.UnsafeWrap(crcs.AsMemory(0, count * 4)),
             };
-    }
-
-    /// <summary>The first page with any version after a key.</summary>
-    public static PageKey? NextPage(Rocks.Iterator scan, PageKey? after)
-    {
-        Span<byte> seek = stackalloc byte[StoreKeys.PageLength + 1];
-        if (after is { } key)
-        {
-            StoreKeys.WritePage(seek, key, ulong.MaxValue, ushort.MaxValue);
-            seek[^1] = 0;
-        }
-        else
-        {
-            seek = seek[..1];
-            seek[0] = StoreKeys.Page;
-        }
-
-        scan.Seek((ReadOnlySpan<byte>)seek);
-        if (!scan.Valid())
-        {
-            PageStore.Check(scan);
-            return null;
-        }
-
-        var found = scan.GetKeySpan();
-        return found[0] == StoreKeys.Page ? PageKey.Read(found[1..]) : null;
     }
 }

@@ -10,13 +10,30 @@ namespace Redoubt.Storage.Segments;
 /// <summary>Pages whose rows do not read back, made good from peers.</summary>
 internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers)
 {
+    /// <summary>The same at pins.</summary>
+    public PinRepair Pins { get; } = new(context, ledger, slot, peers);
+
     /// <summary>A page that cannot be made from what is stored here, from a peer that can; stored again as an image, if it is one row that is bad.</summary>
     /// <returns>False when the peer has no version of it: a zero page.</returns>
     public async Task<bool> RepairAsync(
-        PageKey key, ReadAt at, bool badRow, string error, Memory<byte> page, CancellationToken cancellation)
+        PageKey key, ReadAt at, bool badRow, StoreCorruptException error, Memory<byte> page, CancellationToken cancellation)
     {
-        context.FoundCorruption();
-        context.Logger.CorruptionFound(context.Group, "page store", error);
+        if (!error.IsParents)
+        {
+            if (badRow && !error.IsStore && ledger.Pins.FirstOrDefault(p => p.At == at.ReadPoint && p.Holds()) is { } pin)
+            {
+                if (await Pins.Begin(key, pin, error.Message).WaitAsync(cancellation).ConfigureAwait(false) is { } pinned)
+                {
+                    pinned.CopyTo(page);
+                    return true;
+                }
+            }
+            else
+            {
+                context.FoundCorruption();
+                context.Logger.CorruptionFound(context.Group, "page store", error.Message);
+            }
+        }
 
         // The channel to a peer that has just come back fails calls until it reconnects: before the page counts as lost, that is waited for.
         foreach (var (peer, waits) in peers.All.Select(p => (p, false)).Concat(peers.All.Select(p => (p, true))))
@@ -24,6 +41,12 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
             if (await AskAsync(peer, key, at, page, cancellation, waits).ConfigureAwait(false) is not { } found)
             {
                 continue;
+            }
+
+            if (error.IsParents)
+            {
+                // The parent repairs its own store.
+                return found;
             }
 
             if (badRow)
@@ -39,7 +62,7 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
             return found;
         }
 
-        throw new StoreCorruptException(error + "; no peer could serve it");
+        throw new StoreCorruptException(error.Message + "; no peer could serve it");
     }
 
     /// <summary>Stores a peer's image of a page at the applied LSN, where no run of changes can be in its middle.</summary>

@@ -23,7 +23,7 @@ internal sealed partial class Segment
     public string? HydrationProblem => _context.Hydration.Current?.Problem;
 
     /// <inheritdoc cref="Hydration.Run"/>
-    public void RunHydration(int nice, CancellationToken cancellation) => _context.Hydration.Current?.Run(nice, cancellation);
+    public void RunHydration(int nice, CancellationToken cancellation) => _context.Hydration.Own?.Run(nice, cancellation);
 
     /// <inheritdoc cref="PinnedPages.BaseAsync"/>
     public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) => _pinned.BaseAsync(request, cancellation);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -37,6 +38,7 @@ internal sealed partial class Segment : IDisposable
     private readonly LogAdmission _admission;
     private readonly StoreSlot _slot;
     private readonly Applier _applier;
+    private readonly PinRepair _pinRepair;
     private readonly PageReads _reads;
     private readonly PackedReads _packed;
     private readonly Action _hurry;
@@ -72,12 +74,16 @@ internal sealed partial class Segment : IDisposable
         _ledger = new SegmentLedger(_context, kick);
         _admission = new LogAdmission(disk, () => _ledger.Epoch);
         _ledger.Log.Admits = _admission.Admits;
-        _slot = new StoreSlot(folder, volume.Cache, Math.Max(4 << 20, volume.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration);
+        _slot = new StoreSlot(folder, volume.Cache, Math.Max(4 << 20, volume.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration)
+        {
+            Parent = _context.Parent,
+        };
         OpenStore();
         _hurry = hurry;
         _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, volume.Source);
         _applier = new Applier(_context, _ledger, _slot, hurry);
         var repair = new PageRepair(_context, _ledger, _slot, peers);
+        _pinRepair = repair.Pins;
         _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
         _packed = new PackedReads(_context, _ledger, _reads);
         _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
@@ -133,6 +139,9 @@ internal sealed partial class Segment : IDisposable
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
     public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting || _scrubber.IsUrgent;
+
+    /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
+    public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier, _pinRepair);
 
     /// <summary>The segment as others see it.</summary>
     public SegmentState State() => WithStore(_ledger.State());

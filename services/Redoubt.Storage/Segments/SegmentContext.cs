@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
@@ -41,6 +42,13 @@ internal sealed record SegmentContext(
 
     /// <summary>Whether pages of another volume's snapshot are still being copied.</summary>
     public HydrationState Hydration { get; } = new();
+
+    /// <summary>What a branch reads through to; null: this is no branch's segment.</summary>
+    public ParentSegment? Parent
+    {
+        get;
+        init => (field, Hydration.Parent) = (value, value?.Hydration);
+    }
 
     /// <summary>The process's; null: no page is kept in memory.</summary>
     public HotPages? Hot { get; init; }

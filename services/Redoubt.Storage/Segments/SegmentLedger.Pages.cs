@@ -12,6 +12,9 @@ namespace Redoubt.Storage.Segments;
 /// <content>What the rooms above ask and tell: reads, applying, the page store that counts, damage, removing log.</content>
 internal sealed partial class SegmentLedger
 {
+    /// <summary>LSNs of the pins that are held, ascending, and the list that they were found in.</summary>
+    private (IReadOnlyList<SnapshotPin>? Among, ulong[] At) _heldAt = (null, []);
+
     /// <summary>What peers are needed for.</summary>
     public PeerNeed Need() => Locked(NeedLocked);
 
@@ -38,7 +41,7 @@ internal sealed partial class SegmentLedger
         {
             RequireInService();
             _core.RequireReadable(epoch, completeAt);
-            if (readPoint < OldestReadPoint && HeldAt(readPoint) is null)
+            if (readPoint < OldestReadPoint && Array.BinarySearch(HeldPoints(), readPoint) < 0)
             {
                 throw new HorizonException(
                     $"{_context.Name} keeps versions from {new Lsn(OldestReadPoint)} on, the read asks for {new Lsn(readPoint)}");
@@ -54,6 +57,20 @@ internal sealed partial class SegmentLedger
         {
             _pins.Remove(readPoint);
         }
+    }
+
+    /// <summary>Read points below the horizon whose versions must stay: of pins, and of reads there; ascending.</summary>
+    public ulong[] RetainedBelow(ulong horizon)
+    {
+        ulong[] held, others;
+        lock (_gate)
+        {
+            held = HeldPoints();
+            others = [.. _pins.InProgress.Where(at => at < horizon && Array.BinarySearch(held, at) < 0)];
+        }
+
+        held = held[..(Array.BinarySearch(held, horizon) is var below && below >= 0 ? below : ~below)];
+        return others.Length == 0 ? held : [.. held.Union(others).Order()];
     }
 
     /// <summary>Runs of the chain to apply next: whole runs, about so many bytes.</summary>
@@ -326,6 +343,18 @@ internal sealed partial class SegmentLedger
             _damage.Clear();
             return repaired;
         }
+    }
+
+    /// <summary>Under the gate. They are sorted only when the pins have changed: appends wait for that lock.</summary>
+    private ulong[] HeldPoints()
+    {
+        var pins = Pins;
+        if (!ReferenceEquals(_heldAt.Among, pins))
+        {
+            _heldAt = (pins, [.. pins.Where(p => p.Holds()).Select(p => p.At).Distinct().Order()]);
+        }
+
+        return _heldAt.At;
     }
 
     private List<LogRun> RunsAfter(ulong after, ulong before, long bytes)

@@ -227,10 +227,6 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    /// <summary>Read points below the horizon whose versions must stay: of pins, and of reads there; ascending.</summary>
-    public ulong[] RetainedBelow(ulong horizon) =>
-        Locked(() => _file.Pins.Where(p => p.Holds()).Select(p => p.At).Concat(_pins.InProgress).Where(at => at < horizon).Distinct().Order().ToArray());
-
     /// <summary>End of the last entry of the chain at or below an LSN, as far as this copy has it; null: its log begins later.</summary>
     /// <exception cref="EpochRefusedException">A newer epoch is obeyed.</exception>
     /// <exception cref="SegmentNotReadyException">The epoch's truncation is unknown here, or its chain ends before the LSN while this copy counts in no quorum.</exception>

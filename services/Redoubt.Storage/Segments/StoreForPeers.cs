@@ -12,7 +12,7 @@ internal sealed class StoreForPeers(SegmentContext context, StoreSlot slot, LogR
     /// <exception cref="SegmentNotReadyException">The store is not whole yet.</exception>
     public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> Read(IEnumerable<StoreFile> held)
     {
-        if (context.Hydration.Current is not null)
+        if (context.Hydration.Own is not null)
         {
             throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"{context.Name} is still being copied from a snapshot; it can be copied itself when that is done");
         }

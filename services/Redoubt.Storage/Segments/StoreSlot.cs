@@ -24,6 +24,9 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
     {
     }
 
+    /// <summary>Of a branch: each of its stores reads through to this one.</summary>
+    public IParentPages? Parent { get; init; }
+
     /// <summary>Bytes on disk of the store that is open; 0 when none is.</summary>
     public long Bytes
     {
@@ -60,7 +63,7 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
 
     /// <summary>Opens the store that a peer's is copied into, of which this slot knows nothing.</summary>
     /// <exception cref="StoreCorruptException">It cannot be opened.</exception>
-    public PageStore OpenRebuild() => open(StoreFolders.Rebuild(folder));
+    public PageStore OpenRebuild() => Open(StoreFolders.Rebuild(folder));
 
     /// <summary>Closes a store once nobody uses it any more; who acquires it next opens it again, with what it had made durable.</summary>
     /// <param name="store">Does nothing when it is not the one that is open.</param>
@@ -92,6 +95,26 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
     /// <summary>The store that is open, whether it counts or not; null when none is.</summary>
     private StoreLease? AcquireOpen() => Volatile.Read(ref _held) is { } held && held.Store.TryAcquire() ? new StoreLease(held.Store, held.Generation) : null;
 
+    private PageStore Open(string path)
+    {
+        var store = open(path);
+        try
+        {
+            store.ReadThrough(Parent);
+            return store;
+        }
+        catch (Exception e)
+        {
+            store.Dispose();
+            if (e is RocksDbException rocks)
+            {
+                throw new StoreCorruptException($"page store {path}: {e.Message}", rocks.IsCorruption);
+            }
+
+            throw;
+        }
+    }
+
     private void Follow()
     {
         lock (_swapping)
@@ -115,7 +138,7 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
             }
 
             var old = _held;
-            Volatile.Write(ref _held, new Held(wanted, open(StoreFolders.Of(folder, wanted))));
+            Volatile.Write(ref _held, new Held(wanted, Open(StoreFolders.Of(folder, wanted))));
             old?.Store.Retire(() => remove(old.Store.Folder));
         }
     }

@@ -22,7 +22,7 @@ public sealed class PackedReaderTests
         var plain = new PageReader(PgVersion.Pg17);
         byte[] page = new byte[PageRedo.PageSize], reply = new byte[PageStream.MaxReply];
         ulong applied = store.ReadApplied();
-        for (PageKey? last = null; (last = PageReads.NextPage(view.Rows, last)) is { } key;)
+        for (PageKey? last = null; (last = view.NextPage(last, ulong.MaxValue, out _)) is { } key;)
         {
             all.Add(key);
             plain.Read(view, key, applied, page);

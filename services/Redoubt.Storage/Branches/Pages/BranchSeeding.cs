@@ -1,0 +1,135 @@
+using System.Buffers.Binary;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Branches.Pages;
+
+/// <summary>
+/// Makes a segment of a branch from its parent's segment in the same process: sizes, small files and counters at the pin. It copies no
+/// page, no free space and no replication slot, so its cost depends only on the number of relations.
+/// </summary>
+/// <remarks>
+/// The rows are one write, and the segment file comes last. After a crash the folder has no segment file, and the next attempt goes on
+/// with what the store has.
+/// </remarks>
+internal static class BranchSeeding
+{
+    /// <summary>Makes the segment unless its folder has a segment file. Waits a few seconds for the parent.</summary>
+    /// <param name="options">The branch's.</param>
+    /// <param name="group">Which group's copy.</param>
+    /// <param name="folder">The segment's.</param>
+    /// <param name="parent">The same group of the parent.</param>
+    /// <param name="at">Where the branch's own WAL begins.</param>
+    /// <param name="cache">For the store's blocks.</param>
+    /// <param name="log">Needed when <paramref name="at"/> is above the pin.</param>
+    /// <param name="cancellation">Ends it; what was applied is kept.</param>
+    /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin, or has no source for the WAL above it.</exception>
+    /// <exception cref="StoreCorruptException">A store is damaged; a later attempt may succeed.</exception>
+    public static async Task SeedAsync(
+        StorageOptions options, int group, string folder, ParentSegment parent, ulong at, RocksCache cache, BranchLog? log,
+        CancellationToken cancellation)
+    {
+        var disk = RealDisk.Instance;
+        if (IsSeeded(disk, folder))
+        {
+            return;
+        }
+
+        await parent.AwaitReadableAsync(cancellation).ConfigureAwait(false);
+        var end = parent.RequirePin();
+        if (at < end.At || (at > end.At && log is null))
+        {
+            throw new SegmentNotReadyException(NotReadyReason.Incomplete,
+                $"branch {options.Volume} begins at {new Lsn(at)}, and {options.Name} has no WAL from its pin at {new Lsn(end.At)} to there");
+        }
+
+        disk.CreateFolder(folder);
+        string path = StoreFolders.Of(folder, Seeding.FirstGeneration);
+        try
+        {
+            using var store = PageStore.Open(path, cache, StorageOptions.WriteBufferBytes);
+            WriteRows(store, parent, end);
+            var source = new SeedingLog.Source(
+                at,
+                (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c),
+                AwaitPages: () => parent.Hydration.Current?.WaitUntilDone());
+            var progress = new SeedingProgress(options.Shape.Groups);
+            end = await SeedingLog.ApplyAsync(options, group, store, source, end, progress, cancellation).ConfigureAwait(false);
+            Finish(store, end);
+        }
+        catch (Exception e) when (e is StoreCorruptException { IsParents: false } or RocksDbException { IsCorruption: true })
+        {
+            // Nothing was promised by it yet.
+            StoreFolders.Remove(path);
+            throw;
+        }
+
+        Seeding.FileAt(end, options, group).Write(disk, folder);
+    }
+
+    /// <summary>As <see cref="SeedAsync"/> for a branch that begins at its pin, on any disk and without waiting.</summary>
+    public static void Seed(
+        StorageOptions options, int group, IDisk disk, string folder, ParentSegment parent, Func<string, PageStore> open)
+    {
+        if (IsSeeded(disk, folder))
+        {
+            return;
+        }
+
+        var pin = parent.RequirePin();
+        disk.CreateFolder(folder);
+        using (var store = open(StoreFolders.Of(folder, Seeding.FirstGeneration)))
+        {
+            WriteRows(store, parent, pin);
+            Finish(store, pin);
+        }
+
+        Seeding.FileAt(pin, options, group).Write(disk, folder);
+    }
+
+    /// <summary>Gives a store its parent and, unless an earlier attempt has, its first rows.</summary>
+    internal static void WriteRows(PageStore store, IParentPages parent, SnapshotPin pin)
+    {
+        store.ReadThrough(parent);
+        if (BranchMark.Read(store) is not null)
+        {
+            return;
+        }
+
+        using var batch = new WriteBatch();
+        using (var lease = parent.Acquire())
+        {
+            try
+            {
+                PinnedRows.Read(lease.Store, pin, batch.Put);
+            }
+            catch (StoreCorruptException e)
+            {
+                throw e.InParent(parent, null);
+            }
+
+            parent.RequireHeld(lease);
+        }
+
+        Span<byte> applied = stackalloc byte[8];
+        BinaryPrimitives.WriteUInt64LittleEndian(applied, pin.GroupEnd);
+        batch.Put(StoreKeys.Applied, applied);
+        batch.Put(BranchMark.Key, BranchMark.Value(parent.PinId));
+        store.Write(batch);
+    }
+
+    private static void Finish(PageStore store, SnapshotPin end)
+    {
+        using var batch = new WriteBatch();
+        Seeding.ForgetSlots(store, end.At, batch);
+        store.Flush();
+    }
+
+    private static bool IsSeeded(IDisk disk, string folder) => disk.FileExists(Path.Combine(folder, SegmentFile.FileName));
+}

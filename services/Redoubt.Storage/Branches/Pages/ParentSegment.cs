@@ -1,0 +1,162 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Branches.Pages;
+
+/// <summary>A segment as the same group of one of its branches sees it. The segment must stay open for as long as the branch's is.</summary>
+/// <param name="pinId">The branch's volume id.</param>
+/// <param name="context">The parent's, as the three that follow.</param>
+/// <param name="ledger">Has the pin.</param>
+/// <param name="slot">Has the pages.</param>
+/// <param name="applier">Makes them.</param>
+/// <param name="repair">Null: corruption is reported to the reader, and not repaired.</param>
+internal sealed class ParentSegment(
+    string pinId, SegmentContext context, SegmentLedger ledger, StoreSlot slot, Applier applier, PinRepair? repair = null) : IParentPages
+{
+    /// <summary>For the pin and the WAL below it to come from peers. Other copies may have both.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(200);
+    private volatile Found? _found;
+
+    public string PinId => pinId;
+
+    /// <summary>Whether the root still lacks pages of the volume that it is restored from.</summary>
+    public HydrationState Hydration => context.Hydration;
+
+    /// <summary>Null: unknown here. The list is searched only when it has changed.</summary>
+    private SnapshotPin? Pin
+    {
+        get
+        {
+            var (pins, found) = (ledger.Pins, _found);
+            if (!ReferenceEquals(found?.Among, pins))
+            {
+                _found = found = new Found(pins, pins.FirstOrDefault(p => p.Id == pinId));
+            }
+
+            return found!.Pin;
+        }
+    }
+
+    /// <summary>The pin, whose versions this copy keeps.</summary>
+    /// <exception cref="SegmentNotReadyException">It does not.</exception>
+    public SnapshotPin RequirePin()
+    {
+        var pin = Pin;
+        if (pin?.Holds() == true)
+        {
+            return pin;
+        }
+
+        if (pin?.IsInForce() == true)
+        {
+            repair?.Regain(pin);
+        }
+
+        throw Refusal(pin is null ? "does not know the pin" : pin.IsInForce() ? "lacks page versions at the pin" : "has deleted the pin");
+    }
+
+    /// <summary>Waits until this segment and its ancestors can be read at their pins.</summary>
+    /// <exception cref="SegmentNotReadyException">Not soon: another copy should be asked.</exception>
+    public async ValueTask AwaitReadableAsync(CancellationToken cancellation)
+    {
+        if (Pin is not { IsHeld: true } pin || ledger.Applied < pin.GroupEnd)
+        {
+            await AwaitPinAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (context.Parent is { } next)
+        {
+            await next.AwaitReadableAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public ParentLease Acquire()
+    {
+        StoreLease lease;
+        try
+        {
+            lease = slot.Acquire();
+        }
+        catch (Exception e) when (e is ObjectDisposedException or StoreCorruptException)
+        {
+            // The parent's own work reports a store that does not open.
+            throw Refusal("has no open page store for the pin");
+        }
+
+        try
+        {
+            // After the store is taken: what an earlier one had applied is withdrawn before the next can be.
+            var pin = RequirePin();
+            var taken = new ParentLease(lease.Store, lease.Generation, pin.At);
+            if (ledger.Applied < pin.GroupEnd)
+            {
+                throw Refusal($"has applied {new Lsn(ledger.Applied)}, not {new Lsn(pin.GroupEnd)} for the pin");
+            }
+
+            RequireHeld(taken);
+            return taken;
+        }
+        catch
+        {
+            lease.Dispose();
+            throw;
+        }
+    }
+
+    public void RequireHeld(in ParentLease lease)
+    {
+        // The generation last: it only grows, so what was read before it was said of this store.
+        RequirePin();
+        if (ledger.StoreGeneration != lease.Generation)
+        {
+            throw Refusal("has replaced its page store during a read at the pin");
+        }
+    }
+
+    public void FoundCorruption(PageKey? key, StoreCorruptException error)
+    {
+        ledger.SuspectStoreAfter(error);
+        if (!error.IsStore && key is { } page && Pin is { IsHeld: true } pin)
+        {
+            repair?.Begin(page, pin, error.Message);
+        }
+    }
+
+    private async Task AwaitPinAsync(CancellationToken cancellation)
+    {
+        var asked = -AskEvery;
+        for (long began = context.Time.GetTimestamp(); ; await Pause.ForAsync(LookEvery, context.Time, cancellation).ConfigureAwait(false))
+        {
+            var waited = context.Time.GetElapsedTime(began);
+            var pin = Pin is null && waited < Patience ? null : RequirePin();
+            if (pin is not null && ledger.Applied + ledger.ApplyLag >= pin.GroupEnd)
+            {
+                await applier.WaitAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
+                return;
+            }
+
+            if (pin is not null && waited >= Patience)
+            {
+                throw Refusal($"has no durable WAL up to {new Lsn(pin.GroupEnd)} for the pin");
+            }
+
+            if (waited - asked >= AskEvery)
+            {
+                asked = waited;
+                context.Budget.Wake();
+                (pin is null ? ledger.PinsWanted : ledger.PeersWanted).Set();
+            }
+        }
+    }
+
+    private SegmentNotReadyException Refusal(string what) =>
+        new(NotReadyReason.NotApplied, $"{context.Name} {what} of branch {pinId}; ask another copy");
+
+    private sealed record Found(IReadOnlyList<SnapshotPin> Among, SnapshotPin? Pin);
+}

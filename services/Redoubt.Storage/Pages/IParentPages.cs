@@ -1,0 +1,24 @@
+using Redoubt.Storage.Chain;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>The pages that a branch has not written itself: those of its parent, in the same process, at the branch's pin.</summary>
+internal interface IParentPages
+{
+    /// <summary>Id of the pin, which is the branch's volume id.</summary>
+    string PinId { get; }
+
+    /// <summary>The parent's store, with all WAL up to the pin applied.</summary>
+    /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin now.</exception>
+    ParentLease Acquire();
+
+    /// <summary>To be asked after a consistent view of the store was taken: until then the pin's versions could still be collected.</summary>
+    /// <exception cref="SegmentNotReadyException">The pin is gone, or another store counts.</exception>
+    void RequireHeld(in ParentLease lease);
+
+    /// <summary>Tells the parent that its store is corrupt. It repairs itself in the background.</summary>
+    /// <param name="key">The page that could not be made; null: none in particular.</param>
+    /// <param name="error">What was found.</param>
+    void FoundCorruption(PageKey? key, StoreCorruptException error);
+}

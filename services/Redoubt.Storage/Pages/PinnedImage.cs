@@ -1,0 +1,117 @@
+using Redoubt.Storage.Rocks;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>Stores a peer's image of a page at a pin, in place of rows that do not read back.</summary>
+/// <remarks>
+/// A read stops at the newest image, so an image in the middle of a run would hide the rest of that run. A run that reaches across the pin
+/// is therefore split. Of a corrupt run nobody knows how far it reaches: a row that is corrupt on purpose stands behind the image, so
+/// that reads above the pin go on failing until they are repaired themselves.
+/// </remarks>
+internal static class PinnedImage
+{
+    /// <summary>Fails <see cref="RowValue.Open"/>.</summary>
+    private static ReadOnlySpan<byte> Lost => [0];
+
+    /// <summary>Writes the image, whole or not at all.</summary>
+    /// <param name="store">It has applied all WAL up to the pin.</param>
+    /// <param name="key">The page.</param>
+    /// <param name="at">LSN of the pin.</param>
+    /// <param name="page">The page at that LSN.</param>
+    /// <returns>False when the store has no row of the page that a read at the pin needs.</returns>
+    /// <exception cref="StoreCorruptException">A block of the store itself is damaged.</exception>
+    public static bool Put(PageStore store, in PageKey key, ulong at, ReadOnlySpan<byte> page)
+    {
+        using var rewriting = store.Rewriting.EnterScope();
+        using var view = new PageView(store);
+        using var batch = new WriteBatch();
+        byte[] seek = KeyOf(key, at, StoreKeys.AfterAll);
+        var rows = view.Rows;
+        rows.SeekForPrev(seek);
+        if (!rows.Valid())
+        {
+            PageStore.Check(rows);
+            return false;
+        }
+
+        byte[] rowKey = rows.GetKeySpan().ToArray();
+        if (!rowKey.AsSpan().StartsWith(seek.AsSpan(0, StoreKeys.PagePrefix)) || StoreKeys.PageLsn(rowKey) <= view.Floor(key, at))
+        {
+            return false;
+        }
+
+        ulong version;
+        try
+        {
+            version = StoreKeys.IsMadeImage(rowKey) ? StoreKeys.PageLsn(rowKey) : EndAt(at, key, rowKey, rows.GetValueSpan(), batch);
+        }
+        catch (StoreCorruptException)
+        {
+            // Runs end at or below the applied LSN.
+            ulong applied = store.ReadApplied();
+            version = Math.Max(StoreKeys.PageLsn(rowKey), Math.Min(at, applied));
+            batch.Clear();
+            batch.Put(rowKey, Lost);
+            if (applied > at && !HasRowAt(rows, key, at + 1))
+            {
+                batch.Put(KeyOf(key, at + 1, 0), Lost);
+            }
+        }
+
+        batch.Put(KeyOf(key, version, StoreKeys.AfterAll), RowValue.OfImage(page));
+        store.Write(batch);
+        return true;
+    }
+
+    /// <summary>Makes a row end at or below an LSN: later changes get a row of their own.</summary>
+    /// <returns>Where it ends then.</returns>
+    private static ulong EndAt(ulong at, in PageKey key, byte[] rowKey, ReadOnlySpan<byte> value, WriteBatch batch)
+    {
+        ulong last = StoreKeys.PageLsn(rowKey);
+        var payload = RowValue.Open(key, last, value, out var kind);
+        if (kind == RowKind.Image)
+        {
+            return last;
+        }
+
+        ChangeRun head = new(), tail = new();
+        head.Start(last, 0, kind == RowKind.FirstChange);
+        for (var run = new ChangeRunReader(key, last, payload); run.MoveNext();)
+        {
+            if (run.Lsn <= at)
+            {
+                last = run.Lsn;
+            }
+            else if (tail.Count == 0)
+            {
+                tail.Start(run.Lsn, 0, startsPage: false);
+            }
+
+            (run.Lsn <= at ? head : tail).AddEncoded(run.Lsn, payload.Slice(run.Offset, run.Length));
+        }
+
+        if (tail.Count > 0)
+        {
+            batch.Put(rowKey, head.Seal());
+            batch.Put(KeyOf(key, tail.First, 0), tail.Seal());
+        }
+
+        return last;
+    }
+
+    /// <summary>True for a row with ordinal 0 at an LSN: the run before it ends below that LSN.</summary>
+    private static bool HasRowAt(Iterator rows, in PageKey key, ulong lsn)
+    {
+        byte[] seek = KeyOf(key, lsn, 0);
+        rows.Seek(seek);
+        return rows.Valid() && rows.GetKeySpan().SequenceEqual(seek);
+    }
+
+    private static byte[] KeyOf(in PageKey key, ulong lsn, ushort ordinal)
+    {
+        var rowKey = new byte[StoreKeys.PageLength];
+        StoreKeys.WritePage(rowKey, key, lsn, ordinal);
+        return rowKey;
+    }
+}

@@ -1,0 +1,167 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>Restores from peers what snapshots and branches read at their pins: one corrupt page, or all versions of a pin.</summary>
+internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RegainEvery = TimeSpan.FromSeconds(5);
+
+    /// <summary>Two copies with the same corrupt page ask each other. Each waits for its own repair then, and begins no further one.</summary>
+    private readonly ConcurrentDictionary<(PageKey Key, ulong At), Task<byte[]?>> _running = [];
+    private readonly Lock _gate = new();
+    private long? _regainedAt;
+
+    /// <summary>Fetches a page at a pin from a peer, and stores it at the pin's LSN. Never throws.</summary>
+    /// <returns>The page; null when no peer has served it.</returns>
+    public Task<byte[]?> Begin(PageKey key, SnapshotPin pin, string error)
+    {
+        var mine = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var running = _running.GetOrAdd((key, pin.At), mine.Task);
+        if (running == mine.Task)
+        {
+            // The reader that found it may hold the lock that storing the page needs.
+            _ = Task.Run(async () =>
+            {
+                byte[]? page = await RepairAsync(key, pin, error).ConfigureAwait(false);
+                _running.TryRemove((key, pin.At), out _);
+                mine.SetResult(page);
+            });
+        }
+
+        return running;
+    }
+
+    /// <summary>Repairs a page at every pin where it cannot be made, oldest first: one image may serve the later pins too.</summary>
+    public async Task RepairAtPinsAsync(PageKey key)
+    {
+        var reader = new PageReader(context.Options.PgVersion);
+        var page = new byte[PageRedo.PageSize];
+        foreach (var pin in ledger.Pins.Where(p => p.Holds()).DistinctBy(p => p.At).OrderBy(p => p.At))
+        {
+            if (CorruptionAt(pin, key, reader, page) is { } error && await Begin(key, pin, error).ConfigureAwait(false) is null)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>
+    /// A branch needs a pin whose versions this copy lacks, because its store was copied from a peer after the pin's LSN. The store is
+    /// copied again if a peer holds more pins.
+    /// </summary>
+    public void Regain(SnapshotPin pin)
+    {
+        lock (_gate)
+        {
+            if (_regainedAt is { } last && context.Time.GetElapsedTime(last) < RegainEvery)
+            {
+                return;
+            }
+
+            _regainedAt = context.Time.GetTimestamp();
+        }
+
+        _ = Task.Run(() => RegainAsync(pin));
+    }
+
+    private async Task RegainAsync(SnapshotPin pin)
+    {
+        try
+        {
+            var states = await peers.StatesAsync(context.Group, CancellationToken.None).ConfigureAwait(false);
+            uint held = ledger.State().PinsHeld;
+            if (states.Exists(s => s.State is { Joined: true, Hydrating: false } && s.State.PinsHeld == s.State.Pins && s.State.Pins > held)
+                && ledger.Pins.Any(p => p.Id == pin.Id && p.IsInForce() && !p.IsHeld) && ledger.SuspectStore())
+            {
+                context.BackgroundFailed($"the page store lacks versions at {new Lsn(pin.At)} that branch {pin.Id} reads; it is rebuilt");
+            }
+        }
+        catch (Exception e)
+        {
+            context.BackgroundFailed(e.Message);
+        }
+    }
+
+    /// <summary>Why this store cannot make a page at a pin; null: it can, or its own rows are not the reason.</summary>
+    private string? CorruptionAt(SnapshotPin pin, in PageKey key, PageReader reader, byte[] page)
+    {
+        using var lease = slot.Acquire();
+        using var view = new PageView(lease.Store);
+        try
+        {
+            _ = ledger.Applied >= pin.GroupEnd && reader.Read(view, key, pin.At, page);
+            return null;
+        }
+        catch (StoreCorruptException e)
+        {
+            ledger.SuspectStoreAfter(e);
+            return e.IsParents || e.IsStore ? null : e.Message;
+        }
+    }
+
+    private async Task<byte[]?> RepairAsync(PageKey key, SnapshotPin pin, string error)
+    {
+        byte[]? page = null;
+        try
+        {
+            context.FoundCorruption();
+            context.Logger.CorruptionFound(context.Group, "page store", error);
+
+            // The channel to a peer that has just come back fails calls until it reconnects.
+            foreach (var (peer, waits) in peers.All.Select(p => (p, false)).Concat(peers.All.Select(p => (p, true))))
+            {
+                if ((page = await AskAsync(peer, key, pin, waits).ConfigureAwait(false)) is not null)
+                {
+                    Store(key, pin, page, peer);
+                    break;
+                }
+            }
+        }
+        catch (Exception e)
+        {
+            ledger.SuspectStoreAfter(e);
+            context.BackgroundFailed(e.Message);
+        }
+
+        return page;
+    }
+
+    private void Store(in PageKey key, SnapshotPin pin, byte[] page, Peer from)
+    {
+        using var lease = slot.Acquire();
+        if (lease.Store.ReadApplied() >= pin.GroupEnd && PinnedImage.Put(lease.Store, key, pin.At, page))
+        {
+            context.Metrics.Repaired();
+            context.Logger.CorruptionRepaired(context.Group, $"{key} at {new Lsn(pin.At)} from {from.Name}");
+        }
+    }
+
+    /// <returns>Null when the peer does not answer, or has no version of the page.</returns>
+    private async Task<byte[]?> AskAsync(Peer peer, PageKey key, SnapshotPin pin, bool waitsForChannel)
+    {
+        var bytes = new byte[PageKey.EncodedLength];
+        key.Write(bytes);
+        var ask = new GetPinnedPagesRequest { Segment = peers.Id(context.Group), Pin = pin.Id, Keys = ByteString.CopyFrom(bytes) };
+        try
+        {
+            var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout).WithWaitForReady(waitsForChannel);
+            var reply = await peer.Snapshots.GetPinnedPagesAsync(ask, options).ConfigureAwait(false);
+            return reply.Pages.Length == PageRedo.PageSize && reply.Found.Span is [1] ? reply.Pages.ToByteArray() : null;
+        }
+        catch (RpcException e)
+        {
+            context.Logger.PeerFailed(context.Group, peer.Name, e.Reason());
+            return null;
+        }
+    }
+}
