@@ -62,4 +62,10 @@ public enum Refusal
 
     /// <summary>The caller's certificate does not allow the call.</summary>
     Forbidden,
+
+    /// <summary>Too few copies answer. What was asked may have happened or not.</summary>
+    NoQuorum,
+
+    /// <summary>A copy runs a release that cannot do it.</summary>
+    OlderRelease,
 }

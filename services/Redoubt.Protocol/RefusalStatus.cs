@@ -23,6 +23,8 @@ public static class RefusalStatus
     {
         Protocol.Refusal.Epoch or Protocol.Refusal.Unsettled or Protocol.Refusal.Incomplete or Protocol.Refusal.NotApplied => StatusCode.FailedPrecondition,
         Protocol.Refusal.Joining or Protocol.Refusal.Stopping or Protocol.Refusal.Generation => StatusCode.Unavailable,
+        Protocol.Refusal.NoQuorum => StatusCode.Unavailable,
+        Protocol.Refusal.OlderRelease => StatusCode.FailedPrecondition,
         Protocol.Refusal.Horizon => StatusCode.OutOfRange,
         Protocol.Refusal.Shape or Protocol.Refusal.Malformed => StatusCode.InvalidArgument,
         Protocol.Refusal.Segment or Protocol.Refusal.NoSnapshot or Protocol.Refusal.BranchGone => StatusCode.NotFound,
@@ -42,6 +44,8 @@ public static class RefusalStatus
         Protocol.Refusal.NotApplied => "not-applied",
         Protocol.Refusal.Joining => "joining",
         Protocol.Refusal.Stopping => "stopping",
+        Protocol.Refusal.NoQuorum => "no-quorum",
+        Protocol.Refusal.OlderRelease => "older-release",
         Protocol.Refusal.Horizon => "horizon",
         Protocol.Refusal.NoSnapshot => "no-snapshot",
         Protocol.Refusal.Taken => "taken",

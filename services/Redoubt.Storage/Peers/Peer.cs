@@ -57,6 +57,9 @@ internal sealed class Peer : IDisposable
     /// <summary>For pins of snapshots.</summary>
     public SnapshotService.SnapshotServiceClient Snapshots => new(Invoker);
 
+    /// <summary>For the catalog of branches.</summary>
+    public BranchService.BranchServiceClient Branches => new(Invoker);
+
     private CallInvoker Invoker => (_budget is { IsIdle: true } ? _quiet : _usual).Use();
 
     /// <summary>Calls go to the copy's member from now on. Those on their way end as they will.</summary>

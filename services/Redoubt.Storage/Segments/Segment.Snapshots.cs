@@ -1,4 +1,6 @@
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Snapshots;
 
@@ -9,6 +11,10 @@ internal sealed partial class Segment
 {
     /// <inheritdoc cref="PinSync.RunAsync"/>
     public Task RunPinSyncAsync(CancellationToken cancellation) => _pinSync.RunAsync(cancellation);
+
+    /// <summary>The branches of the volume whose group 0 this is.</summary>
+    /// <param name="copies">All copies, this process among them.</param>
+    public RootBranches NewBranches(IReadOnlyList<Peer> copies) => new(_context, _ledger, copies);
 
     /// <inheritdoc cref="SegmentLedger.Put"/>
     public Pin PutPin(PutPinRequest request) => PinMessages.Answer(_ledger, request);

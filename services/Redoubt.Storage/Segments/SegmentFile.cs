@@ -19,13 +19,21 @@ namespace Redoubt.Storage.Segments;
 internal sealed record SegmentFile
 {
     public const string FileName = "segment";
-    public const int Format = 6;
+
+    /// <summary>The newest format: of a branch, and of a volume that has had one. Its pins are in a <see cref="PinFile"/>.</summary>
+    public const int Format = 7;
+
+    /// <summary>Of every other volume, which earlier programs can open.</summary>
+    public const int FormatWithoutBranches = 6;
 
     /// <summary>The oldest format that is read: it knows no pins and no members.</summary>
     private const int OldestFormat = 3;
 
     /// <summary>Where the log files are, beside it.</summary>
     public const string LogFolder = "log";
+
+    /// <summary>Shared by all versions of one segment's file.</summary>
+    private readonly PinFile _pinFile = new();
 
     public required string Volume { get; init; }
 
@@ -101,6 +109,16 @@ internal sealed record SegmentFile
     /// <summary>Pins of snapshots, deleted ones among them.</summary>
     public List<SnapshotPin> Pins { get; init; } = [];
 
+    /// <summary>The volume is a branch, or has had one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsBranched { get; init; }
+
+    /// <summary>On the disk only: where <see cref="Pins"/> are instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PinFile.Extent? StoredPins { get; init; }
+
+    private bool IsOfNewestFormat => IsBranched;
+
     [JsonIgnore]
     public bool HasShape => Copies != 0;
 
@@ -108,6 +126,9 @@ internal sealed record SegmentFile
     public EpochState EpochState => new(Epoch, new TruncationHistory(Truncations));
 
     public SegmentFile With(EpochState state) => this with { Epoch = state.Epoch, Truncations = state.History.Points };
+
+    public SegmentFile With(List<SnapshotPin> pins) =>
+        this with { Pins = pins, IsBranched = IsBranched || pins.Exists(p => p.IsOfBranch()) };
 
     /// <summary>This with the shape fixed, or a refusal when it is fixed otherwise.</summary>
     /// <exception cref="ShapeMismatchException">The volume was made with another shape or version.</exception>
@@ -195,21 +216,28 @@ internal sealed record SegmentFile
             throw new LogFormatException($"{path} is damaged (CRC); delete the whole folder to rebuild this copy from its peers.");
         }
 
-        return JsonSerializer.Deserialize(bytes.AsSpan(newline + 1), SegmentFileJson.Default.SegmentFile);
+        var file = JsonSerializer.Deserialize(bytes.AsSpan(newline + 1), SegmentFileJson.Default.SegmentFile);
+        return file?.StoredPins is { } extent ? file with { Pins = file._pinFile.Read(disk, folder, extent), StoredPins = null } : file;
     }
 
     /// <summary>True when this is what the disk holds.</summary>
     public bool IsOn(IDisk disk, string folder)
     {
         var (header, json) = Encode();
-        return disk.ReadAll(Path.Combine(folder, FileName)).AsSpan() is var found && found.Length == header.Length + json.Length
+        return _pinFile.IsOn(disk, folder) && disk.ReadAll(Path.Combine(folder, FileName)).AsSpan() is var found && found.Length == header.Length + json.Length
             && found.StartsWith(header) && found.EndsWith(json);
     }
 
     /// <summary>Makes this the durable state.</summary>
-    public void Write(IDisk disk, string folder)
+    public void Write(IDisk disk, string folder) =>
+        _pinFile.Write(disk, folder, IsOfNewestFormat ? Pins : [], extent => Replace(disk, folder, extent));
+
+    /// <summary>What the file holds.</summary>
+    public (byte[] Header, byte[] Json) Encode() => Encode(_pinFile.Stored);
+
+    private void Replace(IDisk disk, string folder, PinFile.Extent? pins)
     {
-        var (header, json) = Encode();
+        var (header, json) = Encode(pins);
         string path = Path.Combine(folder, FileName), temporary = path + ".new";
         disk.ExpectFile(header.Length + json.Length);
         using (var handle = disk.Open(temporary, create: true))
@@ -223,11 +251,11 @@ internal sealed record SegmentFile
         disk.SyncFolder(folder);
     }
 
-    /// <summary>What the file holds.</summary>
-    public (byte[] Header, byte[] Json) Encode()
+    private (byte[] Header, byte[] Json) Encode(PinFile.Extent? pins)
     {
-        byte[] json = JsonSerializer.SerializeToUtf8Bytes(this, SegmentFileJson.Default.SegmentFile);
-        return (Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"redoubt-segment {Format} {Crc32C.Compute(json):x8}\n")), json);
+        var (format, stored) = IsOfNewestFormat ? (Format, this with { Pins = [], StoredPins = pins }) : (FormatWithoutBranches, this);
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(stored, SegmentFileJson.Default.SegmentFile);
+        return (Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"redoubt-segment {format} {Crc32C.Compute(json):x8}\n")), json);
     }
 
     private static SegmentFile Make(IDisk disk, string folder, string volume, int group)

@@ -10,19 +10,36 @@ namespace Redoubt.Storage.Segments;
 /// <content>Pins of snapshots, and how the collecting horizon minds those of which this copy has not heard (docs/decisions/0033).</content>
 internal sealed partial class SegmentLedger
 {
-    /// <summary>A pin that every copy knows to be deleted is forgotten after this time; nobody takes a deletion so old for news.</summary>
-    private static readonly TimeSpan DeletedIsKept = TimeSpan.FromDays(1);
-
     private ulong _pinFloor;
     private ulong _horizonAsked;
     private ulong _horizonGranted;
     private readonly ConcurrentQueue<SnapshotPin> _taken = [];
+    private PinIndex? _pinIndex;
+
+    /// <summary>A change of the pins is durable. Raised under the lock for changes: it may only wake somebody.</summary>
+    public event Action? PinsChanged;
 
     /// <summary>The horizon should move, or pins have changed: the other copies are to be asked.</summary>
     public WakeUp PinsWanted { get; }
 
     /// <summary>All pins, the deleted ones too.</summary>
     public IReadOnlyList<SnapshotPin> Pins => Volatile.Read(ref _file).Pins;
+
+    /// <summary><see cref="Pins"/>, for look-ups that must not take longer with every branch.</summary>
+    public PinIndex PinIndex
+    {
+        get
+        {
+            var (pins, index) = (Pins, Volatile.Read(ref _pinIndex));
+            return index is not null && ReferenceEquals(index.All, pins) ? index : _pinIndex = new PinIndex(pins);
+        }
+    }
+
+    /// <inheritdoc cref="Snapshots.PinDigest.Sum"/>
+    public ulong PinDigest => PinIndex.Digest.Sum;
+
+    /// <summary>The lowest LSN at which a new pin is taken.</summary>
+    public ulong OldestPinnable => Math.Max(Volatile.Read(ref _file).Horizon, Volatile.Read(ref _pinFloor));
 
     /// <summary>Where the horizon would be if the other copies knew of no pin below; 0: it need not move.</summary>
     public ulong HorizonAsked => Locked(() => _horizonAsked);
@@ -48,28 +65,39 @@ internal sealed partial class SegmentLedger
     private SnapshotPin Put(ulong epoch, SnapshotPin pin, ulong generation, bool isRehearsal)
     {
         using var change = _changes.EnterScope();
-        var taken = pin with { IsHeld = true, RecordStart = StartOfRecord(pin.GroupEnd) };
+        ulong start = StartOfRecord(pin.GroupEnd);
+        var taken = pin with { IsHeld = true, RecordStart = start != 0 ? start : pin.RecordStart };
+        var index = PinIndex;
         lock (_gate)
         {
             RequireGeneration(generation);
-            _core.RequireReadable(epoch, pin.GroupEnd);
+            if (pin.Id.Length == 0 || !IsUnwritten(epoch) || pin.GroupEnd != _core.Chain.Base)
+            {
+                _core.RequireReadable(epoch, pin.GroupEnd);
+            }
+
             if (!Joined || _core.LacksLog)
             {
                 throw new SegmentNotReadyException(NotReadyReason.Joining, $"{_context.Name} counts in no quorum now");
             }
 
-            if (_file.Pins.FirstOrDefault(p => p.Id == pin.Id) is { } same)
+            if (pin.Branch is not null)
+            {
+                BranchVotes.RequireProposable(index, pin);
+            }
+
+            if (index.Find(pin.Id) is { } same && (pin.Branch is null || (same.Branch is not null && same.IsHeld)))
             {
                 return same;
             }
 
-            if (_file.Pins.Any(p => p.IsInForce() && p.Name == pin.Name))
+            if (pin.Branch is null && index.Named(pin.Name).Any(p => p.IsInForce()))
             {
                 throw new SnapshotException(Refusal.Taken, $"there is a snapshot '{pin.Name}' already; choose another name, or delete that one");
             }
 
             // Where a read may be now, or where it was promised: another pin of the same LSN.
-            bool held = pin.At >= Math.Max(_file.Horizon, _pinFloor) || _file.Pins.Any(p => p.At == pin.At && p.Holds());
+            bool held = pin.At >= Math.Max(_file.Horizon, _pinFloor) || index.HeldAt(pin.At) is not null;
             if (!held)
             {
                 throw new HorizonException(
@@ -80,19 +108,46 @@ internal sealed partial class SegmentLedger
             _core.HearVdl(epoch, pin.At, pin.GroupEnd);
         }
 
-        var next = _file with { Pins = [.. _file.Pins, taken] };
+        var merge = new PinMerge(index, _file.Horizon, NowUnixMs());
+        merge.Take(taken);
+        var next = merge.Finish()!;
         if (isRehearsal)
         {
-            _ = next.Encode();
+            _ = _file.With(next).Encode();
             Persist(_file);
             return taken;
         }
 
-        Persist(next);
+        PersistPins(next);
         _kick();
         _taken.Enqueue(taken);
         return taken;
     }
+
+    /// <summary>Votes on an entry of the catalog that promises no versions by itself (<see cref="BranchVotes"/>), durably.</summary>
+    /// <exception cref="SegmentNotReadyException">This copy counts in no quorum.</exception>
+    /// <exception cref="SnapshotException">It votes against.</exception>
+    public SnapshotPin VoteOnBranch(SnapshotPin pin, ulong generation)
+    {
+        using var change = _changes.EnterScope();
+        RequireGeneration(generation);
+        if (!HasJoined)
+        {
+            throw DoesNotCount();
+        }
+
+        var merge = new PinMerge(PinIndex, _file.Horizon, NowUnixMs());
+        BranchVotes.Vote(PinIndex, pin, merge);
+        if (merge.Finish() is { } merged)
+        {
+            PersistPins(merged);
+        }
+
+        return FindPin(pin.Id)!;
+    }
+
+    /// <summary>The pin of an id, deleted or not; null: none is known.</summary>
+    public SnapshotPin? FindPin(string id) => PinIndex.Find(id);
 
     /// <summary>Logs the pins that were taken since this was called last. Not while somebody waits for one: the first line of a kind takes longer than the pin.</summary>
     public void TellPins()
@@ -111,27 +166,16 @@ internal sealed partial class SegmentLedger
         lock (_changes)
         {
             _pinFloor = Math.Max(_pinFloor, floor);
-            long now = NowUnixMs();
-            List<SnapshotPin>? merged = null;
+            var merge = new PinMerge(PinIndex, _file.Horizon, NowUnixMs());
             foreach (var pin in theirs)
             {
-                int known = (merged ?? _file.Pins).FindIndex(p => p.Id == pin.Id);
-                if (known < 0 && (pin.IsInForce() || now - pin.DeletedUnixMs < (long)DeletedIsKept.TotalMilliseconds))
-                {
-                    // The horizon has not passed it, or this copy cannot serve it and says so.
-                    (merged ??= [.. _file.Pins]).Add(pin with { IsHeld = pin.IsInForce() && pin.At >= _file.Horizon, RecordStart = pin.RecordStart });
-                }
-                else if (known >= 0 && !pin.IsInForce() && (merged ?? _file.Pins)[known].IsInForce())
-                {
-                    merged ??= [.. _file.Pins];
-                    _context.Logger.Unpinned(_context.Group, pin.Name, new Lsn(pin.At));
-                    merged[known] = merged[known].Deleted(pin.DeletedUnixMs);
-                }
+                merge.Learn(pin);
             }
 
-            if (merged is not null)
+            if (merge.Finish() is { } merged)
             {
-                Persist(_file with { Pins = merged });
+                PersistPins(merged);
+                merge.Deleted.ForEach(pin => _context.Logger.Unpinned(_context.Group, pin.Name, new Lsn(pin.At)));
                 PinsWanted.Set();
             }
 
@@ -173,11 +217,12 @@ internal sealed partial class SegmentLedger
     {
         lock (_changes)
         {
-            long before = NowUnixMs() - (long)DeletedIsKept.TotalMilliseconds;
-            var kept = _file.Pins.FindAll(p => p.IsInForce() || p.DeletedUnixMs > before || others.Any(o => o.Id == p.Id && o.IsInForce()));
+            long now = NowUnixMs();
+            var inForce = others.Where(o => o.IsInForce()).Select(o => o.Id).ToHashSet();
+            var kept = _file.Pins.FindAll(p => !PinMerge.IsStale(p, now) || inForce.Contains(p.Id));
             if (kept.Count < _file.Pins.Count)
             {
-                Persist(_file with { Pins = kept });
+                PersistPins(kept);
             }
         }
     }
@@ -190,8 +235,9 @@ internal sealed partial class SegmentLedger
     {
         lock (_gate)
         {
-            var pin = _file.Pins.Find(p => p.Id == id && p.IsInForce())
-                ?? throw new SnapshotException(Refusal.NoSnapshot, $"{_context.Name} knows no snapshot {id}");
+            var pin = FindPin(id) is { DeletedUnixMs: 0 } found
+                ? found
+                : throw new SnapshotException(Refusal.NoSnapshot, $"{_context.Name} knows no snapshot {id}");
             if (!pin.IsHeld)
             {
                 throw new HorizonException($"{_context.Name} does not have all versions that snapshot '{pin.Name}' needs; ask another copy");
@@ -212,7 +258,7 @@ internal sealed partial class SegmentLedger
     /// <exception cref="HorizonException">What was read is worth nothing.</exception>
     public void RequireHeld(SnapshotPin pin)
     {
-        if (!Pins.Any(p => p.Id == pin.Id && p.Holds()))
+        if (FindPin(pin.Id)?.Holds() != true)
         {
             throw new HorizonException($"{_context.Name} does not have all versions of snapshot '{pin.Name}' any more; ask another copy");
         }
@@ -234,7 +280,10 @@ internal sealed partial class SegmentLedger
     {
         lock (_gate)
         {
-            _core.RequireWriter(epoch);
+            if (!IsUnwritten(epoch))
+            {
+                _core.RequireWriter(epoch);
+            }
 
             // Who asks counts this copy in a read quorum, which one that may have lost what it acknowledged is not part of.
             if (lsn > _core.Chain.Scl && !CountsLocked)
@@ -249,8 +298,35 @@ internal sealed partial class SegmentLedger
         }
     }
 
+    /// <summary>As <see cref="Locate"/>, but never inside a long record; 0: the log begins later.</summary>
+    public ulong RecordEndAt(ulong lsn)
+    {
+        lock (_gate)
+        {
+            if (lsn >= _core.Chain.RecordEnd || lsn < _core.Chain.Base)
+            {
+                return lsn >= _core.Chain.RecordEnd ? _core.Chain.RecordEnd : 0;
+            }
+
+            var mark = LastMark(lsn);
+            return (mark is { EndsRecord: false } part ? LastMark(part.Start) : mark)?.End ?? _core.Chain.Base;
+        }
+    }
+
+    /// <summary>True when the volume was made from a pin, and neither the caller nor this copy knows of a writer since.</summary>
+    private bool IsUnwritten(ulong epoch) => epoch == 0 && _core.Epochs.Epoch == 0 && _core.Chain.Base != 0;
+
+    private void PersistPins(List<SnapshotPin> pins)
+    {
+        Persist(_file.With(pins));
+
+        // Here, so that nobody builds it under the lock that acknowledgements take.
+        _ = PinIndex;
+        PinsChanged?.Invoke();
+    }
+
     /// <summary>A snapshot of exactly this LSN that can be read here; null: there is none.</summary>
-    private SnapshotPin? HeldAt(ulong lsn) => _file.Pins.Find(p => p.At == lsn && p.Holds());
+    private SnapshotPin? HeldAt(ulong lsn) => PinIndex.HeldAt(lsn);
 
     private ulong StartOfRecord(ulong end)
     {
@@ -288,8 +364,13 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>Which pins a page store that was copied from a peer serves: those that the peer's did, and those that the log behind it makes.</summary>
-    private List<SnapshotPin> PinsAfterRebuild(ulong oldest, IReadOnlyCollection<SnapshotPin> source) =>
-        [.. _file.Pins.Select(p => p with { IsHeld = p.IsInForce() && (p.At >= oldest || source.Any(s => s.Id == p.Id && s.Holds())) })];
+    private List<SnapshotPin> PinsAfterRebuild(ulong oldest, IReadOnlyCollection<SnapshotPin> source)
+    {
+        var held = source.Where(s => s.Holds()).Select(s => (s.Id, s.At)).ToHashSet();
+        return _file.Pins.ConvertAll(p => (p.IsInForce() && (p.At >= oldest || held.Contains((p.Id, p.At)))) == p.IsHeld
+            ? p
+            : p with { IsHeld = !p.IsHeld });
+    }
 
-    private long NowUnixMs() => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowUnixMs() => _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -21,12 +21,33 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
 
     private readonly Lock _gate = new();
     private volatile VolumeConfiguration? _configuration;
+    private volatile int _answered;
 
     /// <summary>One call to one copy.</summary>
     /// <param name="peer">Its process.</param>
     /// <param name="id">Its segment.</param>
     /// <param name="generation">Of the configuration that is counted under.</param>
     public delegate Task<T> Call<T>(Peer peer, SegmentId id, ulong generation);
+
+    /// <summary>Of the configuration that is counted under; 0: none is known.</summary>
+    public ulong Generation => _configuration?.Generation ?? 0;
+
+    /// <summary>All copies, first those that answered the last poll: a call to one that is away may take its whole timeout.</summary>
+    public IEnumerable<Peer> Copies => copies.OrderBy(p => (_answered & (1 << p.Index)) == 0);
+
+    /// <summary>Counts under a configuration from now on, if it is newer.</summary>
+    public void Learn(VolumeConfiguration? configuration)
+    {
+        lock (_gate)
+        {
+            _configuration = configuration.IsNewerThan(_configuration) ? configuration : _configuration;
+        }
+
+        foreach (var peer in copies)
+        {
+            peer.Follow(configuration);
+        }
+    }
 
     /// <summary>Asks for the copies' states, and learns the configuration from them. The other calls need one of these first.</summary>
     public Task<Answers<SegmentState>> StatesAsync(QuorumKind kind, CancellationToken cancellation) => PollAsync(
@@ -62,16 +83,7 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
 
     private SegmentState Learn(SegmentState state)
     {
-        lock (_gate)
-        {
-            _configuration = state.Configuration.IsNewerThan(_configuration) ? state.Configuration : _configuration;
-        }
-
-        foreach (var peer in copies)
-        {
-            peer.Follow(state.Configuration);
-        }
-
+        Learn(state.Configuration);
         return state;
     }
 
@@ -120,6 +132,7 @@ internal sealed class CopyPoll(string volume, VolumeShape shape, IReadOnlyList<P
         }
 
         soon.Cancel();
+        _answered = answers.Aggregate(0, (bits, a) => bits | (1 << a.Copy));
         return tally with { Problem = problem, MetOtherGeneration = tally.MetOtherGeneration || wasRefused };
 
         async Task<(int, uint, T)> OneAsync(Peer peer, uint group) =>

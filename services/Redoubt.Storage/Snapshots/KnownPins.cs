@@ -6,15 +6,21 @@ namespace Redoubt.Storage.Snapshots;
 /// <summary>What the copies that answered know of pins.</summary>
 /// <param name="groups">Groups of the volume.</param>
 /// <param name="answers">Of copies.</param>
-internal sealed class KnownPins(int groups, IReadOnlyCollection<(int Copy, uint Group, SyncPinsReply Value)> answers)
+/// <param name="withBranches">False: the pins of branches are left out, which an older program tells whether asked or not.</param>
+internal sealed class KnownPins(int groups, IReadOnlyCollection<(int Copy, uint Group, SyncPinsReply Value)> answers, bool withBranches = false)
 {
+    private readonly ILookup<string, (uint Group, Pin Pin)> _byId = answers
+        .SelectMany(a => a.Value.Pins, (a, pin) => (a.Group, Pin: pin))
+        .Where(p => withBranches || !p.Pin.Name.StartsWith(SnapshotPin.BranchPrefix, StringComparison.Ordinal))
+        .ToLookup(p => p.Pin.Id);
+
     /// <summary>Pins that may be on a write quorum of every group, and that no copy knows to be deleted; one of each.</summary>
     public IEnumerable<Pin> InForce(VolumeShape shape)
     {
         foreach (var pin in Distinct(_ => true))
         {
             bool everywhere = Enumerable.Range(0, groups).All(g =>
-                shape.Copies - answers.Count(a => a.Group == g) + answers.Count(a => a.Group == g && a.Value.Pins.Any(p => p.Id == pin.Id)) >= shape.WriteQuorum);
+                shape.Copies - answers.Count(a => a.Group == g) + _byId[pin.Id].Count(p => p.Group == g) >= shape.WriteQuorum);
             if (everywhere && !IsDeleted(pin.Id))
             {
                 yield return pin;
@@ -27,14 +33,14 @@ internal sealed class KnownPins(int groups, IReadOnlyCollection<(int Copy, uint 
 
     /// <summary>A group's pin; null when no copy of it answered with it.</summary>
     public Pin? Of(int group, string id) =>
-        answers.Where(a => a.Group == group).SelectMany(a => a.Value.Pins).FirstOrDefault(p => p.Id == id && p.DeletedUnixMs == 0);
+        _byId[id].FirstOrDefault(p => p.Group == group && p.Pin.DeletedUnixMs == 0).Pin;
 
     /// <summary>Copies that can serve a snapshot, of the group that has fewest.</summary>
     public int Holders(string id) =>
-        Enumerable.Range(0, groups).Min(g => answers.Count(a => a.Group == g && a.Value.Pins.Any(p => p.Id == id && p.DeletedUnixMs == 0 && p.Held)));
+        Enumerable.Range(0, groups).Min(g => _byId[id].Count(p => p.Group == g && p.Pin.DeletedUnixMs == 0 && p.Pin.Held));
 
     private IEnumerable<Pin> Distinct(Func<Pin, bool> which) =>
-        answers.SelectMany(a => a.Value.Pins).Where(p => p.DeletedUnixMs == 0 && which(p)).DistinctBy(p => p.Id);
+        _byId.SelectMany(same => same, (_, p) => p.Pin).Where(p => p.DeletedUnixMs == 0 && which(p)).DistinctBy(p => p.Id);
 
-    private bool IsDeleted(string id) => answers.Any(a => a.Value.Pins.Any(p => p.Id == id && p.DeletedUnixMs != 0));
+    private bool IsDeleted(string id) => _byId[id].Any(p => p.Pin.DeletedUnixMs != 0);
 }

@@ -11,10 +11,19 @@ internal static class PinMessages
 {
     public static SyncPinsReply Answer(SegmentLedger ledger, SyncPinsRequest request)
     {
-        var (reply, vote) = ledger.Voting(() => new SyncPinsReply
+        var (reply, vote) = ledger.Voting(() =>
         {
-            Joined = ledger.HasJoined,
-            Pins = { ledger.Merge(request.Pins.Select(SnapshotPin.Of), request.Horizon).Select(p => p.ToMessage()) },
+            bool hasJoined = ledger.HasJoined;
+            ledger.Merge(request.Pins.Select(SnapshotPin.Of), request.Horizon);
+            var index = ledger.PinIndex;
+            var pins = index.Differing(request.Digest).Where(p => !request.SnapshotsOnly || !p.IsOfBranch());
+            return new SyncPinsReply
+            {
+                Joined = hasJoined,
+                Pins = { pins.Select(p => p.ToMessage()) },
+                Digest = index.Digest.Bytes,
+                NowUnixMs = ledger.NowUnixMs(),
+            };
         });
         reply.Vote = vote;
         return reply;
@@ -22,7 +31,10 @@ internal static class PinMessages
 
     public static Pin Answer(SegmentLedger ledger, PutPinRequest request)
     {
-        var (reply, vote) = ledger.Voting(() => ledger.Put(request.Epoch, SnapshotPin.Of(request.Pin), request.Generation).ToMessage());
+        var pin = SnapshotPin.Of(request.Pin);
+        var (reply, vote) = ledger.Voting(() => BranchVotes.IsVoteOnly(pin, request.Segment?.Volume)
+            ? ledger.VoteOnBranch(pin, request.Generation).ToMessage()
+            : ledger.Put(request.Epoch, pin, request.Generation).ToMessage());
         reply.Vote = vote;
         return reply;
     }
@@ -39,6 +51,9 @@ internal static class PinMessages
         return new LocateLsnReply
         {
             GroupEnd = end,
+            RecordEnd = ledger.RecordEndAt(request.Lsn),
+            Oldest = ledger.OldestPinnable,
+            LogStart = ledger.LogStart,
             Vote = vote,
             Control = request.Control ? UnsafeByteOperations.UnsafeWrap(controlAt(request.Lsn, end) ?? []) : ByteString.Empty,
         };

@@ -49,8 +49,9 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
         var quorum = ledger.Quorum;
         var mine = ledger.Vote;
         ulong horizon = ledger.HorizonAsked;
-        var request = new SyncPinsRequest { Segment = peers.Id(context.Group), Horizon = horizon };
-        request.Pins.AddRange(ledger.Merge([], horizon).Select(p => p.ToMessage()));
+        ledger.Merge([], horizon);
+        var before = ledger.PinIndex;
+        var request = new SyncPinsRequest { Segment = peers.Id(context.Group), Horizon = horizon, Digest = before.Digest.Bytes };
         var answers = await Task.WhenAll(peers.All.Select(p => AskAsync(p, request, cancellation))).ConfigureAwait(false);
         int count = 0;
         var theirs = new List<SnapshotPin>();
@@ -71,19 +72,44 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
             {
                 ledger.LearnedPins(quorum.Generation);
             }
-
-            return;
         }
-
-        if (horizon > 0 && isBlocking)
+        else if (horizon > 0 && isBlocking)
         {
             ledger.GrantHorizon(horizon);
         }
 
-        if (count == peers.All.Count)
+        if (mine is not null && count == peers.All.Count)
         {
-            ledger.ForgetDeleted(theirs);
+            // What a copy has left out of its answer is as it was here.
+            ledger.ForgetDeleted([.. theirs, .. before.All]);
         }
+
+        await Task.WhenAll(peers.All.Zip(answers, (peer, answer) => TellAsync(peer, before, answer, cancellation))).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends a copy what its answer shows that it lacks.</summary>
+    private Task TellAsync(Peer peer, PinIndex asked, SyncPinsReply? answer, CancellationToken cancellation)
+    {
+        if (answer is null)
+        {
+            return Task.CompletedTask;
+        }
+
+        var index = ledger.PinIndex;
+        bool hasBranches = !answer.Digest.IsEmpty;
+        var told = answer.Pins.Select(p => PinDigest.Of(SnapshotPin.Of(p))).ToHashSet();
+        var lacking = asked.Differing(answer.Digest)
+            .Concat(answer.Pins.Select(p => index.Find(p.Id)).OfType<SnapshotPin>())
+            .Select(p => index.Find(p.Id) ?? p)
+            .DistinctBy(p => p.Id)
+            .Where(p => !told.Contains(PinDigest.Of(hasBranches ? p : p with { Branch = null })));
+        var request = new SyncPinsRequest
+        {
+            Segment = peers.Id(context.Group),
+            Digest = index.Digest.Bytes,
+            Pins = { lacking.Select(p => p.ToMessage()) },
+        };
+        return request.Pins.Count == 0 ? Task.CompletedTask : AskAsync(peer, request, cancellation);
     }
 
     private async Task<SyncPinsReply?> AskAsync(Peer peer, SyncPinsRequest request, CancellationToken cancellation)

@@ -33,6 +33,9 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
 
     private readonly CopyPoll _poll = new(volume, shape, copies, time);
 
+    /// <summary>Asks the volume's copies.</summary>
+    public CopyPoll Poll => _poll;
+
     /// <summary>Makes a snapshot of everything that was acknowledged before it was asked for.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="of">A snapshot whose LSN it shall have; empty: of now.</param>
@@ -110,15 +113,16 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         return [.. named.Select(p => ToSnapshot(p, 0))];
     }
 
-    private Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation) => _poll.WriteAsync(
+    /// <summary>Puts each group's pin on a write quorum. A copy that drops the data of a branch does not count.</summary>
+    public Task<Answers<Pin>> PutAsync(ulong epoch, Pin[] pins, Action<RpcException>? failed, CancellationToken cancellation) => _poll.WriteAsync(
         (peer, id, generation) => peer.Snapshots.PutPinAsync(
             new PutPinRequest { Segment = id, Epoch = epoch, Pin = pins[id.Group], Generation = generation }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
-        pin => pin.Vote,
+        pin => pins[0].Branch is null || pin.Branch is not null ? pin.Vote : null,
         failed,
         cancellation);
 
     /// <summary>Where a new snapshot is, as pins of all groups.</summary>
-    private async Task<(ulong Epoch, Pin[] Pins)> PinsOfNowAsync(long begun, Pin pin, CancellationToken cancellation)
+    public async Task<(ulong Epoch, Pin[] Pins)> PinsOfNowAsync(long begun, Pin pin, CancellationToken cancellation)
     {
         ulong epoch = 0, target = 0;
         RecoveredEnd? walked = null;
@@ -168,7 +172,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     }
 
     /// <summary>The pins of all groups at an LSN up to which everything is durable; null when too few copies say where it is in their group.</summary>
-    private async Task<Pin[]?> LocateAsync(ulong epoch, ulong at, Pin pin, CancellationToken cancellation)
+    public async Task<Pin[]?> LocateAsync(ulong epoch, ulong at, Pin pin, CancellationToken cancellation)
     {
         var ends = new ulong[] { at };
         if (shape.Groups > 1)
@@ -195,7 +199,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
     /// <summary>A group's counters at an LSN, from the first copy that has all of its log there.</summary>
     private async Task<ByteString?> ControlAsync(int group, ulong end, ulong epoch, ulong at, CancellationToken cancellation)
     {
-        foreach (var peer in copies)
+        foreach (var peer in _poll.Copies)
         {
             try
             {
@@ -214,14 +218,22 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         return null;
     }
 
-    private static Task<LocateLsnReply> LocateAsync(Peer peer, SegmentId id, ulong epoch, ulong at, bool control, CancellationToken cancellation) => CallAsync(
+    /// <summary>Asks one copy where an LSN is in its group.</summary>
+    public static Task<LocateLsnReply> LocateAsync(Peer peer, SegmentId id, ulong epoch, ulong at, bool control, CancellationToken cancellation) => CallAsync(
         () => peer.Snapshots.LocateLsnAsync(
             new LocateLsnRequest { Segment = id, Epoch = epoch, Lsn = at, Control = control }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync);
 
-    private async Task<(ulong Epoch, Pin[] Pins)> PinsOfAsync(string of, Pin pin, CancellationToken cancellation)
+    /// <summary>Where a snapshot is, as new pins of all groups.</summary>
+    public async Task<(ulong Epoch, Pin[] Pins)> PinsOfAsync(string of, Pin pin, CancellationToken cancellation)
     {
         var known = await KnownAsync(cancellation).ConfigureAwait(false);
         var source = known.InForce(shape).FirstOrDefault(p => p.Name == of) ?? throw new SnapshotException(Refusal.NoSnapshot, $"there is no snapshot '{of}'");
+        return await PinsOfAsync(known, source, pin, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Where a pin is that every group has, as new pins of all groups.</summary>
+    public async Task<(ulong Epoch, Pin[] Pins)> PinsOfAsync(KnownPins known, Pin source, Pin pin, CancellationToken cancellation)
+    {
         var states = await _poll.StatesAsync(QuorumKind.Write, cancellation).ConfigureAwait(false);
         var pins = new Pin[shape.Groups];
         for (int g = 0; g < shape.Groups; g++)
@@ -234,22 +246,23 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         return (states.Values.Select(v => v.Value.Epoch).DefaultIfEmpty().Max(), pins);
     }
 
+    /// <summary>What a blocking set of copies knows of snapshots, and of the pins of branches if asked.</summary>
     /// <exception cref="SnapshotException">Too few copies answer, not even soon: a pin might be on those that do not.</exception>
-    private async Task<KnownPins> KnownAsync(CancellationToken cancellation)
+    public async Task<KnownPins> KnownAsync(CancellationToken cancellation, bool withBranches = false)
     {
         int needed = shape.Copies - shape.WriteQuorum + 1;
         for (long begun = time.GetTimestamp(); ;)
         {
             _ = await _poll.StatesAsync(QuorumKind.Blocking, cancellation).ConfigureAwait(false);
             var answers = await _poll.AskAsync(
-                (peer, id, _) => peer.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = id }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
+                (peer, id, _) => peer.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = id, SnapshotsOnly = !withBranches }, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync,
                 reply => reply.Vote,
                 QuorumKind.Recovery,
                 cancellation,
                 ListPatience).ConfigureAwait(false);
             if (answers.Fewest >= needed)
             {
-                return new KnownPins(shape.Groups, answers.Values);
+                return new KnownPins(shape.Groups, answers.Values, withBranches);
             }
 
             if (time.GetElapsedTime(begun) > CallTimeout)
@@ -267,7 +280,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         return await _poll.WriteAsync(
             (peer, id, _) =>
             {
-                var request = new SyncPinsRequest { Segment = id };
+                var request = new SyncPinsRequest { Segment = id, SnapshotsOnly = true };
                 request.Pins.AddRange(pins.Select(p => new Pin { Id = p.Id, Name = p.Name, At = p.At, GroupEnd = p.GroupEnd, CreatedUnixMs = p.CreatedUnixMs, DeletedUnixMs = now }));
                 return peer.Snapshots.SyncPinsAsync(request, null, DateTime.UtcNow + CallTimeout, cancellation).ResponseAsync;
             },

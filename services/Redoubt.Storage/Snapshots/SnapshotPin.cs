@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Google.Protobuf;
 using Redoubt.Protocol.V1;
 
@@ -6,6 +7,9 @@ namespace Redoubt.Storage.Snapshots;
 /// <summary>An LSN at which pages stay readable, as one segment has persisted it. Immutable.</summary>
 internal sealed record SnapshotPin
 {
+    /// <summary>Begins the name of a branch's pin. No snapshot's name has a colon.</summary>
+    public const string BranchPrefix = "branch:";
+
     /// <summary>UUID; the pins of all groups and copies that are one snapshot have the same.</summary>
     public required string Id { get; init; }
 
@@ -34,12 +38,18 @@ internal sealed record SnapshotPin
     /// <summary>This copy has every version that a read at the LSN needs. Never true again once it was false, but in another page store.</summary>
     public bool IsHeld { get; init; }
 
+    /// <summary>Null for a snapshot, and for a branch's pin that has come through a program without branches.</summary>
+    [JsonIgnore]
+    public BranchData? Branch { get; init; }
+
+    public bool IsOfBranch() => Name.StartsWith(BranchPrefix, StringComparison.Ordinal);
+
     public bool IsInForce() => DeletedUnixMs == 0;
 
     /// <summary>In force, and readable here.</summary>
     public bool Holds() => DeletedUnixMs == 0 && IsHeld;
 
-    public SnapshotPin Deleted(long unixMs) => this with { DeletedUnixMs = unixMs, IsHeld = false, Control = [] };
+    public SnapshotPin Deleted(long unixMs) => this with { DeletedUnixMs = unixMs, IsHeld = false, Control = [], Branch = Branch?.Tombstone() };
 
     public static SnapshotPin Of(Pin pin) => new()
     {
@@ -53,6 +63,7 @@ internal sealed record SnapshotPin
         Control = pin.Control.ToByteArray(),
         DeletedUnixMs = pin.DeletedUnixMs,
         IsHeld = pin.Held,
+        Branch = pin.Branch is { } branch ? BranchData.Of(branch) : null,
     };
 
     public Pin ToMessage() => new()
@@ -67,5 +78,6 @@ internal sealed record SnapshotPin
         Control = UnsafeByteOperations.UnsafeWrap(Control),
         DeletedUnixMs = DeletedUnixMs,
         Held = IsHeld,
+        Branch = Branch?.ToMessage(),
     };
 }

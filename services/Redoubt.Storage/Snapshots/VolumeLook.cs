@@ -21,7 +21,7 @@ internal sealed class VolumeLook
         var configuration = ConfigurationRules.Newest(all.Select(s => s.State));
         _quorums = [.. Enumerable.Range(0, shape.Groups).Select(g => new Quorum(configuration, shape, g))];
         Epoch = all.Length == 0 ? 0 : all.Max(s => s.State.Epoch);
-        _counted = [.. all.Where(s => s.State.Joined && _quorums[s.Group].SeatOf(s.State.Vote).Counts && s.State.Epoch == Epoch && s.State.Truncations.Any(t => t.Epoch == Epoch))];
+        _counted = [.. all.Where(s => s.State.Joined && _quorums[s.Group].SeatOf(s.State.Vote).Counts && s.State.Epoch == Epoch && IsSettled(s.State))];
         int lacking = Array.FindIndex([.. Enumerable.Range(0, shape.Groups)], g => !_quorums[g].IsMet(QuorumKind.Recovery, Votes(g, 0)));
         Problem = lacking < 0 ? null : $"group {lacking}: {_quorums[lacking].Count(Votes(lacking, 0))} of {shape.Copies} know epoch {Epoch} and count";
     }
@@ -67,6 +67,9 @@ internal sealed class VolumeLook
         var ends = _counted.Select(c => c.State.RecordEnd).Where(end => IsOnWriteQuorum([end]));
         return Math.Max(heard, ends.DefaultIfEmpty().Max());
     }
+
+    /// <summary>A volume that was made from a pin ends there until its first writer comes.</summary>
+    private bool IsSettled(SegmentState state) => state.Truncations.Any(t => t.Epoch == Epoch) || (Epoch == 0 && state.LogStart != 0);
 
     private IEnumerable<Vote> Votes(int group, ulong completeTo) => _counted.Where(c => c.Group == group && c.State.Scl >= completeTo).Select(c => c.State.Vote);
 }

@@ -1,0 +1,91 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>Lists, changes and deletes branches. No call opens one, unless it has just expired.</summary>
+/// <param name="context">Of the root's group 0.</param>
+/// <param name="catalog">This process's.</param>
+/// <param name="quorum">All copies' catalogs.</param>
+/// <param name="expiry">Hides what has expired.</param>
+internal sealed class BranchDirectory(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchExpiry expiry)
+{
+    /// <summary>Every branch that was acknowledged and is not deleted, oldest first.</summary>
+    /// <exception cref="SnapshotException">Too few copies answer.</exception>
+    public async Task<ListBranchesReply> ListAsync(ListBranchesRequest request, CancellationToken cancellation)
+    {
+        var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
+        await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
+        var view = catalog.View;
+        SnapshotPin[] pins = [.. view.InForce.Where(p => p.Branch!.Stage == BranchStage.Confirmed && (request.Hidden || p.Branch.IsVisible))];
+        return new ListBranchesReply { Branches = { await DescribeAsync(view, pins, cancellation).ConfigureAwait(false) } };
+    }
+
+    /// <summary>Sets a branch's expiry and size limit. Of two concurrent updates, one wins on all copies.</summary>
+    /// <exception cref="SnapshotException">There is no such branch, a value is invalid, or too few copies answer.</exception>
+    public async Task<Branch> UpdateAsync(UpdateBranchRequest request, CancellationToken cancellation)
+    {
+        long maxBytes = BranchLimits.BytesOf(request.MaxBytes);
+        var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
+        var pin = Visible(request.Volume);
+        var (branch, name) = (pin.Branch!, CatalogView.NameOf(pin));
+
+        // Another copy may be hiding it.
+        if (branch.ExpiresUnixMs != 0 && branch.ExpiresUnixMs <= reading.AgreedUnixMs)
+        {
+            throw new SnapshotException(Refusal.NoSnapshot, $"branch '{name}' has expired");
+        }
+
+        BranchLimits.RequireFuture(request.ExpiresUnixMs, quorum.NowUnixMs);
+        var changed = branch with { ExpiresUnixMs = request.ExpiresUnixMs, MaxBytes = maxBytes };
+        changed = changed == branch ? branch : changed with { Version = branch.Version + 1 };
+        await quorum.WriteAsync([pin with { Branch = changed }], $"branch '{name}' is changed", cancellation).ConfigureAwait(false);
+        return (await DescribeAsync(catalog.View, [Visible(request.Volume)], cancellation).ConfigureAwait(false))[0];
+    }
+
+    /// <summary>Hides a branch. The reaper deletes it with the last of its children. A repeated request succeeds.</summary>
+    /// <exception cref="SnapshotException">There is no such branch, or too few copies answer: then it may be deleted or not.</exception>
+    public async Task<Branch> DeleteAsync(DeleteBranchRequest request, CancellationToken cancellation)
+    {
+        BranchLimits.Require(request.Volume != context.Options.Volume, $"volume {request.Volume} is the cluster's own, and no branch");
+        await quorum.ReadAsync(cancellation).ConfigureAwait(false);
+        var view = catalog.View;
+        var pin = view.PinOf(request.Volume) ?? throw Unknown(request.Volume);
+        var deleted = view.Describe(pin);
+        await quorum.HideAsync([pin], $"branch '{deleted.Name}' is deleted", cancellation).ConfigureAwait(false);
+        if (!deleted.Hidden)
+        {
+            context.Logger.BranchDeleted(deleted.Name, deleted.Volume);
+        }
+
+        deleted.Hidden = true;
+        return deleted;
+    }
+
+    private static SnapshotException Unknown(string volume) =>
+        new(Refusal.NoSnapshot, $"there is no branch with volume id {BranchLimits.Quote(volume)}");
+
+    private SnapshotPin Visible(string volume) => catalog.View.PinOf(volume) is { Branch.IsVisible: true } pin ? pin : throw Unknown(volume);
+
+    private async Task<Branch[]> DescribeAsync(CatalogView view, SnapshotPin[] pins, CancellationToken cancellation)
+    {
+        if (pins.Length == 0)
+        {
+            return [];
+        }
+
+        var (copies, _) = await quorum.InspectAsync(cancellation).ConfigureAwait(false);
+        var shape = context.Options.Shape;
+        return Array.ConvertAll(pins, pin =>
+        {
+            var branch = view.Describe(pin);
+            branch.Bytes = copies[pin.Id].Select(c => c.Bytes).DefaultIfEmpty().Max();
+            branch.Copies = (uint)copies[pin.Id].Count(c => c.Counts);
+            branch.Message = expiry.WhyKept(pin.Id) ?? copies[pin.Id].FirstOrDefault(c => c.Message.Length > 0)?.Message
+                ?? (branch.Copies < shape.WriteQuorum ? $"{branch.Copies} of {shape.Copies} copies count; it needs {shape.WriteQuorum}" : "");
+            return branch;
+        });
+    }
+}

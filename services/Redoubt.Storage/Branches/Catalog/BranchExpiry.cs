@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>Hides the branches whose time is over, unless a restore reads a snapshot of theirs. Thread-safe.</summary>
+/// <param name="context">Of the root's group 0.</param>
+/// <param name="catalog">This process's.</param>
+/// <param name="quorum">All copies' catalogs.</param>
+/// <param name="points">Asks the branches' own copies.</param>
+internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points)
+{
+    private const long PostponeMs = 10_000;
+
+    /// <summary>A request waits for no more: each look at a branch's snapshots opens it.</summary>
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, (long UntilUnixMs, string Why)> _postponed = [];
+
+    /// <summary>When the next branch is due, by the copies' time; null: none ever is.</summary>
+    public long? NextUnixMs => catalog.View.InForce.Min(DueAt);
+
+    /// <summary>Why an expired branch is still there; null: it has not expired.</summary>
+    public string? WhyKept(string volume) => _postponed.TryGetValue(volume, out var postponed) ? postponed.Why : null;
+
+    /// <summary>Hides what is due, right after a read of the catalog.</summary>
+    /// <param name="agreedUnixMs">As in <see cref="CatalogQuorum.Reading"/>.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task HideDueAsync(long agreedUnixMs, CancellationToken cancellation)
+    {
+        var view = catalog.View;
+        foreach (string volume in _postponed.Keys.Where(v => view.PinOf(v) is not { Branch.IsVisible: true }))
+        {
+            _postponed.TryRemove(volume, out _);
+        }
+
+        SnapshotPin[] due = [.. view.InForce.Where(p => DueAt(p) <= agreedUnixMs)];
+        if (due.Length == 0)
+        {
+            return;
+        }
+
+        var (copies, isQuorum) = await quorum.InspectAsync(cancellation).ConfigureAwait(false);
+        List<SnapshotPin> expired = [];
+        long begun = context.Time.GetTimestamp();
+        foreach (var pin in due)
+        {
+            // A snapshot is on a write quorum, and those copies have opened the branch.
+            bool isOpened = copies[pin.Id].Any(c => c.HasFolder);
+            if (isOpened && context.Time.GetElapsedTime(begun) > LongestTurn)
+            {
+                continue;
+            }
+
+            string? why = !isQuorum ? "too few copies answer" : isOpened ? await ReaderAsync(pin, cancellation).ConfigureAwait(false) : null;
+            if (why is null)
+            {
+                expired.Add(pin);
+            }
+            else
+            {
+                _postponed[pin.Id] = (agreedUnixMs + PostponeMs, $"it has expired, and is kept while {why}");
+            }
+        }
+
+        if (expired.Count > 0)
+        {
+            await quorum.HideAsync(expired, "branches have expired", cancellation).ConfigureAwait(false);
+            expired.ForEach(pin => context.Logger.BranchExpired(CatalogView.NameOf(pin), pin.Id));
+        }
+    }
+
+    private long? DueAt(SnapshotPin pin) => pin.Branch is { IsVisible: true, ExpiresUnixMs: not 0 and var expires }
+        ? Math.Max(expires, _postponed.GetValueOrDefault(pin.Id).UntilUnixMs)
+        : null;
+
+    private async Task<string?> ReaderAsync(SnapshotPin pin, CancellationToken cancellation)
+    {
+        try
+        {
+            var snapshots = await points.SnapshotsOf(pin.Id).ListAsync(cancellation).ConfigureAwait(false);
+            return snapshots.Find(s => s.NeededBy.Length > 0) is { } read
+                ? $"its snapshot '{read.Name}' is needed by {BranchLimits.Quote(read.NeededBy)}"
+                : null;
+        }
+        catch (SnapshotException e)
+        {
+            return $"its snapshots are unknown: {e.Message}";
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>What a request for a branch may ask (docs/reference/limits.md).</summary>
+internal static class BranchLimits
+{
+    /// <summary>Of one root, those included that are kept for their children.</summary>
+    public const int Count = 2000;
+
+    /// <summary>A read may go through every ancestor.</summary>
+    public const int Depth = 8;
+
+    public const long DefaultBytes = 10L << 30;
+
+    private const int OwnerBytes = 512;
+    private const int QuotedChars = 80;
+
+    private static readonly long LatestUnixMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    /// <summary>Checks what needs no look at the catalog.</summary>
+    /// <exception cref="SnapshotException">It is malformed.</exception>
+    public static void Validate(CreateBranchRequest request)
+    {
+        Require(BranchName.IsValid(request.Name), $"{Quote(request.Name)} is not a valid branch name; {BranchName.Rule}");
+        Require(
+            Guid.TryParseExact(request.Volume, "D", out var id) && id.ToString("D") == request.Volume,
+            $"{Quote(request.Volume)} is not a valid volume id; use a new UUID in lower case");
+        Require(
+            request.Volume != request.Root && request.Volume != request.ParentVolume && request.Volume != request.Replaces,
+            $"volume {request.Volume} exists already; use a new UUID");
+        Require(Encoding.UTF8.GetByteCount(request.Owner) <= OwnerBytes, $"the owner of a branch has at most {OwnerBytes} bytes");
+        Require(
+            request.AtCase != CreateBranchRequest.AtOneofCase.UnixUs || (request.UnixUs >= 0 && request.UnixUs / 1000 <= LatestUnixMs),
+            $"{request.UnixUs} is not a time in microseconds since 1970");
+        _ = BytesOf(request.MaxBytes);
+    }
+
+    /// <summary>The size limit that a request means.</summary>
+    /// <exception cref="SnapshotException">It is out of range.</exception>
+    public static long BytesOf(ulong maxBytes)
+    {
+        Require(maxBytes <= long.MaxValue, $"the size limit of a branch is at most {long.MaxValue} bytes");
+        return maxBytes == 0 ? DefaultBytes : (long)maxBytes;
+    }
+
+    /// <exception cref="SnapshotException">The expiry is no time, or is not in the future.</exception>
+    public static void RequireFuture(long expiresUnixMs, long nowUnixMs)
+    {
+        Require(expiresUnixMs >= 0 && expiresUnixMs <= LatestUnixMs, $"the expiry {expiresUnixMs} is not a time in milliseconds since 1970");
+        Require(
+            expiresUnixMs == 0 || expiresUnixMs > nowUnixMs,
+            $"the expiry {DateTimeOffset.FromUnixTimeMilliseconds(expiresUnixMs):u} is in the past; name a later one, or none");
+    }
+
+    /// <summary>A caller's text for a message: in quotes, short, and on one line.</summary>
+    public static string Quote(string text) =>
+        $"'{string.Concat(text.Take(QuotedChars).Select(c => char.IsControl(c) ? '?' : c))}{(text.Length > QuotedChars ? "..." : "")}'";
+
+    /// <exception cref="SnapshotException">With the sentence, unless the condition holds.</exception>
+    public static void Require(bool condition, string sentence)
+    {
+        if (!condition)
+        {
+            throw new SnapshotException(Refusal.Malformed, sentence);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>The pins of branches in their parents: where they are, and putting and deleting them. A call opens a closed parent.</summary>
+/// <param name="context">Of the root's group 0.</param>
+/// <param name="ledger">Of the same.</param>
+/// <param name="copies">All copies, this process among them.</param>
+internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
+{
+    /// <summary>Finds the point that a request names.</summary>
+    /// <param name="request">Its parent is known to exist.</param>
+    /// <param name="view">The catalog.</param>
+    /// <param name="nowUnixMs">The copies' time.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="SnapshotException">There is no such point, or too few copies answer.</exception>
+    public async Task<BranchPoint> FindAsync(CreateBranchRequest request, CatalogView view, long nowUnixMs, CancellationToken cancellation)
+    {
+        var parent = SnapshotsOf(request.ParentVolume);
+        switch (request.AtCase)
+        {
+            case CreateBranchRequest.AtOneofCase.Snapshot:
+                var known = await parent.KnownAsync(cancellation).ConfigureAwait(false);
+                var snapshot = known.InForce(context.Options.Shape).FirstOrDefault(p => p.Name == request.Snapshot)
+                    ?? throw new SnapshotException(Refusal.NoSnapshot, $"there is no snapshot {BranchLimits.Quote(request.Snapshot)}");
+                return Exactly(await parent.PinsOfAsync(known, snapshot, new Pin(), cancellation).ConfigureAwait(false));
+            case CreateBranchRequest.AtOneofCase.Lsn:
+                return await PastOf(request.ParentVolume).AtLsnAsync(request.Lsn, cancellation).ConfigureAwait(false);
+            case CreateBranchRequest.AtOneofCase.UnixUs:
+                var time = DateTimeOffset.UnixEpoch.AddTicks(request.UnixUs * TimeSpan.TicksPerMicrosecond);
+                BranchLimits.Require(request.UnixUs / 1000 <= Math.Max(nowUnixMs, ledger.NowUnixMs()), $"{time:u} is in the future");
+                return await PastOf(request.ParentVolume).AtTimeAsync(time, view.PinOf(request.ParentVolume), cancellation)
+                    .ConfigureAwait(false);
+            default:
+                return Exactly(await parent.PinsOfNowAsync(context.Time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false));
+        }
+    }
+
+    /// <summary>The point of a proposal; null when the parent can no longer pin it.</summary>
+    /// <exception cref="SnapshotException">Too few copies answer.</exception>
+    public async Task<BranchPoint?> RefindAsync(BranchData branch, CancellationToken cancellation)
+    {
+        try
+        {
+            var point = await PastOf(branch.Parent).AtLsnAsync(branch.PinnedAt, cancellation).ConfigureAwait(false);
+            return point.Pins[0].At == branch.PinnedAt ? point with { At = branch.At } : null;
+        }
+        catch (SnapshotException e) when (e.Refusal == Refusal.Horizon)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Pins a proposed branch in all groups of its parent.</summary>
+    /// <returns>Null when the entry is its only pin.</returns>
+    public async Task<Answers<Pin>?> PinAsync(SnapshotPin entry, BranchPoint point, CancellationToken cancellation)
+    {
+        bool isOfRoot = entry.Branch!.Parent == context.Options.Volume;
+        if (isOfRoot && point.Pins.Length == 1)
+        {
+            return null;
+        }
+
+        Pin[] pins = [.. point.Pins.Select((pin, group) => (isOfRoot && group == 0 ? entry : Holder(entry, pin)).ToMessage())];
+        return await SnapshotsOf(entry.Branch.Parent).PutAsync(point.Epoch, pins, null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes the pins of branches in their parent, but not their entries.</summary>
+    /// <exception cref="SnapshotException">Too few copies answer.</exception>
+    public async Task UnpinAsync(string parent, IEnumerable<SnapshotPin> entries, long nowUnixMs, CancellationToken cancellation)
+    {
+        bool isRoot = parent == context.Options.Volume;
+        if (isRoot && context.Options.Shape.Groups == 1)
+        {
+            return;
+        }
+
+        Pin[] tombstones = [.. entries.Select(e => Holder(e, new Pin { At = e.Branch!.PinnedAt }).Deleted(nowUnixMs).ToMessage())];
+        var answers = await SnapshotsOf(parent).Poll.WriteAsync(
+            (peer, id, _) => peer.Snapshots.SyncPinsAsync(
+                new SyncPinsRequest { Segment = id, SnapshotsOnly = true, Pins = { isRoot && id.Group == 0 ? [] : tombstones } },
+                CatalogQuorum.Options(cancellation)).ResponseAsync,
+            reply => reply.Vote,
+            null,
+            cancellation).ConfigureAwait(false);
+        if (!answers.IsQuorum)
+        {
+            throw new SnapshotException(
+                Refusal.NoQuorum, $"too few copies of volume {parent} have dropped the pins of its deleted branches ({answers.Problem})");
+        }
+    }
+
+    /// <summary>Asks the copies of the root or of a branch.</summary>
+    public SnapshotMaker SnapshotsOf(string volume)
+    {
+        var snapshots = new SnapshotMaker(volume, context.Options.Shape, copies, context.Time);
+        snapshots.Poll.Learn(ledger.Configuration);
+        return snapshots;
+    }
+
+    private static BranchPoint Exactly((ulong Epoch, Pin[] Pins) found) => new(found.Pins[0].At, found.Epoch, found.Pins);
+
+    private static SnapshotPin Holder(SnapshotPin entry, Pin position) => SnapshotPin.Of(position) with
+    {
+        Id = entry.Id,
+        Name = entry.Name,
+        CreatedUnixMs = entry.CreatedUnixMs,
+        NeededBy = entry.NeededBy,
+        Branch = BranchData.None,
+    };
+
+    private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), context.Time);
+}

@@ -1,0 +1,164 @@
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>
+/// The catalog's background work: it has expired branches hidden, gives up proposals that nobody finishes, and deletes hidden branches
+/// that can have no child any more. Every copy runs it, each a little later than the one before, so that one is enough.
+/// </summary>
+/// <param name="context">Of the root's group 0.</param>
+/// <param name="catalog">This process's.</param>
+/// <param name="quorum">All copies' catalogs.</param>
+/// <param name="points">The pins in parents.</param>
+/// <param name="expiry">Knows what has expired.</param>
+internal sealed class BranchReaper(
+    SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry)
+{
+    private static readonly TimeSpan ProposalTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>A chosen branch applies its parent's WAL.</summary>
+    private static readonly TimeSpan SeedingTimeout = TimeSpan.FromHours(1);
+
+    /// <summary>A clock may be set meanwhile.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TurnDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly TimeSpan _turn = TimeSpan.FromMilliseconds(500) * context.Options.Index;
+
+    /// <summary>Since when this process has known each entry that needs work.</summary>
+    private Dictionary<(string Volume, bool IsHidden), long> _since = [];
+
+    /// <summary>Goes on until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var changed = new WakeUp(context.Time);
+        catalog.Changed += changed.Set;
+        try
+        {
+            while (true)
+            {
+                var wait = Wait();
+                if (wait == Timeout.InfiniteTimeSpan || wait > TimeSpan.Zero)
+                {
+                    await changed.WaitAsync(wait, cancellation).ConfigureAwait(false);
+                }
+                else
+                {
+                    bool isDone = await TryTurnAsync(cancellation).ConfigureAwait(false);
+                    await Pause.ForAsync(isDone ? TurnDelay : RetryDelay, context.Time, cancellation).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            catalog.Changed -= changed.Set;
+        }
+    }
+
+    /// <summary>Deletes the hidden branches that have no children.</summary>
+    /// <exception cref="SnapshotException">Too few copies answer.</exception>
+    public async Task ReapAsync(CancellationToken cancellation)
+    {
+        var view = catalog.View;
+        SnapshotPin[] hidden = [.. view.InForce.Where(p => p.Branch!.IsHidden && !view.ChildrenOf(p.Id).Any())];
+        if (hidden.Length == 0)
+        {
+            return;
+        }
+
+        // Those copies take no new child, and have told of every one that a write quorum took.
+        await quorum.WriteAsync(hidden, "branches are deleted", cancellation).ConfigureAwait(false);
+        view = catalog.View;
+        var childless = hidden.Select(p => view.PinOf(p.Id)).OfType<SnapshotPin>().Where(p => p.IsInForce() && !view.ChildrenOf(p.Id).Any());
+        SnapshotException? failure = null;
+        foreach (var siblings in childless.GroupBy(p => p.Branch!.Parent))
+        {
+            try
+            {
+                await DeleteAsync(view, siblings.Key, [.. siblings], cancellation).ConfigureAwait(false);
+            }
+            catch (SnapshotException e)
+            {
+                // A parent that cannot be opened keeps only its own children.
+                failure = e;
+            }
+        }
+
+        if (failure is not null)
+        {
+            throw failure;
+        }
+    }
+
+    /// <summary>The parent's pins go first: after the tombstone nobody would know of them.</summary>
+    private async Task DeleteAsync(CatalogView view, string parent, SnapshotPin[] siblings, CancellationToken cancellation)
+    {
+        long now = Math.Max(1, quorum.NowUnixMs);
+        bool goesToo = parent != context.Options.Volume
+            && (view.PinOf(parent) is not { DeletedUnixMs: 0 } entry
+                || (entry.Branch!.IsHidden && view.ChildrenOf(parent).Count() == siblings.Length));
+        if (!goesToo)
+        {
+            await points.UnpinAsync(parent, siblings, now, cancellation).ConfigureAwait(false);
+        }
+
+        await quorum.WriteAsync([.. siblings.Select(p => p.Deleted(now))], "branches are gone", cancellation).ConfigureAwait(false);
+        foreach (var pin in siblings)
+        {
+            context.Logger.BranchReaped(CatalogView.NameOf(pin), pin.Id);
+        }
+    }
+
+    private async Task<bool> TryTurnAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
+            await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
+            bool isDone = reading.AgreedUnixMs != 0;
+            foreach (var pin in catalog.View.InForce.Where(p => p.Branch is { IsHidden: false, IsVisible: false } && Left(p) <= TimeSpan.Zero))
+            {
+                isDone &= await quorum.TryAbandonAsync(pin, cancellation).ConfigureAwait(false);
+            }
+
+            await ReapAsync(cancellation).ConfigureAwait(false);
+            return isDone;
+        }
+        catch (Exception e) when (!cancellation.IsCancellationRequested)
+        {
+            context.BackgroundFailed(e.Message);
+            return false;
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            throw new OperationCanceledException(cancellation);
+        }
+    }
+
+    /// <summary>Until the next work is due. A catalog without any wakes no idle process.</summary>
+    private TimeSpan Wait()
+    {
+        var view = catalog.View;
+        long now = context.Time.GetTimestamp();
+        SnapshotPin[] pending = [.. view.InForce.Where(p => p.Branch!.IsHidden ? !view.ChildrenOf(p.Id).Any() : !p.Branch.IsVisible)];
+        _since = pending.Select(p => (p.Id, p.Branch!.IsHidden)).ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
+        var waits = pending.Select(Left).ToList();
+        if (expiry.NextUnixMs is { } next)
+        {
+            waits.Add(TimeSpan.FromMilliseconds(Math.Min(next - quorum.NowUnixMs, (long)LongestWait.TotalMilliseconds)) + _turn);
+        }
+
+        return waits.Count == 0 ? Timeout.InfiniteTimeSpan
+            : waits.Min() is var least && least > TimeSpan.Zero ? least + TimeSpan.FromMilliseconds(1)
+            : TimeSpan.Zero;
+    }
+
+    private TimeSpan Left(SnapshotPin pin)
+    {
+        var branch = pin.Branch!;
+        var timeout = branch.IsHidden ? TimeSpan.Zero : branch.Stage == BranchStage.Proposed ? ProposalTimeout : SeedingTimeout;
+        return timeout + _turn - (_since.TryGetValue((pin.Id, branch.IsHidden), out long since) ? context.Time.GetElapsedTime(since) : default);
+    }
+}

@@ -1,0 +1,182 @@
+using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>
+/// Reads and writes the catalog on quorums of the root's group 0. Whatever the copies answer is merged into this process's own pins,
+/// and only what differs from those is sent. Thread-safe.
+/// </summary>
+internal sealed class CatalogQuorum
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>For all copies, where a quorum's answer is not the whole one.</summary>
+    private static readonly TimeSpan StragglerWait = TimeSpan.FromMilliseconds(250);
+
+    private readonly SegmentContext _context;
+    private readonly SegmentLedger _ledger;
+    private readonly CopyPoll _poll;
+    private readonly VolumeShape _shape;
+    private long _skewMs;
+
+    /// <param name="context">Of the root's group 0.</param>
+    /// <param name="ledger">Of the same.</param>
+    /// <param name="copies">All copies, this process among them.</param>
+    public CatalogQuorum(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
+    {
+        (_context, _ledger, _shape) = (context, ledger, context.Options.Shape);
+        _poll = new CopyPoll(context.Options.Volume, _shape with { Groups = 1 }, copies, context.Time);
+    }
+
+    /// <summary>The time that a blocking set of the copies' clocks has reached, so that one wrong clock decides nothing.</summary>
+    public long NowUnixMs => _ledger.NowUnixMs() + Volatile.Read(ref _skewMs);
+
+    /// <summary>Of the newest configuration that was heard.</summary>
+    public ulong Generation => _poll.Generation;
+
+    private int Blocking => _shape.Copies - _shape.WriteQuorum + 1;
+
+    /// <summary>Learns everything that a write quorum has stored.</summary>
+    /// <param name="cancellation">Ends it.</param>
+    /// <param name="hearsAll">Waits a while for every copy, to find those of an older release.</param>
+    /// <exception cref="SnapshotException">Too few copies answer.</exception>
+    public async Task<Reading> ReadAsync(CancellationToken cancellation, bool hearsAll = false)
+    {
+        for (long begun = _context.Time.GetTimestamp(); ;)
+        {
+            var reading = await TryReadAsync(cancellation, hearsAll).ConfigureAwait(false);
+            if (reading.Problem is null)
+            {
+                return reading;
+            }
+
+            if (_context.Time.GetElapsedTime(begun) > CallTimeout)
+            {
+                throw new SnapshotException(
+                    Refusal.NoQuorum, $"too few copies answer ({reading.Problem}); the quorum is {Blocking} of {_shape.Copies}");
+            }
+
+            await Pause.ForAsync(RetryDelay, _context.Time, cancellation).ConfigureAwait(false);
+            _ = await _poll.StatesAsync(QuorumKind.Blocking, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>One attempt of <see cref="ReadAsync"/>.</summary>
+    public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
+    {
+        _poll.Learn(_ledger.Configuration);
+        string? older = null;
+        var answers = await _poll.AskAsync(
+            async (peer, id, _) =>
+            {
+                var reply = await SyncAsync(peer, id, [], cancellation).ConfigureAwait(false);
+                older = reply.Digest.IsEmpty ? peer.Name : older;
+                return reply;
+            },
+            reply => reply.Vote,
+            QuorumKind.Blocking,
+            cancellation,
+            hearsAll ? StragglerWait : null).ConfigureAwait(false);
+        Merge(answers);
+        long[] clocks = [.. answers.Values.Select(a => a.Value.NowUnixMs).Where(now => now != 0).OrderDescending()];
+        if (clocks.Length >= Blocking)
+        {
+            Volatile.Write(ref _skewMs, clocks[Blocking - 1] - _ledger.NowUnixMs());
+        }
+
+        string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
+        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0);
+    }
+
+    /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
+    /// <param name="pins">Entries.</param>
+    /// <param name="what">Ends "too few copies know that …".</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="SnapshotException">Too few copies answer: it may take effect all the same.</exception>
+    public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
+    {
+        _poll.Learn(_ledger.Configuration);
+        var answers = await _poll.WriteAsync(
+            (peer, id, _) => SyncAsync(peer, id, pins, cancellation), reply => reply.Digest.IsEmpty ? null : reply.Vote, null, cancellation)
+            .ConfigureAwait(false);
+        Merge(answers);
+        if (!answers.IsQuorum)
+        {
+            throw new SnapshotException(
+                Refusal.NoQuorum, $"too few copies know that {what} ({answers.Problem ?? "some have not joined yet"}); try again");
+        }
+    }
+
+    /// <summary>Asks for the copies' votes on an entry (<see cref="BranchVotes"/>).</summary>
+    /// <param name="pin">The entry as it shall be.</param>
+    /// <param name="epoch">Of the root, for a proposal that pins the root's own LSN.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation) => _poll.WriteAsync(
+        (peer, id, generation) => peer.Snapshots.PutPinAsync(
+            new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
+            .ResponseAsync,
+        answer => answer.Branch is null ? null : answer.Vote,
+        null,
+        cancellation);
+
+    /// <summary>Gives up an entry that is not confirmed, unless it may have been acknowledged.</summary>
+    /// <returns>False when too few copies promise never to confirm it.</returns>
+    /// <exception cref="SnapshotException">Too few copies answer.</exception>
+    public async Task<bool> TryAbandonAsync(SnapshotPin pin, CancellationToken cancellation)
+    {
+        await WriteAsync([pin], $"volume {pin.Id} was proposed", cancellation).ConfigureAwait(false);
+        var votes = await VoteAsync(pin with { Branch = pin.Branch! with { IsAbandoned = true } }, 0, cancellation).ConfigureAwait(false);
+        if (votes.IsQuorum)
+        {
+            await HideAsync([pin], $"volume {pin.Id} is given up", cancellation).ConfigureAwait(false);
+        }
+
+        return votes.IsQuorum;
+    }
+
+    /// <inheritdoc cref="WriteAsync"/>
+    public Task HideAsync(IEnumerable<SnapshotPin> pins, string what, CancellationToken cancellation) =>
+        WriteAsync([.. pins.Select(p => p with { Branch = p.Branch! with { IsHidden = true } })], what, cancellation);
+
+    /// <summary>What the copies say of their own parts of the branches, by volume id.</summary>
+    /// <returns>IsQuorum: a write quorum has answered.</returns>
+    public async Task<(ILookup<string, BranchCopy> Copies, bool IsQuorum)> InspectAsync(CancellationToken cancellation)
+    {
+        var answers = await _poll.AskAsync(
+            (peer, id, _) => peer.Branches.InspectAsync(new InspectBranchesRequest { Root = id.Volume }, Options(cancellation)).ResponseAsync,
+            reply => reply.Vote,
+            QuorumKind.Write,
+            cancellation,
+            StragglerWait).ConfigureAwait(false);
+        return (answers.Values.OrderBy(a => a.Copy).SelectMany(a => a.Value.Branches).ToLookup(b => b.Volume), answers.IsQuorum);
+    }
+
+    /// <summary>Of one call to one copy.</summary>
+    public static CallOptions Options(CancellationToken cancellation) => new(null, DateTime.UtcNow + CallTimeout, cancellation);
+
+    private Task<SyncPinsReply> SyncAsync(Peer peer, SegmentId id, IEnumerable<SnapshotPin> pins, CancellationToken cancellation) =>
+        peer.Snapshots.SyncPinsAsync(
+            new SyncPinsRequest { Segment = id, Digest = _ledger.PinIndex.Digest.Bytes, Pins = { pins.Select(p => p.ToMessage()) } },
+            Options(cancellation)).ResponseAsync;
+
+    private void Merge(Answers<SyncPinsReply> answers)
+    {
+        if (answers.Values.Exists(a => a.Value.Pins.Count > 0))
+        {
+            _ledger.Merge(answers.Values.SelectMany(a => a.Value.Pins).Select(SnapshotPin.Of));
+        }
+    }
+
+    /// <summary>What a read has found beside the entries.</summary>
+    /// <param name="Problem">Why the answers are too few; null: they are not.</param>
+    /// <param name="OlderCopy">A copy whose program has no branches; null: none has answered.</param>
+    /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have told theirs.</param>
+    internal sealed record Reading(string? Problem, string? OlderCopy, long AgreedUnixMs);
+}

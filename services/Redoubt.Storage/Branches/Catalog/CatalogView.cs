@@ -1,0 +1,82 @@
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>The branches in one version of the pins of the root's group 0. Immutable.</summary>
+internal sealed class CatalogView
+{
+    private readonly Dictionary<string, BranchEntry> _entries = [];
+    private readonly ILookup<string, SnapshotPin> _children;
+
+    public CatalogView(string root, PinIndex pins)
+    {
+        Index = pins;
+        InForce = [.. pins.All.Where(p => p is { DeletedUnixMs: 0, Branch.IsEntry: true }).OrderBy(p => p.Branch!.Serial)];
+        _children = InForce.ToLookup(p => p.Branch!.Parent);
+        List<BranchEntry> entries = [];
+
+        // A parent's serial is below its children's. A child whose parent is unknown here cannot be opened yet.
+        foreach (var pin in InForce.Where(p => p.Branch!.Stage != BranchStage.Proposed))
+        {
+            var branch = pin.Branch!;
+            if (branch.Parent == root || _entries.ContainsKey(branch.Parent))
+            {
+                entries.Add(_entries[pin.Id] = new BranchEntry
+                {
+                    Volume = pin.Id,
+                    Name = NameOf(pin),
+                    Parent = branch.Parent,
+                    At = branch.At,
+                    ExpiresUnixMs = branch.ExpiresUnixMs,
+                    MaxBytes = branch.MaxBytes,
+                    Generation = branch.Generation,
+                    IsHidden = branch.IsHidden,
+                });
+            }
+        }
+
+        Entries = entries;
+    }
+
+    public PinIndex Index { get; }
+
+    /// <summary>The pins that are entries, in every stage, oldest first.</summary>
+    public IReadOnlyList<SnapshotPin> InForce { get; }
+
+    /// <inheritdoc cref="IBranchCatalog.Entries"/>
+    public IReadOnlyList<BranchEntry> Entries { get; }
+
+    /// <summary>The name of the branch whose pin this is.</summary>
+    public static string NameOf(SnapshotPin pin) => pin.Name[SnapshotPin.BranchPrefix.Length..];
+
+    /// <inheritdoc cref="IBranchCatalog.Find"/>
+    public BranchEntry? Find(string volume) => _entries.GetValueOrDefault(volume);
+
+    /// <summary>The entry of a volume in any stage, or its tombstone.</summary>
+    public SnapshotPin? PinOf(string volume) => Index.Find(volume) is { Branch.IsEntry: true } pin ? pin : null;
+
+    /// <summary>The branch that users know by a name.</summary>
+    public SnapshotPin? Named(string name) => Index.Named(SnapshotPin.BranchPrefix + name).FirstOrDefault(p => p.Branch is { IsVisible: true });
+
+    /// <summary>The entries in force that read through a volume, or will.</summary>
+    public IEnumerable<SnapshotPin> ChildrenOf(string volume) => _children[volume];
+
+    /// <summary>1 for a branch of the root; 0 for the root.</summary>
+    public int DepthOf(string volume) => Find(volume) is { } entry ? 1 + DepthOf(entry.Parent) : 0;
+
+    /// <summary>An entry as clients get it, without what only its copies know.</summary>
+    public Branch Describe(SnapshotPin pin) => new()
+    {
+        Volume = pin.Id,
+        Name = NameOf(pin),
+        ParentVolume = pin.Branch!.Parent,
+        ParentName = PinOf(pin.Branch.Parent) is { } parent ? NameOf(parent) : "",
+        Lsn = pin.Branch.At,
+        CreatedUnixMs = pin.CreatedUnixMs,
+        ExpiresUnixMs = pin.Branch.ExpiresUnixMs,
+        MaxBytes = (ulong)pin.Branch.MaxBytes,
+        Owner = pin.Branch.Owner,
+        Hidden = pin.Branch.IsHidden,
+    };
+}

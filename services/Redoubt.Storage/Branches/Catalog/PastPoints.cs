@@ -1,0 +1,187 @@
+using Grpc.Core;
+using Redoubt.Archive.Targets;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>Finds an LSN or a time in a volume's past, and the pins from which a branch can begin there.</summary>
+/// <param name="volume">The parent.</param>
+/// <param name="shape">Its shape.</param>
+/// <param name="snapshots">Asks its copies.</param>
+/// <param name="time">What waiting goes by.</param>
+internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, TimeProvider time)
+{
+    private const ulong WalPage = 8192;
+    private const ulong LongPageHeader = 40;
+
+    /// <summary>PostgreSQL tells positions of WAL that is not durable yet.</summary>
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LogTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The point that has all records which end at or below an LSN.</summary>
+    /// <exception cref="SnapshotException">It is in the future or too far back, or too few copies answer.</exception>
+    public async Task<BranchPoint> AtLsnAsync(ulong lsn, CancellationToken cancellation)
+    {
+        BranchLimits.Require(lsn > SegmentCore.FirstRecordLsn, $"the cluster did not exist yet at {new Lsn(lsn)}");
+        for (long begun = time.GetTimestamp(); ;)
+        {
+            var reach = await ReachAsync(cancellation).ConfigureAwait(false);
+
+            // What PostgreSQL calls the current position is behind the header of a page that has just begun.
+            if (lsn <= reach.End + (reach.End % WalPage == 0 ? LongPageHeader : 0))
+            {
+                return await AtAsync(reach, Math.Min(lsn, reach.End), new Lsn(lsn).ToString(), cancellation).ConfigureAwait(false);
+            }
+
+            BranchLimits.Require(
+                time.GetElapsedTime(begun) < FlushTimeout, $"there is no {new Lsn(lsn)} yet: the WAL ends at {new Lsn(reach.End)}");
+            await Pause.ForAsync(RetryDelay, time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The point that <see cref="TimeSearch"/> finds for a time that has come.</summary>
+    /// <param name="moment">The time.</param>
+    /// <param name="entry">The volume's, if it is a branch.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="SnapshotException">It is too far back, or too few copies answer.</exception>
+    public async Task<BranchPoint> AtTimeAsync(DateTimeOffset moment, SnapshotPin? entry, CancellationToken cancellation)
+    {
+        var reach = await ReachAsync(cancellation).ConfigureAwait(false);
+        var (search, from) = await SearchAsync(reach, moment, reach.Earliest, cancellation).ConfigureAwait(false);
+        if (!search.Point.IsValid)
+        {
+            // On a quiet cluster only older WAL tells whether the oldest versions are still those of that time.
+            (search, from) = await SearchAsync(reach, moment, 0, cancellation).ConfigureAwait(false);
+        }
+
+        ulong point = search.Point.Value;
+        if (point == 0 && entry is { Branch.At: var origin } && from <= origin)
+        {
+            // The branch's whole WAL has no transaction before that time.
+            var created = DateTimeOffset.FromUnixTimeMilliseconds(entry.CreatedUnixMs);
+            point = moment >= created ? origin : throw new SnapshotException(
+                Refusal.Horizon, $"branch '{CatalogView.NameOf(entry)}' was made at {created:u}; for {moment:u}, branch from its parent");
+        }
+        else if (point == 0 && search.Next is null && from < SegmentCore.FirstRecordLsn)
+        {
+            point = reach.End;
+        }
+
+        if (point == 0)
+        {
+            throw TooFarBack(reach, $"{moment:u}");
+        }
+
+        // Up to the next transaction's end, a later point has the same transactions.
+        bool isEarliestSame = point < reach.Earliest && !(search.Next?.End.Value <= reach.Earliest);
+        return await AtAsync(reach, isEarliestSame ? reach.Earliest : point, $"{moment:u}", cancellation).ConfigureAwait(false);
+    }
+
+    private static SnapshotException TooFew(string? problem) =>
+        new(Refusal.NoQuorum, $"too few copies have the WAL there ({problem ?? "it is being removed"}); try again");
+
+    private static SnapshotException TooFarBack(Reach reach, string wanted) => new(
+        Refusal.Horizon,
+        $"storage does not reach back to {wanted}: the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
+        + "use `restore` to make a cluster from the archive");
+
+    private async Task<BranchPoint> AtAsync(Reach reach, ulong lsn, string wanted, CancellationToken cancellation)
+    {
+        if (lsn >= reach.Earliest)
+        {
+            // The earliest point is a record's end, which a group's WAL may begin behind.
+            var located = await LocateAsync(reach.Epoch, lsn, QuorumKind.Read, cancellation).ConfigureAwait(false);
+            ulong at = Math.Max(reach.Earliest, located.Values.Max(v => v.Value.RecordEnd));
+            BranchLimits.Require(at > SegmentCore.FirstRecordLsn, $"the cluster did not exist yet at {wanted}");
+            var pins = await snapshots.LocateAsync(reach.Epoch, at, new Pin(), cancellation).ConfigureAwait(false);
+            return new BranchPoint(at, reach.Epoch, pins ?? throw TooFew(null));
+        }
+
+        var known = await snapshots.KnownAsync(cancellation, withBranches: true).ConfigureAwait(false);
+        var same = known.InForce(shape).FirstOrDefault(p => p.At == lsn && IsUsable(known, p)) ?? throw TooFarBack(reach, wanted);
+        var (epoch, copied) = await snapshots.PinsOfAsync(known, same, new Pin(), cancellation).ConfigureAwait(false);
+        return new BranchPoint(lsn, epoch, copied);
+    }
+
+    /// <summary>The entry of a branch of a branch has no counters.</summary>
+    private bool IsUsable(KnownPins known, Pin pin) =>
+        known.Holders(pin.Id) >= shape.WriteQuorum && known.Of(0, pin.Id)!.Branch?.Parent is var parent
+        && (string.IsNullOrEmpty(parent) || parent == volume);
+
+    private async Task<Reach> ReachAsync(CancellationToken cancellation)
+    {
+        var (epoch, pins) = await snapshots.PinsOfNowAsync(time.GetTimestamp(), new Pin(), cancellation).ConfigureAwait(false);
+        var located = await LocateAsync(epoch, pins[0].At, QuorumKind.Write, cancellation).ConfigureAwait(false);
+        ulong earliest = located.Values.GroupBy(v => v.Group, v => Math.Max(v.Value.Oldest, v.Value.LogStart))
+            .Max(group => group.Order().ElementAt(shape.WriteQuorum - 1));
+        return new Reach(epoch, Math.Min(earliest, pins[0].At), pins[0].At, pins[0].GroupEnd);
+    }
+
+    private async Task<Answers<LocateLsnReply>> LocateAsync(ulong epoch, ulong lsn, QuorumKind kind, CancellationToken cancellation)
+    {
+        var located = await snapshots.Poll.AskAsync(
+            (peer, id, _) => SnapshotMaker.LocateAsync(peer, id, epoch, lsn, control: false, cancellation), r => r.Vote, kind, cancellation)
+            .ConfigureAwait(false);
+        return located.IsQuorum ? located : throw TooFew(located.Problem);
+    }
+
+    /// <summary>Searches group 0, which has the ends of all transactions, on the first copy that has it whole.</summary>
+    /// <returns>The search, and where it began: at the LSN, or where that copy's WAL does.</returns>
+    private async Task<(TimeSearch Search, ulong From)> SearchAsync(Reach reach, DateTimeOffset moment, ulong lsn, CancellationToken cancellation)
+    {
+        var id = new SegmentId { Volume = volume };
+        string? problem = null;
+        foreach (var peer in snapshots.Poll.Copies)
+        {
+            try
+            {
+                var end = await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, reach.End, false, cancellation).ConfigureAwait(false);
+                ulong from = lsn <= end.LogStart ? end.LogStart
+                    : (await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, lsn, false, cancellation).ConfigureAwait(false)).RecordEnd;
+                var search = new TimeSearch(moment);
+                await foreach (var frame in PeerLog.ReadAsync(peer, id, from, reach.GroupEnd, LogTimeout, cancellation).ConfigureAwait(false))
+                {
+                    if (!Take(search, frame.Span, reach.GroupEnd))
+                    {
+                        break;
+                    }
+                }
+
+                return (search, from);
+            }
+            catch (Exception e) when (e is RpcException or LogFrameException)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                problem = e is RpcException rpc ? rpc.Reason() : e.Message;
+            }
+        }
+
+        throw TooFew(problem);
+    }
+
+    private static bool Take(TimeSearch search, ReadOnlySpan<byte> frame, ulong end)
+    {
+        foreach (var entry in LogFrame.Parse(frame).Entries)
+        {
+            if (entry.End.Value > end || !search.Take(entry))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>What can be pinned.</summary>
+    /// <param name="Epoch">In which it was seen.</param>
+    /// <param name="Earliest">A write quorum of every group has versions and WAL from here on.</param>
+    /// <param name="End">All that was acknowledged ends at or below.</param>
+    /// <param name="GroupEnd">Of group 0 there.</param>
+    private sealed record Reach(ulong Epoch, ulong Earliest, ulong End, ulong GroupEnd);
+}

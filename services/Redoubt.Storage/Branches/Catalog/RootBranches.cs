@@ -1,0 +1,56 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Branches.Catalog;
+
+/// <summary>The catalog of a root's branches in one process: its parts, put together (docs/internals/branches.md).</summary>
+internal sealed class RootBranches
+{
+    private readonly SegmentContext _context;
+    private readonly SegmentLedger _ledger;
+
+    /// <param name="context">Of the root's group 0.</param>
+    /// <param name="ledger">Of the same.</param>
+    /// <param name="copies">All copies by index, this process among them.</param>
+    public RootBranches(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
+    {
+        (_context, _ledger) = (context, ledger);
+        var quorum = new CatalogQuorum(context, ledger, copies);
+        var points = new BranchPoints(context, ledger, copies);
+        Catalog = new BranchCatalog(context, ledger, quorum);
+        var expiry = new BranchExpiry(context, Catalog, quorum, points);
+        Maker = new BranchMaker(context, Catalog, quorum, points, expiry);
+        Directory = new BranchDirectory(context, Catalog, quorum, expiry);
+        Reaper = new BranchReaper(context, Catalog, quorum, points, expiry);
+    }
+
+    public BranchCatalog Catalog { get; }
+
+    public BranchMaker Maker { get; }
+
+    public BranchDirectory Directory { get; }
+
+    public BranchReaper Reaper { get; }
+
+    /// <summary>Tells how the branches are in this process, without opening one.</summary>
+    public Func<IEnumerable<BranchCopy>> Local { get; set; } = () => [];
+
+    /// <summary>Raises the catalog's events and runs the reaper, until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(Reaper.RunAsync(cancellation), Catalog.RunAsync(cancellation));
+
+    /// <summary>Answers another copy's <see cref="CatalogQuorum.InspectAsync"/>.</summary>
+    public InspectBranchesReply Inspect() => new() { Branches = { Local() }, Vote = _ledger.Vote };
+
+    /// <exception cref="SnapshotException">This process has another root.</exception>
+    public void RequireRoot(string root)
+    {
+        if (root != _context.Options.Volume)
+        {
+            throw new SnapshotException(
+                Refusal.Segment, $"{_context.Options.Name} holds volume {_context.Options.Volume}; asked for {BranchLimits.Quote(root)}");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>What makes a pin a branch. It is <see cref="None"/> on every pin but the catalog's (docs/decisions/0142).</summary>
+internal sealed record BranchData
+{
+    /// <summary>Marks a pin that only keeps a branch's versions: in a parent that is a branch, or in another group of the root.</summary>
+    public static readonly BranchData None = new();
+
+    /// <summary>Volume id.</summary>
+    public string Parent { get; init; } = "";
+
+    /// <summary>Where the branch's own WAL begins.</summary>
+    public ulong At { get; init; }
+
+    /// <summary>LSN of its pin in the parent.</summary>
+    public ulong PinnedAt { get; init; }
+
+    /// <summary>Of the root's configuration when it was proposed.</summary>
+    public ulong Generation { get; init; }
+
+    /// <summary>Above that of every branch before it. Of two with one name, the higher one wins.</summary>
+    public long Serial { get; init; }
+
+    /// <summary>The volume whose name it takes over; empty: none.</summary>
+    public string Replaces { get; init; } = "";
+
+    public string Owner { get; init; } = "";
+
+    public BranchStage Stage { get; init; }
+
+    /// <summary>Deleted, expired, reset or given up. Never false again.</summary>
+    public bool IsHidden { get; init; }
+
+    /// <summary>Counts the changes of <see cref="ExpiresUnixMs"/> and <see cref="MaxBytes"/>.</summary>
+    public uint Version { get; init; }
+
+    /// <summary>0: never.</summary>
+    public long ExpiresUnixMs { get; init; }
+
+    public long MaxBytes { get; init; }
+
+    /// <summary>This copy has promised not to confirm it. No other copy learns that.</summary>
+    public bool IsAbandoned { get; init; }
+
+    /// <summary>It is an entry of the catalog, or the tombstone of one.</summary>
+    public bool IsEntry => Serial != 0;
+
+    /// <summary>Users see it.</summary>
+    public bool IsVisible => Stage == BranchStage.Confirmed && !IsHidden;
+
+    public static BranchData Of(PinBranch branch) => new()
+    {
+        Parent = branch.Parent,
+        At = branch.At,
+        PinnedAt = branch.PinnedAt,
+        Generation = branch.Generation,
+        Serial = branch.Serial,
+        Replaces = branch.Replaces,
+        Owner = branch.Owner,
+        Stage = (BranchStage)Math.Min(branch.Stage, (uint)BranchStage.Confirmed),
+        IsHidden = branch.Hidden,
+        Version = branch.Version,
+        ExpiresUnixMs = branch.ExpiresUnixMs,
+        MaxBytes = branch.MaxBytes,
+        IsAbandoned = branch.Abandoned,
+    };
+
+    public PinBranch ToMessage() => new()
+    {
+        Parent = Parent,
+        At = At,
+        PinnedAt = PinnedAt,
+        Generation = Generation,
+        Serial = Serial,
+        Replaces = Replaces,
+        Owner = Owner,
+        Stage = (uint)Stage,
+        Hidden = IsHidden,
+        Version = Version,
+        ExpiresUnixMs = ExpiresUnixMs,
+        MaxBytes = MaxBytes,
+        Abandoned = IsAbandoned,
+    };
+
+    /// <summary>What a deleted pin keeps: enough to outrank the earlier branches of its name.</summary>
+    public BranchData Tombstone() => new() { Serial = Serial, Stage = Stage, IsHidden = IsEntry };
+
+    /// <summary>True when both come from one proposal. Two attempts with one volume id may have chosen different points.</summary>
+    public bool IsSameProposal(BranchData other) =>
+        (Parent, At, PinnedAt, Generation, Serial, Replaces)
+        == (other.Parent, other.At, other.PinnedAt, other.Generation, other.Serial, other.Replaces);
+
+    /// <summary>This with what another copy knows of the same proposal. The order of joining does not matter.</summary>
+    public BranchData Join(BranchData other)
+    {
+        var newer = (other.Version, other.ExpiresUnixMs, other.MaxBytes).CompareTo((Version, ExpiresUnixMs, MaxBytes)) > 0 ? other : this;
+        return this with
+        {
+            Stage = other.Stage > Stage ? other.Stage : Stage,
+            IsHidden = IsHidden || other.IsHidden,
+            Version = newer.Version,
+            ExpiresUnixMs = newer.ExpiresUnixMs,
+            MaxBytes = newer.MaxBytes,
+        };
+    }
+}

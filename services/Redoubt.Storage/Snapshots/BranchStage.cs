@@ -1,0 +1,14 @@
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>How far the making of a branch has come. It never goes back.</summary>
+internal enum BranchStage
+{
+    /// <summary>Other copies may hold another proposal for its volume id or its name.</summary>
+    Proposed,
+
+    /// <summary>A write quorum has taken it, and the parent has its pin: it can be opened.</summary>
+    Chosen,
+
+    /// <summary>It has its name.</summary>
+    Confirmed,
+}

@@ -1,0 +1,76 @@
+using System.Buffers.Binary;
+using Google.Protobuf;
+
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>
+/// A list of pins as one sum of hashes for each of 64 buckets. Two copies send each other only the buckets whose sums differ.
+/// The hash is part of the protocol: programs that compute different ones send all pins in every round.
+/// </summary>
+internal sealed class PinDigest
+{
+    private const int Buckets = 64;
+    private const ulong FnvBasis = 0xCBF29CE484222325;
+    private const ulong FnvPrime = 0x100000001B3;
+
+    public PinDigest(IEnumerable<SnapshotPin> pins)
+    {
+        byte[] sums = new byte[Buckets * sizeof(ulong)];
+        foreach (var pin in pins)
+        {
+            ulong hash = Of(pin);
+            var sum = sums.AsSpan(OffsetOf(pin));
+            BinaryPrimitives.WriteUInt64LittleEndian(sum, BinaryPrimitives.ReadUInt64LittleEndian(sum) + hash);
+            Sum += hash;
+        }
+
+        Bytes = UnsafeByteOperations.UnsafeWrap(sums);
+    }
+
+    /// <summary>As it is sent.</summary>
+    public ByteString Bytes { get; }
+
+    /// <summary>Equal on copies that know the same pins; 0: there are none.</summary>
+    public ulong Sum { get; }
+
+    /// <summary>Covers what copies come to agree on, and nothing that is a copy's own.</summary>
+    public static ulong Of(SnapshotPin pin)
+    {
+        ulong hash = Mix(Of(pin.Id), pin.IsInForce() ? 1UL : 2UL);
+        if (pin.Branch is not { } branch)
+        {
+            return hash;
+        }
+
+        hash = Mix(hash, ((ulong)branch.Stage << 1) | (branch.IsHidden ? 1UL : 0UL));
+        return Mix(Mix(Mix(hash, branch.Version), (ulong)branch.ExpiresUnixMs), (ulong)branch.MaxBytes);
+    }
+
+    /// <summary>True when the other digest has another sum for the pin's bucket, or is none.</summary>
+    public bool Differs(ByteString other, SnapshotPin pin) =>
+        other.Length != Bytes.Length || !other.Span.Slice(OffsetOf(pin), sizeof(ulong)).SequenceEqual(Sums(pin));
+
+    private ReadOnlySpan<byte> Sums(SnapshotPin pin) => Bytes.Span.Slice(OffsetOf(pin), sizeof(ulong));
+
+    private static int OffsetOf(SnapshotPin pin) => (int)(Mix(Of(pin.Id), 0) % Buckets) * sizeof(ulong);
+
+    private static ulong Of(string text)
+    {
+        ulong hash = FnvBasis;
+        foreach (char c in text)
+        {
+            hash = (hash ^ c) * FnvPrime;
+        }
+
+        return hash;
+    }
+
+    /// <summary>SplitMix64's step.</summary>
+    private static ulong Mix(ulong hash, ulong value)
+    {
+        ulong mixed = (hash ^ value) + 0x9E3779B97F4A7C15;
+        mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
+        mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
+        return mixed ^ (mixed >> 31);
+    }
+}

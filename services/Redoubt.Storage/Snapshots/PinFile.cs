@@ -1,0 +1,138 @@
+using System.Globalization;
+using Google.Protobuf;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.LogFiles;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>
+/// The pins of a segment file of format 7, in a file beside it: <c>Pin</c> messages with their lengths, of which the last one of an id
+/// counts. The segment file says how much of it is valid, so both change in one step, and a change of either costs the same with a
+/// thousand pins as with one. Not thread-safe.
+/// </summary>
+internal sealed class PinFile
+{
+    private const string Extension = ".pins";
+
+    /// <summary>So many outdated messages may be in the file, beyond one for each pin.</summary>
+    private const int SpareMessages = 64;
+
+    private List<SnapshotPin> _pins = [];
+    private int _messages;
+    private int _lastNumber;
+    private bool _mustRewrite;
+
+    /// <summary>What the segment file names; null: there are no pins.</summary>
+    public Extent? Stored { get; private set; }
+
+    /// <exception cref="LogFormatException">It is damaged or missing.</exception>
+    public List<SnapshotPin> Read(IDisk disk, string folder, Extent extent)
+    {
+        byte[] bytes = Valid(disk, folder, extent) ?? throw new LogFormatException(
+            $"{PathOf(folder, extent.Number)} is damaged or missing; delete the whole folder to rebuild this copy from its peers.");
+        var pins = new OrderedDictionary<string, SnapshotPin>();
+        using var input = new CodedInputStream(bytes, 0, extent.Length);
+        for (_messages = 0; !input.IsAtEnd; _messages++)
+        {
+            var pin = new Pin();
+            input.ReadMessage(pin);
+            pins[pin.Id] = SnapshotPin.Of(pin);
+        }
+
+        (Stored, _lastNumber) = (extent, extent.Number);
+        return _pins = [.. pins.Values];
+    }
+
+    /// <summary>False when the disk does not hold what was written: the next write makes a new file.</summary>
+    public bool IsOn(IDisk disk, string folder)
+    {
+        bool isOn = Stored is null || Valid(disk, folder, Stored) is not null;
+        _mustRewrite |= !isOn;
+        return isOn;
+    }
+
+    /// <summary>Makes what has changed durable, and then has the segment file replaced.</summary>
+    /// <param name="disk">Where.</param>
+    /// <param name="folder">The segment's.</param>
+    /// <param name="pins">All; a pin that has not changed is the same object at the same position.</param>
+    /// <param name="commit">Makes a segment file durable that names the extent.</param>
+    public void Write(IDisk disk, string folder, List<SnapshotPin> pins, Action<Extent?> commit)
+    {
+        if ((Stored is null && pins.Count == 0) || (ReferenceEquals(pins, _pins) && !_mustRewrite))
+        {
+            commit(Stored);
+            return;
+        }
+
+        bool appends = Stored is not null && !_mustRewrite && _messages < (2 * pins.Count) + SpareMessages
+            && pins.Count >= _pins.Count && _pins.Index().All(p => pins[p.Index].Id == p.Item.Id);
+        List<SnapshotPin> written = [.. pins.Where((pin, i) => !appends || i >= _pins.Count || !ReferenceEquals(pin, _pins[i]))];
+
+        // After a failure the disk may hold either segment file: what one of them names must stay as it is.
+        _mustRewrite = true;
+        var extent = Append(disk, folder, appends ? Stored! : new Extent(++_lastNumber, 0, Crc32C.Compute([])), written);
+        commit(extent);
+        (Stored, _pins, _messages, _mustRewrite) = (extent, pins, (appends ? _messages : 0) + written.Count, false);
+        if (!appends)
+        {
+            RemoveOthers(disk, folder, extent.Number);
+        }
+    }
+
+    private static Extent Append(IDisk disk, string folder, Extent valid, List<SnapshotPin> pins)
+    {
+        using var messages = new MemoryStream();
+        using (var output = new CodedOutputStream(messages, leaveOpen: true))
+        {
+            pins.ForEach(pin => output.WriteMessage(pin.ToMessage()));
+        }
+
+        var bytes = messages.GetBuffer().AsSpan(0, (int)messages.Length);
+        disk.ExpectFile(bytes.Length);
+        using (var file = disk.Open(PathOf(folder, valid.Number), create: valid.Length == 0))
+        {
+            file.Write(bytes, valid.Length);
+            file.Sync();
+        }
+
+        if (valid.Length == 0)
+        {
+            disk.SyncFolder(folder);
+        }
+
+        return new Extent(valid.Number, valid.Length + bytes.Length, Crc32C.Finish(Crc32C.Append(~valid.Crc, bytes)));
+    }
+
+    private static void RemoveOthers(IDisk disk, string folder, int number)
+    {
+        try
+        {
+            foreach (string path in disk.Files(folder, Extension).Where(path => path != PathOf(folder, number)))
+            {
+                disk.Delete(path);
+            }
+        }
+        catch (IOException)
+        {
+            // The change is durable, and must take effect. The next new file removes them.
+        }
+    }
+
+    private static byte[]? Valid(IDisk disk, string folder, Extent extent)
+    {
+        string path = PathOf(folder, extent.Number);
+        byte[] bytes = disk.FileExists(path) ? disk.ReadAll(path) : [];
+        return bytes.Length >= extent.Length && Crc32C.Compute(bytes.AsSpan(0, extent.Length)) == extent.Crc ? bytes : null;
+    }
+
+    private static string PathOf(string folder, int number) =>
+        Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"segment-{number}{Extension}"));
+
+    /// <summary>The valid part of a file of pins.</summary>
+    /// <param name="Number">In its name.</param>
+    /// <param name="Length">Bytes.</param>
+    /// <param name="Crc">CRC-32C of them.</param>
+    internal sealed record Extent(int Number, int Length, uint Crc);
+}

@@ -1,0 +1,125 @@
+namespace Redoubt.Storage.Snapshots;
+
+/// <summary>One change of a segment's pins: the rules by which what it knows and what another copy says become one list.</summary>
+/// <param name="before">What it knows.</param>
+/// <param name="horizon">Its collecting horizon.</param>
+/// <param name="nowUnixMs">Its clock.</param>
+internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
+{
+    private static readonly TimeSpan SnapshotIsKept = TimeSpan.FromDays(1);
+
+    /// <summary>Also a disk that has joined since must know of it, when a copy that was away returns with the branch's folder.</summary>
+    private static readonly TimeSpan BranchIsKept = TimeSpan.FromDays(90);
+
+    private readonly OrderedDictionary<string, SnapshotPin> _changed = [];
+
+    /// <summary>The snapshots that were in force, and are deleted now.</summary>
+    public List<SnapshotPin> Deleted { get; } = [];
+
+    /// <summary>True for a tombstone so old that it is no news, and is forgotten once no copy has the pin in force.</summary>
+    public static bool IsStale(SnapshotPin pin, long nowUnixMs) =>
+        !pin.IsInForce() && nowUnixMs - pin.DeletedUnixMs >= (long)(pin.IsOfBranch() ? BranchIsKept : SnapshotIsKept).TotalMilliseconds;
+
+    /// <summary>Stores a pin as it is. A branch's entry keeps what is known of it already.</summary>
+    public void Take(SnapshotPin pin) =>
+        _changed[pin.Id] = Find(pin.Id)?.Branch is { } known && pin.Branch is { } branch
+            ? pin with { Branch = branch.Join(known) with { IsAbandoned = branch.IsAbandoned || known.IsAbandoned } }
+            : pin;
+
+    /// <summary>Takes over what another copy says of a pin.</summary>
+    public void Learn(SnapshotPin theirs)
+    {
+        var mine = Find(theirs.Id);
+        if (theirs.IsOfBranch() && theirs.Branch is null)
+        {
+            // From a program without branches. Its pin keeps versions until the data comes; its deletion is not believed.
+            if (mine is null && theirs.IsInForce())
+            {
+                _changed[theirs.Id] = Learned(theirs);
+            }
+        }
+        else if (mine is null || (mine.IsOfBranch() && mine.Branch is null))
+        {
+            if (mine is not null || !IsStale(theirs, nowUnixMs))
+            {
+                _changed[theirs.Id] = Learned(theirs);
+            }
+        }
+        else if (Join(mine, theirs) is var joined && joined != mine)
+        {
+            _changed[mine.Id] = joined;
+            if (!mine.IsOfBranch())
+            {
+                Deleted.Add(mine);
+            }
+        }
+    }
+
+    /// <summary>The list after the change; null: it is as before.</summary>
+    public List<SnapshotPin>? Finish()
+    {
+        if (_changed.Count == 0)
+        {
+            return null;
+        }
+
+        List<SnapshotPin> pins = [.. before.All.Select(p => Find(p.Id)!), .. _changed.Values.Where(p => before.Find(p.Id) is null)];
+        HideSuperseded(pins, [.. _changed.Values.Where(p => p.Branch is { IsEntry: true }).Select(p => p.Name)]);
+        return pins;
+    }
+
+    /// <summary>A confirmed branch hides the earlier ones of its name: they were reset, deleted, or never acknowledged.</summary>
+    private static void HideSuperseded(List<SnapshotPin> pins, HashSet<string> names)
+    {
+        var newest = new Dictionary<string, SnapshotPin>();
+        foreach (var pin in pins.Where(p => p.Branch is { Stage: BranchStage.Confirmed } && names.Contains(p.Name)))
+        {
+            newest[pin.Name] = newest.GetValueOrDefault(pin.Name) is { } other && BranchVotes.Outranks(other, pin) ? other : pin;
+        }
+
+        for (int i = 0; i < pins.Count && newest.Count > 0; i++)
+        {
+            if (pins[i].Branch is { IsEntry: true, IsHidden: false } branch
+                && newest.GetValueOrDefault(pins[i].Name) is { } winner && BranchVotes.Outranks(winner, pins[i]))
+            {
+                pins[i] = pins[i] with { Branch = branch with { IsHidden = true } };
+            }
+        }
+    }
+
+    private SnapshotPin? Find(string id) => _changed.TryGetValue(id, out var pin) ? pin : before.Find(id);
+
+    /// <summary>The horizon has not passed it, or another pin has kept its versions; else this copy cannot serve it and says so.</summary>
+    private SnapshotPin Learned(SnapshotPin pin) => pin with
+    {
+        IsHeld = pin.IsInForce() && (pin.At >= horizon || before.HeldAt(pin.At) is not null),
+        Branch = pin.Branch is { IsAbandoned: true } branch ? branch with { IsAbandoned = false } : pin.Branch,
+    };
+
+    private SnapshotPin Join(SnapshotPin mine, SnapshotPin theirs)
+    {
+        if (mine.Branch is not { } known || theirs.Branch is not { } said)
+        {
+            return mine.IsInForce() && !theirs.IsInForce() && !mine.IsOfBranch() ? mine.Deleted(theirs.DeletedUnixMs) : mine;
+        }
+
+        if (!mine.IsInForce() || !theirs.IsInForce())
+        {
+            // Counted from now, however long this copy was away: its folder goes by the tombstone.
+            var deleted = mine.IsInForce() ? mine.Deleted(Math.Max(theirs.DeletedUnixMs, nowUnixMs)) : mine;
+            return said.Stage > known.Stage ? deleted with { Name = theirs.Name, Branch = said.Tombstone() } : deleted;
+        }
+
+        if (known.IsSameProposal(said))
+        {
+            return mine with { Branch = known.Join(said) };
+        }
+
+        // A copy votes for one proposal of a volume id, so at most one is ever chosen. Hiding is of the volume id.
+        var kept = said.Stage > known.Stage ? Learned(theirs) : mine;
+        return kept with
+        {
+            Branch = kept.Branch! with { IsHidden = known.IsHidden || said.IsHidden, IsAbandoned = known.IsAbandoned },
+        };
+    }
+}
