@@ -146,7 +146,7 @@ public sealed class StorageServer : IAsyncDisposable
         RestoreSource? source = null;
         SegmentHost? host = null;
         SeedingServer? seeding = null;
-        builder.Services.AddSingleton(_ => host!);
+        builder.Services.AddSingleton(_ => host!).AddSingleton(_ => host!.Catalog);
         var app = builder.Build();
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Storage");
         if (limits.Connections < options.MaxConnections)
@@ -176,6 +176,7 @@ public sealed class StorageServer : IAsyncDisposable
             app.Use(next => new GrpcDoor(next, refusals).InvokeAsync);
             app.MapGrpcService<SegmentGrpcService>();
             app.MapGrpcService<SnapshotGrpcService>();
+            app.MapGrpcService<Branches.Catalog.BranchGrpcService>();
             StatusEndpoints.Map(app, host, metrics, options, logger);
             if (seeding is not null)
             {

@@ -46,7 +46,7 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
     }
 
     /// <summary>Peers, replicas and the issuer make these calls all the time. Work that one of them leaves ends idleness by itself.</summary>
-    private static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1) is "GetState" or "GetProcessState" or "Attend" or "SyncPins" or "List";
+    private static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1) is "GetState" or "GetProcessState" or "Attend" or "SyncPins" or "List" or "Inspect";
 
     private RpcException Translate(Exception e, ServerCallContext context)
     {

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Redoubt.Archive.Stores;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -95,8 +96,12 @@ internal sealed class SegmentHost : IDisposable
             throw;
         }
 
+        Catalog = Segments[0].NewBranches(Copies);
         Disk.RefillBallast();
     }
+
+    /// <summary>The catalog of the root's branches, and what changes it.</summary>
+    public RootBranches Catalog { get; }
 
     public DrillState Drills { get; }
 
@@ -128,6 +133,7 @@ internal sealed class SegmentHost : IDisposable
     public void Start()
     {
         Root.Start();
+        _tasks.Add(Task.Run(() => Catalog.RunAsync(_stopping.Token)));
         if (_options.IssuerFile is { } file)
         {
             _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), Budget, _logger, _stopping.Token)));

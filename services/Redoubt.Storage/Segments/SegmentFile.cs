@@ -117,7 +117,7 @@ internal sealed record SegmentFile
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PinFile.Extent? StoredPins { get; init; }
 
-    private bool IsOfNewestFormat => IsBranched;
+    private bool IsOfNewestFormat => IsBranched || Standings is not null;
 
     [JsonIgnore]
     public bool HasShape => Copies != 0;

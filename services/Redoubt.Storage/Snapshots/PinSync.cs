@@ -21,13 +21,16 @@ internal sealed class PinSync(SegmentContext context, SegmentLedger ledger, Peer
     /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        bool first = true;
+        // A call opens a branch on the other copies: rounds by the clock would keep all of them open.
+        bool isBranch = context.Seat is not null, first = !isBranch;
         while (peers.All.Count > 0 && !cancellation.IsCancellationRequested)
         {
             try
             {
                 var pause = first ? TimeSpan.Zero : ledger.HasJoined ? Usually * (0.75 + (context.Random.NextDouble() / 2)) : WhenNew;
-                await context.Budget.WaitAsync(ledger.PinsWanted, pause, WhileIdle + pause, cancellation).ConfigureAwait(false);
+                await (isBranch && ledger.HasJoined
+                    ? ledger.PinsWanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
+                    : context.Budget.WaitAsync(ledger.PinsWanted, pause, WhileIdle + pause, cancellation)).ConfigureAwait(false);
                 first = false;
                 await SyncAsync(cancellation).ConfigureAwait(false);
             }
