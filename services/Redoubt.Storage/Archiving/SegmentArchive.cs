@@ -17,11 +17,15 @@ internal sealed class SegmentArchive
     public SegmentArchive(
         SegmentContext context, SegmentLedger ledger, Func<(long Bytes, long RowsWritten)> pages, PeerSet peers, IPinnedPages pinned, SnapshotMaker snapshots, VolumeArchive archive, ArchiveOptions options)
     {
+        Volume = archive;
         _log = new LogArchiver(context, ledger, peers, archive, options);
         _bases = new BaseArchiver(context, ledger, pages, pinned, snapshots, _log, archive, options) { LogObjects = () => Estimate?.Objects ?? 0 };
         _backlog = new LogBacklog(context, () => State, archive, options);
         _notes = context.Group == 0 && options.Identity is { } identity ? new ArchiveNotes(context, ledger, peers, archive, identity, _log) : null;
     }
+
+    /// <summary>What it writes.</summary>
+    public VolumeArchive Volume { get; }
 
     /// <summary>How it is.</summary>
     public ArchiveState State => _log.State is { Health: not null } state ? state with { Base = _bases.Newest } : _log.State;

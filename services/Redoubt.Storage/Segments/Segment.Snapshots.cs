@@ -14,7 +14,7 @@ internal sealed partial class Segment
 
     /// <summary>The branches of the volume whose group 0 this is.</summary>
     /// <param name="copies">All copies, this process among them.</param>
-    public RootBranches NewBranches(IReadOnlyList<Peer> copies) => new(_context, _ledger, copies);
+    public RootBranches NewBranches(IReadOnlyList<Peer> copies) => new(_context, _ledger, copies, _archive?.Volume);
 
     /// <inheritdoc cref="SegmentLedger.Put"/>
     public Pin PutPin(PutPinRequest request) => PinMessages.Answer(_ledger, request);

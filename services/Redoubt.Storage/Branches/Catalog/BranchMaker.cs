@@ -110,6 +110,18 @@ internal sealed class BranchMaker(
             }
         }
 
+        if (pin.Branch!.At > pin.Branch.PinnedAt && pin.Branch.Stage != BranchStage.Confirmed)
+        {
+            // The WAL between may go at any time, so the branch gets its name only when it needs that no more.
+            var chosen = await quorum.VoteAsync(Request(pin, BranchStage.Chosen), 0, cancellation).ConfigureAwait(false);
+            if (!chosen.IsQuorum)
+            {
+                return (chosen, pin);
+            }
+
+            await points.SeedAsync(pin, cancellation).ConfigureAwait(false);
+        }
+
         return (await quorum.VoteAsync(Request(pin, BranchStage.Confirmed), 0, cancellation).ConfigureAwait(false), pin);
     }
 

@@ -1,4 +1,6 @@
+using Redoubt.Archive;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
@@ -10,8 +12,12 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <param name="context">Of the root's group 0.</param>
 /// <param name="ledger">Of the same.</param>
 /// <param name="copies">All copies, this process among them.</param>
-internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
+/// <param name="archive">The root's; null: it has none.</param>
+internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive)
 {
+    private static readonly TimeSpan SeedingTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Finds the point that a request names.</summary>
     /// <param name="request">Its parent is known to exist.</param>
     /// <param name="view">The catalog.</param>
@@ -69,6 +75,39 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         return await SnapshotsOf(entry.Branch.Parent).PutAsync(point.Epoch, pins, null, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Opens a branch that begins above its pin, and waits until a write quorum has applied the WAL between.</summary>
+    /// <exception cref="SnapshotException">That takes too long. It goes on, and the request can be repeated.</exception>
+    public async Task SeedAsync(SnapshotPin entry, CancellationToken cancellation)
+    {
+        var poll = SnapshotsOf(entry.Id).Poll;
+        for (long begun = context.Time.GetTimestamp(); ledger.FindPin(entry.Id) is not { Branch.IsHidden: true };)
+        {
+            poll.Learn(ledger.Configuration);
+            var states = await poll.AskAsync(
+                (peer, id, _) => peer.Client.GetStateAsync(id, CatalogQuorum.Options(cancellation)).ResponseAsync,
+                state => state.Vdl >= entry.Branch!.At && state.Scl >= state.GroupVdl ? state.Vote : null,
+                QuorumKind.Write,
+                cancellation).ConfigureAwait(false);
+            if (states.IsQuorum)
+            {
+                return;
+            }
+
+            if (context.Time.GetElapsedTime(begun) > SeedingTimeout)
+            {
+                throw new SnapshotException(
+                    Refusal.NoQuorum, $"too few copies have applied the WAL up to the branch's point yet ({states.Problem}); try again");
+            }
+
+            await Pause.ForAsync(RetryDelay, context.Time, cancellation).ConfigureAwait(false);
+        }
+
+        throw new SnapshotException(Refusal.Contradiction, $"volume {entry.Id} was deleted while it was being made");
+    }
+
+    /// <summary>The past WAL of the root or of a branch.</summary>
+    public ParentLog LogOf(string volume) => new(SnapshotsOf(volume).Poll, ArchiveOf(volume));
+
     /// <summary>Deletes the pins of branches in their parent, but not their entries.</summary>
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
     public async Task UnpinAsync(string parent, IEnumerable<SnapshotPin> entries, long nowUnixMs, CancellationToken cancellation)
@@ -113,5 +152,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
         Branch = BranchData.None,
     };
 
-    private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), context.Time);
+    private VolumeArchive? ArchiveOf(string volume) => volume == context.Options.Volume ? archive : null;
+
+    private PastPoints PastOf(string volume) => new(volume, context.Options.Shape, SnapshotsOf(volume), ArchiveOf(volume), context.Time);
 }

@@ -1,4 +1,6 @@
 using Grpc.Core;
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
 using Redoubt.Archive.Targets;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
@@ -13,8 +15,9 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <param name="volume">The parent.</param>
 /// <param name="shape">Its shape.</param>
 /// <param name="snapshots">Asks its copies.</param>
+/// <param name="archive">Its own; null: it has none.</param>
 /// <param name="time">What waiting goes by.</param>
-internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, TimeProvider time)
+internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker snapshots, VolumeArchive? archive, TimeProvider time)
 {
     private const ulong WalPage = 8192;
     private const ulong LongPageHeader = 40;
@@ -75,7 +78,8 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
         if (point == 0)
         {
-            throw TooFarBack(reach, $"{moment:u}");
+            ulong archived = await ArchivedAsync(reach, moment, cancellation).ConfigureAwait(false);
+            return await AtAsync(reach, archived, $"{moment:u}", cancellation).ConfigureAwait(false);
         }
 
         // Up to the next transaction's end, a later point has the same transactions.
@@ -86,10 +90,29 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
     private static SnapshotException TooFew(string? problem) =>
         new(Refusal.NoQuorum, $"too few copies have the WAL there ({problem ?? "it is being removed"}); try again");
 
-    private static SnapshotException TooFarBack(Reach reach, string wanted) => new(
+    private static SnapshotException TooFarBack(Reach reach, string wanted, string why) => new(
         Refusal.Horizon,
-        $"storage does not reach back to {wanted}: the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
-        + "use `restore` to make a cluster from the archive");
+        $"storage does not reach back to {wanted} ({why}): the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
+        + "for an earlier one, `restore` a cluster from an archive");
+
+    private async Task<ulong> ArchivedAsync(Reach reach, DateTimeOffset moment, CancellationToken cancellation)
+    {
+        string why = "the WAL that it keeps has no commit from before";
+        try
+        {
+            if (archive is not null
+                && await new RestorePlanner(archive).AtTimeAsync(moment, cancellation).ConfigureAwait(false) is { IsEnd: false } point)
+            {
+                return point.At;
+            }
+        }
+        catch (Exception e) when (e is ArchiveException or ObjectStoreException)
+        {
+            why = e.Message;
+        }
+
+        throw TooFarBack(reach, $"{moment:u}", why);
+    }
 
     private async Task<BranchPoint> AtAsync(Reach reach, ulong lsn, string wanted, CancellationToken cancellation)
     {
@@ -103,10 +126,32 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
             return new BranchPoint(at, reach.Epoch, pins ?? throw TooFew(null));
         }
 
+        return await BeforeHorizonAsync(reach, lsn, wanted, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The newest pin at or below an LSN, if the WAL from there to the LSN is to be had.</summary>
+    private async Task<BranchPoint> BeforeHorizonAsync(Reach reach, ulong lsn, string wanted, CancellationToken cancellation)
+    {
         var known = await snapshots.KnownAsync(cancellation, withBranches: true).ConfigureAwait(false);
-        var same = known.InForce(shape).FirstOrDefault(p => p.At == lsn && IsUsable(known, p)) ?? throw TooFarBack(reach, wanted);
-        var (epoch, copied) = await snapshots.PinsOfAsync(known, same, new Pin(), cancellation).ConfigureAwait(false);
-        return new BranchPoint(lsn, epoch, copied);
+        var below = known.InForce(shape).Where(p => p.At <= lsn && IsUsable(known, p)).MaxBy(p => p.At)
+            ?? throw TooFarBack(reach, wanted, "no snapshot or branch is that old");
+        var (epoch, pins) = await snapshots.PinsOfAsync(known, below, new Pin(), cancellation).ConfigureAwait(false);
+        if (below.At == lsn)
+        {
+            return new BranchPoint(lsn, epoch, pins);
+        }
+
+        try
+        {
+            var log = new ParentLog(snapshots.Poll, archive);
+            ulong[] ends = await Task.WhenAll(pins.Select((pin, group) => log.LastRecordEndAsync(group, pin.GroupEnd, lsn, cancellation)))
+                .ConfigureAwait(false);
+            return new BranchPoint(Math.Max(below.At, ends.Max()), epoch, pins);
+        }
+        catch (WalGoneException e)
+        {
+            throw TooFarBack(reach, wanted, e.Message);
+        }
     }
 
     /// <summary>The entry of a branch of a branch has no counters.</summary>

@@ -1,5 +1,8 @@
+using System.Runtime.CompilerServices;
+using Redoubt.Archive;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
@@ -11,15 +14,17 @@ internal sealed class RootBranches
 {
     private readonly SegmentContext _context;
     private readonly SegmentLedger _ledger;
+    private readonly BranchPoints _points;
 
     /// <param name="context">Of the root's group 0.</param>
     /// <param name="ledger">Of the same.</param>
     /// <param name="copies">All copies by index, this process among them.</param>
-    public RootBranches(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies)
+    /// <param name="archive">The root's; null: it has none.</param>
+    public RootBranches(SegmentContext context, SegmentLedger ledger, IReadOnlyList<Peer> copies, VolumeArchive? archive = null)
     {
         (_context, _ledger) = (context, ledger);
         var quorum = new CatalogQuorum(context, ledger, copies);
-        var points = new BranchPoints(context, ledger, copies);
+        var points = _points = new BranchPoints(context, ledger, copies, archive);
         Catalog = new BranchCatalog(context, ledger, quorum);
         var expiry = new BranchExpiry(context, Catalog, quorum, points);
         Maker = new BranchMaker(context, Catalog, quorum, points, expiry);
@@ -43,6 +48,31 @@ internal sealed class RootBranches
 
     /// <summary>Answers another copy's <see cref="CatalogQuorum.InspectAsync"/>.</summary>
     public InspectBranchesReply Inspect() => new() { Branches = { Local() }, Vote = _ledger.Vote };
+
+    /// <summary>The parent's WAL between a branch's pin and its beginning, as <see cref="ParentLog.ReadAsync"/> gives it.</summary>
+    /// <exception cref="WalGoneException">It is gone, and a write quorum of the branch has applied it.</exception>
+    /// <exception cref="SegmentNotReadyException">It is not to be had now, and the branch is still being made.</exception>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadParentLogAsync(
+        BranchEntry entry, int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await using var frames = _points.LogOf(entry.Parent).ReadAsync(group, after, upTo, cancellation).GetAsyncEnumerator(cancellation);
+        while (await NextAsync().ConfigureAwait(false))
+        {
+            yield return frames.Current;
+        }
+
+        async ValueTask<bool> NextAsync()
+        {
+            try
+            {
+                return await frames.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (WalGoneException e) when (Catalog.View.PinOf(entry.Volume) is not { Branch.Stage: BranchStage.Confirmed })
+            {
+                throw new SegmentNotReadyException(NotReadyReason.Incomplete, e.Message);
+            }
+        }
+    }
 
     /// <exception cref="SnapshotException">This process has another root.</exception>
     public void RequireRoot(string root)
