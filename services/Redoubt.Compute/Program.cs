@@ -44,6 +44,7 @@ var storage = options.IsReplica ? ReplicaAgent.FindStorage(options) : [];
 var status = new AgentStatus
 {
     IsReplica = options.IsReplica,
+    IsBranch = options.Branch is not null,
     OrderNonce = options is { RoleFile: not null, Tls: not null } ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null,
 };
 const int SigUsr2 = 12;

@@ -49,6 +49,7 @@
  *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
  *   REDOUBT_SHIM_MARKS       file shared with a replica's agent (struct marks in skip.h); missing: every record is replayed
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
+ *   REDOUBT_SHIM_NO_ROOM     what error messages say for ENOSPC while storage lets no relation grow; missing: what libc says
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it
  *   REDOUBT_SHIM_TIMEOUT_MS  how long a read waits for the agent (default 30000)
  *
@@ -177,6 +178,7 @@ static int active;
 static char socket_path[sizeof ((struct sockaddr_un *) 0)->sun_path];
 static int timeout_ms = 30000;
 static char memory_folder[128];
+static char no_room_text[128];
 static char *slots;
 static uint64_t slot_mask;
 static struct log_page *log_page;
@@ -1936,6 +1938,15 @@ static int memory_path(char *out, size_t room, const char *name)
     return (size_t) snprintf(out, room, "%s%s", memory_folder, name) < room;
 }
 
+/* PostgreSQL's %m (pg_strerror_r). The errno stays ENOSPC, because no other gives SQLSTATE 53100. */
+EXPORT char *strerror_r(int error, char *buffer, size_t room)
+{
+    static char *(*real)(int, char *, size_t);
+    if (error == ENOSPC && *no_room_text && log_page && __atomic_load_n(&log_page->no_room, __ATOMIC_RELAXED)) return no_room_text;
+    if (!real) *(void **) &real = dlsym(RTLD_NEXT, "strerror_r");
+    return real ? real(error, buffer, room) : "unknown error";
+}
+
 EXPORT int shm_open(const char *name, int flags, mode_t mode)
 {
     static int (*real)(const char *, int, mode_t);
@@ -2101,6 +2112,7 @@ __attribute__((constructor)) static void start(void)
     const char *path = getenv("REDOUBT_SHIM_SOCKET"), *locks = getenv("REDOUBT_SHIM_LOCKS"), *timeout = getenv("REDOUBT_SHIM_TIMEOUT_MS");
     const char *log = getenv("REDOUBT_SHIM_LOG"), *memory = getenv("REDOUBT_SHIM_MEMORY"), *shared = getenv("REDOUBT_SHIM_CACHE");
     const char *data = getenv("REDOUBT_SHIM_DATA"), *ring = getenv("REDOUBT_SHIM_USAGE"), *marked = getenv("REDOUBT_SHIM_MARKS");
+    const char *no_room = getenv("REDOUBT_SHIM_NO_ROOM");
     size_t length = 1024 * SLOT;
     int fd = -1;
     if (!path || !*path) return;
@@ -2109,6 +2121,7 @@ __attribute__((constructor)) static void start(void)
     if (timeout && atoi(timeout) > 0) timeout_ms = atoi(timeout);
     if (memory && strlen(memory) >= sizeof memory_folder) { errno = ENAMETOOLONG; die("REDOUBT_SHIM_MEMORY", memory); }
     if (memory) strcpy(memory_folder, memory);
+    if (no_room) snprintf(no_room_text, sizeof no_room_text, "%s", no_room);
     if (locks && *locks)
     {
         struct stat st;

@@ -2,6 +2,7 @@ using System.Net;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
+using Redoubt.Control.Values;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
@@ -37,6 +38,12 @@ public sealed record ComputeOptions
 
     /// <summary>Identifies a cluster that is a copy of another one, and so holds back its subscriptions; null: it is none.</summary>
     public Guid? CopyId { get; init; }
+
+    /// <summary>Name of the branch that the volume is; null: it is a cluster's own.</summary>
+    public string? Branch { get; init; }
+
+    /// <summary>File with the scripts that run before a branch admits anybody; null: there are none.</summary>
+    public string? BranchScriptsFile { get; init; }
 
     public required string Volume { get; init; }
     public required string DataDir { get; init; }
@@ -139,6 +146,12 @@ public sealed record ComputeOptions
             throw new ConfigurationException($"REDOUBT_ROLE must be 'primary' or 'replica', not '{role}'.");
         }
 
+        string? branch = ReadBranch(s, isReplica || roleFile is not null);
+        if (branch is null && volume.Tls?.Current.Identity.Branch is not null)
+        {
+            throw new ConfigurationException($"{Variables.TlsDir} holds a branch's certificate; set {Variables.Branch} to the branch's name.");
+        }
+
         string pgBin = s.Required(Variables.PgBin);
         foreach (string tool in (string[])["postgres", "initdb"])
         {
@@ -169,7 +182,9 @@ public sealed record ComputeOptions
             AsOf = s.Optional(Variables.AsOf) is { } asOf ? Moment.Parse(asOf) : null,
             FollowFile = followFile,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
-            CopyId = s.Optional(Variables.CopyId) is not { } copy ? null
+            Branch = branch,
+            BranchScriptsFile = s.ExistingFile(Variables.BranchScriptsFile),
+            CopyId = (s.Optional(Variables.CopyId) ?? (branch is null ? null : volume.Volume)) is not { } copy ? null
                 : Guid.TryParse(copy, out var id) ? id : throw new ConfigurationException($"REDOUBT_COPY_ID must be a UUID, not '{copy}'."),
             Volume = volume.Volume,
             DataDir = Path.GetFullPath(s.Required(Variables.DataDir)),
@@ -201,14 +216,25 @@ public sealed record ComputeOptions
             CacheSizeMb = s.Number(Variables.CacheSizeMb, 0, 1 << 20, 64),
             DiskSizeFile = s.Optional(Variables.DiskSizeFile),
             DiskKeepFreePercent = s.Number(Variables.DiskKeepFreePercent, 0, 100, 0),
-            WarmsCache = s.Number("REDOUBT_CACHE_WARMING", 0, 1, 1) == 1,
+            WarmsCache = s.Number("REDOUBT_CACHE_WARMING", 0, 1, branch is null ? 1 : 0) == 1,
             LogWindowMb = s.Number("REDOUBT_LOG_WINDOW_MB", 4, 1 << 16, 64),
             PageTimeoutMs = s.Number("REDOUBT_PAGE_TIMEOUT_MS", 100, 3_600_000, 60_000),
             StopTimeoutMs = s.Number("REDOUBT_STOP_TIMEOUT_MS", 100, 3_600_000, 25_000),
             LeaseMs = s.Number(Variables.LeaseMs, 3_000, 600_000, 10_000),
-            Creation = new CreationRecord(s.Number("REDOUBT_VOLUME_EXISTS", 0, 1, 0) == 1, s.Optional(Variables.VolumeMarkerFile)),
+            Creation = new CreationRecord(s.Number("REDOUBT_VOLUME_EXISTS", 0, 1, 0) == 1 || branch is not null, s.Optional(Variables.VolumeMarkerFile)),
             HorizonAgeMs = s.Number("REDOUBT_HORIZON_AGE_MS", 1_000, 86_400_000, 60_000),
             ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, 2),
         };
+    }
+
+    private static string? ReadBranch(Settings s, bool mayBeReplica)
+    {
+        string? branch = s.Optional(Variables.Branch);
+        string? problem = branch is null
+            ? s.Optional(Variables.BranchScriptsFile) is null ? null : $"{Variables.BranchScriptsFile} is set without {Variables.Branch}; only a branch runs scripts."
+            : !BranchName.IsValid(branch) ? $"{Variables.Branch} is {UserText.Quote(branch)}; {BranchName.Rule}."
+            : mayBeReplica ? $"{Variables.Branch} is set for a replica; a branch has only a primary, so leave out {Variables.Role} and {Variables.RoleFile}."
+            : null;
+        return problem is null ? branch : throw new ConfigurationException(problem);
     }
 }

@@ -30,6 +30,9 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
     /// <summary>Whether the current start has to call <see cref="DisableAsync"/>.</summary>
     public bool IsDue => options.CopyId is { } copy && Record.Of(copy) is not { IsFinished: true };
 
+    /// <summary>Whether the current start is the first of this copy.</summary>
+    public bool IsFirstStart { get; private set; }
+
     /// <summary>Why the subscriptions could not be disabled at the current start; null when they were, or need not be.</summary>
     public string? Failure { get; private set; }
 
@@ -47,6 +50,7 @@ internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account
 
         Record = HoldRecord.Find(data.Files);
         var begun = Record.Of(copy);
+        IsFirstStart = begun is null;
         var finishes = _hasDisabled || !MayHaveSubscriptions(data);
         if (begun is not null && (begun.IsFinished || !finishes))
         {

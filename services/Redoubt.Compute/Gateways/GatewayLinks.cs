@@ -176,6 +176,9 @@ internal sealed class GatewayLinks : IAsyncDisposable
         {
             Message = state != ProcessStates.Ready && _status.Message is { Length: > 0 } message ? message : null,
             Connections = _connections,
+            Route = _options.Branch,
+            Volume = _options.Branch is null ? null : _options.Volume,
+            Refusal = _status.ScriptError,
         };
     }
 

@@ -34,7 +34,7 @@ public static class StatusEndpoints
         : Waiting(status) is { } waiting ? waiting
         : status.Replica is null && status.Writer?.HasWriteQuorum != true ? "commits cannot reach a write quorum"
         : string.Join("; ", Problems(status, parameters)
-            .Append(status.Writer?.MayGrow == false ? "storage is nearly full: tables cannot grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
+            .Append(status.Writer?.MayGrow == false ? $"{status.WhyFull}: tables cannot grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
 
     private static IEnumerable<string> Problems(AgentStatus status, ParametersJudgement parameters) =>
         parameters.Rejected.Select(p => $"not applied: {p}")
@@ -84,6 +84,7 @@ public static class StatusEndpoints
             ParametersHash = parameters.Hash,
             AdministrationProblem = status.AdministrationProblem,
             DeclarationProblem = status.DeclarationProblem,
+            ScriptError = status.ScriptError,
             TlsProblem = status.TlsProblem,
             LastWords = status.LastWords,
             LogBytesSent = status.EarlierLogBytes + streams.Sum(s => s.BytesSent),

@@ -34,6 +34,15 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>Why the gateway file is not in force; empty when it is.</summary>
     public string GatewayProblem { get; set; } = string.Empty;
 
+    /// <summary>Whether the volume is a branch.</summary>
+    public bool IsBranch { get; init; }
+
+    /// <summary>Why a branch stays closed until its scripts change; null while it does not.</summary>
+    public string? ScriptError { get; set; }
+
+    /// <summary>Why tables cannot grow, while they cannot.</summary>
+    public string WhyFull => IsBranch ? ServerFiles.BranchIsFull : "storage is nearly full";
+
     public ulong Epoch { get; set; }
 
     public int PostgresPid { get; set; }

@@ -18,8 +18,11 @@ public enum LifeEnd
     /// <summary>Storage has not confirmed the epoch for too long.</summary>
     Isolated,
 
-    /// <summary>The subscriptions of a copy were disabled; the next start serves.</summary>
+    /// <summary>The subscriptions of a copy were disabled, or a branch's scripts have run; the next start records it.</summary>
     Held,
+
+    /// <summary>A branch's script has failed.</summary>
+    ScriptFailed,
 
     /// <summary>PostgreSQL was idle and has stopped cleanly.</summary>
     Slept,

@@ -1,9 +1,11 @@
+using Redoubt.Compute.Branches;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Volume;
+using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Wal;
@@ -21,6 +23,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
     private readonly ServerSettings _settings = new(options, account, status, logger);
     private readonly SubscriptionHold _hold = new(options, account);
+    private readonly PendingScripts _scripts = new(options.BranchScriptsFile);
     private readonly QuietLogger _quiet = new(logger, status.Sleep);
     private PrimaryLife? _life;
     private GatewayLinks? _links;
@@ -34,7 +37,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         var processes = options.Segments.Select((endpoint, copy) => new StorageProcess(endpoint, copy, options.Tls)).ToArray();
         try
         {
-            return await LiveAsync(processes, new Sleeper(options, links, status, metrics.Sleep, logger), stop).ConfigureAwait(false);
+            return await LiveUntilGoneAsync(processes, new Sleeper(options, links, status, metrics.Sleep, logger), stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -48,8 +51,11 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         }
         catch (Exception e) when (e is ConfigurationException or VolumeLostException)
         {
-            status.Set(ProcessStates.Failed, e.Message);
-            logger.Failed(e.Message);
+            string reason = e is VolumeLostException && options.Branch is { } branch
+                ? $"Storage holds no database for branch '{branch}', and a branch never starts empty; check {Variables.Volume}, or reset the branch."
+                : e.Message;
+            status.Set(ProcessStates.Failed, reason);
+            logger.Failed(reason);
             return 2;
         }
         catch (FencedException e)
@@ -77,6 +83,46 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
         _links?.Reread();
         status.Sleep.Changed.Set(); // a sleeping primary looks at the files itself
         return _life?.ReloadAsync(cancellationToken) ?? Task.FromResult(true);
+    }
+
+    /// <exception cref="ConfigurationException">The volume is a branch that does not exist any more.</exception>
+    private async Task<int> LiveUntilGoneAsync(StorageProcess[] processes, Sleeper sleeper, CancellationToken stop)
+    {
+        var gone = new BranchEnd(options, processes).Ended;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var living = LiveAsync(processes, sleeper, ending.Token);
+        if (await Task.WhenAny(living, gone).ConfigureAwait(false) == living || stop.IsCancellationRequested)
+        {
+            return await living.ConfigureAwait(false);
+        }
+
+        await ending.CancelAsync().ConfigureAwait(false);
+        await ((Task)living).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        throw new ConfigurationException(await gone.ConfigureAwait(false));
+    }
+
+    /// <summary>Keeps a branch closed until its scripts change.</summary>
+    private async Task WaitForOtherScriptsAsync(GrpcSegment[] segments, ulong epoch, CancellationToken stop)
+    {
+        logger.ScriptFailed(status.ScriptError!);
+        status.Set(ProcessStates.Failed, status.ScriptError!);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        try
+        {
+            var changed = _scripts.WhenChangedAsync(ending.Token);
+            while (!changed.IsCompleted)
+            {
+                await (await Task.WhenAny(changed, new SuccessorWatch(options, segments, epoch).RunAsync(ending.Token)).ConfigureAwait(false)).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await ending.CancelAsync().ConfigureAwait(false);
+        }
+
+        stop.ThrowIfCancellationRequested();
+        status.ScriptError = null;
+        status.Set(ProcessStates.Recovering, "the scripts have changed");
     }
 
     private async Task<int> LiveAsync(StorageProcess[] processes, Sleeper sleeper, CancellationToken stop)
@@ -109,7 +155,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
             LifeEnd end;
             long livedMs;
-            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, sleeper, clock, _quiet, serverLog))
+            await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, sleeper, clock, _quiet, serverLog))
             {
                 end = await life.RunAsync(stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
@@ -129,6 +175,9 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
                 case LifeEnd.Stopped:
                     return 0;
                 case LifeEnd.Held:
+                    continue;
+                case LifeEnd.ScriptFailed:
+                    await WaitForOtherScriptsAsync(segments, mine, stop).ConfigureAwait(false);
                     continue;
                 case LifeEnd.Fenced:
                     status.Set(ProcessStates.Fenced, $"a newer writer than epoch {volume.Epoch} has the volume");

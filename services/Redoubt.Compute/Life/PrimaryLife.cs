@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Compute.Branches;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Collations;
 using Redoubt.Compute.Configuration;
@@ -30,6 +31,7 @@ internal sealed class PrimaryLife(
     AgentStatus status,
     ServerSettings settings,
     SubscriptionHold hold,
+    PendingScripts scripts,
     Sleeper sleeper,
     StageClock clock,
     ILogger logger,
@@ -44,7 +46,7 @@ internal sealed class PrimaryLife(
     private static readonly TimeSpan WorkingSetWait = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepDiscarded = TimeSpan.FromMinutes(10);
 
-    /// <summary>Libraries seldom change during a sleep, so a brief wake does without the check.</summary>
+    /// <summary>Libraries seldom change during a sleep, so a brief wake does without the check. So does a branch, which starts for a waiting client.</summary>
     private static readonly TimeSpan CollationsAfterWake = TimeSpan.FromSeconds(10);
 
     /// <summary>The log that PostgreSQL starts with.</summary>
@@ -129,6 +131,11 @@ internal sealed class PrimaryLife(
             if (hold.IsDue && await HoldAsync(stop).ConfigureAwait(false) is { } held)
             {
                 return held;
+            }
+
+            if (scripts.Due.Count > 0)
+            {
+                return await RunScriptsAsync(stop).ConfigureAwait(false);
             }
 
             await StartServerAsync(begin, stop).ConfigureAwait(false);
@@ -251,7 +258,7 @@ internal sealed class PrimaryLife(
     private void SetRoom(bool mayGrow)
     {
         _page?.SetRoom(mayGrow);
-        logger.RoomChanged(mayGrow ? "storage has free space again: tables can grow" : "storage is nearly full: tables cannot grow until it is expanded or data is deleted");
+        logger.RoomChanged(mayGrow ? "storage has free space again: tables can grow" : $"{status.WhyFull}: tables cannot grow until it is expanded or data is deleted");
     }
 
     private Task WriteCheckpointAsync(CancellationToken stop) => _checkpoints?.RunAsync(stop) ?? Task.CompletedTask;
@@ -334,7 +341,7 @@ internal sealed class PrimaryLife(
             }
 
             await Task.Run(() => _directory.CompleteUnlogged(data, () => reader.ReadInitForks(data)), stop).ConfigureAwait(false);
-            if (hold.Advance(data, control) is { } record)
+            foreach (var record in RecordsOfCopy(data, control))
             {
                 await records.AppendAsync(_directory, [record], Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
             }
@@ -354,13 +361,15 @@ internal sealed class PrimaryLife(
             old ??= _directory.Recreate();
             await records.EndDeadTransactionsAsync(data, fetcher, stop).ConfigureAwait(false);
             await records.DropLostSlotsAsync(data, LogOfStorage(), stop).ConfigureAwait(false);
-            if (hold.Advance(data, control) is { } record)
+            foreach (var record in RecordsOfCopy(data, control))
             {
                 records.ShipNext(record);
             }
 
             begin = await MakeDirectoryAsync(reader, data, records, control, stop).ConfigureAwait(false);
-            foreach (var (path, contents) in statistics)
+
+            // With its parent's counters a branch would vacuum, and so copy, tables that it has not changed.
+            foreach (var (path, contents) in options.Branch is not null && hold.IsFirstStart ? [] : statistics)
             {
                 _directory.WriteFile(path, contents);
             }
@@ -379,6 +388,20 @@ internal sealed class PrimaryLife(
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = DeleteDiscardedAsync(_serving.Token);
         return (router, control, begin);
+    }
+
+    /// <summary>Each must be applied before the next is asked for.</summary>
+    private IEnumerable<MadeRecord> RecordsOfCopy(BootstrapData data, ControlState control)
+    {
+        if (hold.Advance(data, control) is { } held)
+        {
+            yield return held;
+        }
+
+        if (scripts.Advance(data.Files, control) is { } ran)
+        {
+            yield return ran;
+        }
     }
 
     /// <summary>Everything a hole, and a checkpoint of our own making.</summary>
@@ -449,6 +472,58 @@ internal sealed class PrimaryLife(
         return _files.HoldFailure is null ? LifeEnd.Held : null;
     }
 
+    /// <summary>Runs a branch's scripts on a server that only the agent reaches, and stops that server.</summary>
+    private async Task<LifeEnd> RunScriptsAsync(CancellationToken stop)
+    {
+        _files.WriteConfiguration(_directory, settings);
+        if (!await LaunchAsync(stop).ConfigureAwait(false))
+        {
+            return await WatchAsync(stop).ConfigureAwait(false);
+        }
+
+        settings.Proven(); // a script that crashes the server is no fault of the parameters
+        var running = RunAsync();
+        if (await Task.WhenAny(running, _fenced.Task, _follower!.Ended, _broken.Task, _leaseLost.Task).ConfigureAwait(false) != running)
+        {
+            return await WatchAsync(stop).ConfigureAwait(false);
+        }
+
+        string? error;
+        try
+        {
+            error = await running.ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or LockedOutException or PageUnavailableException)
+        {
+            _broken.TrySetResult(new IOException($"the branch's scripts were interrupted, and start again: {e.Message}", e));
+            return await WatchAsync(stop).ConfigureAwait(false);
+        }
+
+        var end = await ShutDownAsync(Task.CompletedTask, Stopwatch.GetTimestamp(), LifeEnd.Held).ConfigureAwait(false);
+        if (end == LifeEnd.Held && error is null)
+        {
+            scripts.Committed(); // only a clean stop proves that all WAL is on a quorum, whatever a script has set
+        }
+
+        status.ScriptError = end == LifeEnd.Fenced ? null : error;
+        return end == LifeEnd.Fenced ? end : error is null ? LifeEnd.Held : LifeEnd.ScriptFailed;
+
+        async Task<string?> RunAsync()
+        {
+            var run = new ScriptRun(options, _files, new AgentLogin(_files, options.Port, _names!), logger);
+            try
+            {
+                status.Set(ProcessStates.Recovering, "running the branch's scripts");
+                return await run.RunAsync(scripts.Due, stop).ConfigureAwait(false);
+            }
+            catch (LockedOutException e)
+            {
+                await RepairLoginAsync(e, stop).ConfigureAwait(false);
+                return await run.RunAsync(scripts.Due, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
     private async Task StartServerAsync(LogBegin begin, CancellationToken stop)
     {
         var login = new AgentLogin(_files, options.Port, _names!);
@@ -500,7 +575,7 @@ internal sealed class PrimaryLife(
             status.Login = new AgentLogin(_files, options.Port, _names!);
             status.PendingRestart = [];
             var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
-            var collationsAfter = _isResumed && status.CollationMismatches is not null ? CollationsAfterWake : TimeSpan.Zero;
+            var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake : TimeSpan.Zero;
             _background = Task.WhenAll(
                 remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token),
                 new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
@@ -517,7 +592,7 @@ internal sealed class PrimaryLife(
     /// <summary>Starts PostgreSQL and waits until it accepts connections; false when it ends instead.</summary>
     private async Task<bool> LaunchAsync(CancellationToken stop)
     {
-        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
+        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, scripts.Due.Count > 0 ? ScriptRun.PrivateServer : null).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         if (_fenced.Task.IsCompleted)
         {
@@ -562,20 +637,7 @@ internal sealed class PrimaryLife(
         }
         catch (LockedOutException e)
         {
-            logger.LockedOut(e.Message);
-            status.Set(ProcessStates.Recovering, e.Message);
-            _server!.StopFast();
-            await _server.Exited.WaitAsync(stop).ConfigureAwait(false);
-            try
-            {
-                await new LoginRepair(new SingleUser(new ServerProgram(options, account)), options.PgData, _files.Environment, _names!).RunAsync(stop).ConfigureAwait(false);
-            }
-            catch (PostgresException failed)
-            {
-                logger.AdministrationFailed(failed.Message); // told in the status too, by what is tried next
-            }
-
-            if (!await LaunchAsync(stop).ConfigureAwait(false))
+            if (!await RepairLoginAsync(e, stop).ConfigureAwait(false))
             {
                 return;
             }
@@ -583,6 +645,25 @@ internal sealed class PrimaryLife(
 
         await _needs!.EstablishAsync(stop).ConfigureAwait(false);
         await _administration!.LetInAsync(_server!, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops PostgreSQL, lets a superuser log in, and starts it again; false when it ends instead.</summary>
+    private async Task<bool> RepairLoginAsync(LockedOutException e, CancellationToken stop)
+    {
+        logger.LockedOut(e.Message);
+        status.Set(ProcessStates.Recovering, e.Message);
+        _server!.StopFast();
+        await _server.Exited.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            await new LoginRepair(new SingleUser(new ServerProgram(options, account)), options.PgData, _files.Environment, _names!).RunAsync(stop).ConfigureAwait(false);
+        }
+        catch (PostgresException failed)
+        {
+            logger.AdministrationFailed(failed.Message); // told in the status too, by what is tried next
+        }
+
+        return await LaunchAsync(stop).ConfigureAwait(false);
     }
 
     private async Task<LifeEnd> WatchAsync(CancellationToken stop)

@@ -22,6 +22,7 @@ public sealed class Accounts(ComputeOptions options)
 
     /// <summary>Sets what is not in force.</summary>
     /// <returns>What a person has to put right; empty when nothing is.</returns>
+    /// <exception cref="PostgresException">A branch would keep a password of its parent.</exception>
     public async Task<string> ApplyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var problems = new List<string>();
@@ -33,7 +34,7 @@ public sealed class Accounts(ComputeOptions options)
                 await ExecuteAsync(connection, $"ALTER ROLE {Sql.Identifier(superuser.Name)} LOGIN CONNECTION LIMIT -1 VALID UNTIL 'infinity'", cancellationToken).ConfigureAwait(false);
             }
 
-            await SetAsync(connection, superuser, superuserPassword, problems, cancellationToken).ConfigureAwait(false);
+            await SetOwnAsync(superuser, superuserPassword).ConfigureAwait(false);
         }
 
         if (options.AppUser is { } user && options.AppPasswordFile is { } file && Password(file) is { } password)
@@ -46,11 +47,20 @@ public sealed class Accounts(ComputeOptions options)
             }
             else
             {
-                await SetAsync(connection, role, password, problems, cancellationToken).ConfigureAwait(false);
+                await SetOwnAsync(role, password).ConfigureAwait(false);
             }
         }
 
         return string.Join(' ', problems);
+
+        async Task SetOwnAsync(Role role, byte[] password)
+        {
+            await SetAsync(connection, role, password, problems, cancellationToken).ConfigureAwait(false);
+            if (options.Branch is not null && problems.Count > 0)
+            {
+                throw new PostgresException(problems[0]);
+            }
+        }
     }
 
     /// <summary>Puts the password of a file in force for a role, unless it is; a file that is not there, or holds none, leaves the role alone.</summary>

@@ -26,10 +26,11 @@ public sealed class PostgresServer
     /// <param name="account">Whom it runs as.</param>
     /// <param name="files">What is around the data directory; the server's environment has the variables of the shim.</param>
     /// <param name="log">Where its messages become entries; null: they go to standard error as they are.</param>
-    public static async Task<PostgresServer> StartAsync(ComputeOptions options, OsAccount account, ServerFiles files, ILogger? log)
+    /// <param name="switches">Further arguments.</param>
+    public static async Task<PostgresServer> StartAsync(ComputeOptions options, OsAccount account, ServerFiles files, ILogger? log, IEnumerable<string>? switches = null)
     {
         // setsid: a process group of its own, so that a terminal's Ctrl-C goes to the agent alone, which then stops it in order.
-        List<string> command = ["setsid", .. account.Prefix(diesWithUs: true), Path.Combine(options.PgBin, "postgres"), "-D", options.PgData, .. Parameters.OnCommandLine];
+        List<string> command = ["setsid", .. account.Prefix(diesWithUs: true), Path.Combine(options.PgBin, "postgres"), "-D", options.PgData, .. Parameters.OnCommandLine, .. switches ?? []];
         var start = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = options.PgData, UseShellExecute = false, RedirectStandardError = true };
         SetEnvironment(start, files.Environment);
         files.LogPipes?.Make(account);

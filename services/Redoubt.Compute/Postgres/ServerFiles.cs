@@ -10,6 +10,9 @@ namespace Redoubt.Compute.Postgres;
 /// <summary>The files around a data directory: configuration, the folder of sockets, the shim's lock table.</summary>
 public sealed class ServerFiles
 {
+    /// <summary>Why a branch's tables cannot grow. Storage does not say which of the two it is.</summary>
+    public const string BranchIsFull = "the branch has reached its size limit, or storage is low on space";
+
     /// <summary>Slots of the shim's lock table (64 bytes each).</summary>
     private const int LockSlots = 4096;
 
@@ -124,6 +127,7 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_CACHE"] = CachePage,
         ["REDOUBT_SHIM_USAGE"] = _options.WarmsCache ? UsageRing : "",
         ["REDOUBT_SHIM_MARKS"] = SkipMarks ?? "",
+        ["REDOUBT_SHIM_NO_ROOM"] = _options.Branch is null ? "" : BranchIsFull,
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,
         ["REDOUBT_SHIM_TIMEOUT_MS"] = (_options.PageTimeoutMs + 5_000).ToString(CultureInfo.InvariantCulture),

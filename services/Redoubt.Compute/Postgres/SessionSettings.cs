@@ -45,9 +45,14 @@ internal static class SessionSettings
     ];
 
     /// <summary>For <c>options</c> of a connection of <paramref name="role"/>.</summary>
-    public static string ForConnection(string role) => string.Join(
-        ' ', All.Append(("exit_on_error", "off")).Append(("session_authorization", role)).Select(s => $"-c {s.Item1}={s.Item2.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}"));
+    public static string ForConnection(string role) => Options(All, role);
+
+    /// <summary>The same for a user's script, which finds tables and libraries as any session of its database does.</summary>
+    public static string ForScript(string role) => Options(All.Where(s => s.Name is not ("search_path" or "session_preload_libraries" or "local_preload_libraries")), role);
 
     /// <summary>For the command line of single-user mode.</summary>
     public static IEnumerable<string> ForSingleUser() => All.SelectMany(s => new[] { "-c", $"{s.Name}={s.Value}" });
+
+    private static string Options(IEnumerable<(string Name, string Value)> settings, string role) => string.Join(
+        ' ', settings.Append(("exit_on_error", "off")).Append(("session_authorization", role)).Select(s => $"-c {s.Item1}={s.Item2.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}"));
 }

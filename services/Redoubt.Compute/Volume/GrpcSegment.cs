@@ -193,10 +193,16 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         {
             var state = await call.ConfigureAwait(false);
             state.Segment ??= Id;
+            process.SaysBranchGone = false;
             return state;
         }
         catch (RpcException e)
         {
+            if (e.Refusal() == Refusal.BranchGone)
+            {
+                process.SaysBranchGone = true;
+            }
+
             throw Translate(e, epoch, cancellationToken);
         }
     }

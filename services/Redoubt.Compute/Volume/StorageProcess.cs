@@ -16,6 +16,7 @@ public sealed class StorageProcess : IDisposable
     private readonly Lock _gate = new();
     private readonly MemberAddress _address;
     private volatile Place _place;
+    private volatile bool _saysBranchGone;
 
     public StorageProcess(SegmentEndpoint endpoint, int copy, TlsIdentity? identity)
     {
@@ -24,6 +25,23 @@ public sealed class StorageProcess : IDisposable
         Identity = identity;
         _address = new MemberAddress(copy, Membership.AddressOf(endpoint.Address));
         _place = Connect(endpoint.Address);
+    }
+
+    /// <summary>Raised whenever <see cref="SaysBranchGone"/> is set.</summary>
+    public event Action? SaidBranchGone;
+
+    /// <summary>Whether its last answer was <see cref="Refusal.BranchGone"/>.</summary>
+    public bool SaysBranchGone
+    {
+        get => _saysBranchGone;
+        set
+        {
+            _saysBranchGone = value;
+            if (value)
+            {
+                SaidBranchGone?.Invoke();
+            }
+        }
     }
 
     public string Name { get; }

@@ -1,0 +1,82 @@
+using System.Text;
+using System.Text.Json;
+using Redoubt.Control.Branches;
+using Redoubt.Control.Environments;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Branches;
+
+/// <summary>
+/// Which of a branch's scripts its volume has no record of. A start that finds any runs them on a private server and ends. The next start
+/// records them, and serves.
+/// </summary>
+/// <remarks>Belongs to the agent, not to one start.</remarks>
+/// <param name="file">With the <see cref="BranchScripts"/>; null: there are none.</param>
+internal sealed class PendingScripts(string? file)
+{
+    private static readonly TimeSpan LookPeriod = TimeSpan.FromSeconds(1);
+    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private readonly List<string> _committed = [];
+    private string? _text;
+
+    /// <summary>What the current start has to run, in order.</summary>
+    public IReadOnlyList<BranchScript> Due { get; private set; } = [];
+
+    /// <summary>Begins a start.</summary>
+    /// <param name="files">The small files of the volume.</param>
+    /// <param name="control">State at the end of the log.</param>
+    /// <returns>The record that must continue the log before PostgreSQL starts; null when there is none.</returns>
+    /// <exception cref="ConfigurationException">The file cannot be used, so nobody can tell whether the branch may open.</exception>
+    public MadeRecord? Advance(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files, ControlState control)
+    {
+        if (file is null)
+        {
+            return null;
+        }
+
+        var recorded = ScriptRecord.Find(files);
+        var done = recorded.Union(_committed).ToList();
+        Due = [.. Read().Where(script => !done.Contains(script.Id))];
+        return done.Count == recorded.Count ? null : KeptFile.Here(control, ScriptRecord.Path, ScriptRecord.Encode(done));
+    }
+
+    /// <summary>All that were due have committed, and those commits are on a write quorum.</summary>
+    public void Committed() => _committed.AddRange(Due.Select(script => script.Id));
+
+    /// <summary>Completes when the file says something else than at the last start.</summary>
+    public async Task WhenChangedAsync(CancellationToken cancellation)
+    {
+        for (string? now = _text; now == _text;)
+        {
+            await Task.Delay(LookPeriod, cancellation).ConfigureAwait(false);
+            try
+            {
+                now = await File.ReadAllTextAsync(file!, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // It is being replaced.
+            }
+        }
+    }
+
+    private IReadOnlyList<BranchScript> Read()
+    {
+        try
+        {
+            var scripts = BranchScripts.Parse(_text = File.ReadAllText(file!, Strict)).Scripts;
+            return scripts.All(IsComplete) && scripts.DistinctBy(script => script.Id).Count() == scripts.Count
+                ? scripts
+                : throw new JsonException("each script needs a UUID of its own and a database");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or DecoderFallbackException)
+        {
+            throw new ConfigurationException(
+                $"{Variables.BranchScriptsFile} names '{file}', which cannot be used, so the branch stays closed: {e.Message}");
+        }
+
+        static bool IsComplete(BranchScript? script) => script is { Database.Length: > 0, Id.Length: 36 }
+            && Guid.TryParseExact(script.Id, "D", out _) && !script.Database.Contains('\0', StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,141 @@
+using Npgsql;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Postgres;
+using Redoubt.Control.Branches;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Compute.Branches;
+
+/// <summary>Runs a branch's scripts on a server that was started with <see cref="PrivateServer"/>.</summary>
+/// <remarks>
+/// A script is one transaction, which first inserts a row with the script's id into a shared catalog. So wherever a crash or a child cuts
+/// the WAL, the volume has the row exactly when it has the script's changes.
+/// </remarks>
+internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, AgentLogin login, ILogger logger)
+{
+    /// <summary>No TCP port and no background worker of any kind. On the command line, which no file overrules.</summary>
+    public static readonly IReadOnlyList<string> PrivateServer =
+    [
+        "-c", "listen_addresses=", "-c", "max_worker_processes=0", "-c", "max_logical_replication_workers=0", "-c", "autovacuum=off",
+    ];
+
+    private const int LongestError = 300;
+
+    /// <returns>Why the branch stays closed; null when all scripts have committed.</returns>
+    /// <exception cref="LockedOutException">No superuser may log in.</exception>
+    /// <exception cref="IOException">PostgreSQL or storage has failed, not a script.</exception>
+    public async Task<string?> RunAsync(IReadOnlyList<BranchScript> scripts, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var connection = await login.OpenAsync(cancellation).ConfigureAwait(false);
+            foreach (var script in scripts)
+            {
+                string find = $"SELECT label, provider FROM pg_shseclabel WHERE objoid = 0 AND classoid = 0 AND provider = {Mark(script)}";
+                if ((await QueryAsync(connection, find, cancellation).ConfigureAwait(false)).Count == 0
+                    && await RunAsync(script, connection, cancellation).ConfigureAwait(false) is { } error)
+                {
+                    return error;
+                }
+            }
+
+            return null;
+        }
+        catch (Exception e) when (e is NpgsqlException or System.Net.Sockets.SocketException or TimeoutException)
+        {
+            throw new IOException(e.Message, e);
+        }
+    }
+
+    // A security label of no object: dumps and views leave it out, and no client but a superuser can change it.
+    private static string Mark(BranchScript script) => Sql.Literal($"redoubt script {script.Id}");
+
+    private static async Task<List<(string First, string Second)>> QueryAsync(
+        NpgsqlConnection connection, string sql, CancellationToken cancellation)
+    {
+        await using var command = new NpgsqlCommand(sql, connection);
+        await using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
+        List<(string, string)> rows = [];
+        while (await reader.ReadAsync(cancellation).ConfigureAwait(false))
+        {
+            rows.Add((reader.GetString(0), reader.GetString(1)));
+        }
+
+        return rows;
+    }
+
+    /// <summary>A page that storage did not send in time, or a server that stops.</summary>
+    private static bool IsOfServer(Npgsql.PostgresException error) =>
+        error.SqlState is PostgresErrorCodes.IoError or PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown
+            or PostgresErrorCodes.CannotConnectNow;
+
+    /// <summary>The status and clients that have not logged in see it, so the value that a data exception quotes is left out.</summary>
+    private static string Describe(Npgsql.PostgresException error)
+    {
+        string text = error.MessageText;
+        if (error.SqlState.StartsWith("22", StringComparison.Ordinal) && text.IndexOf('"', StringComparison.Ordinal) is >= 0 and var quote)
+        {
+            int last = text.LastIndexOf('"');
+            text = $"{text[..quote]}\"…\"{(last > quote && text.Length < LongestError ? text[(last + 1)..] : "")}";
+        }
+
+        text = string.Concat(text.Take(LongestError).Select(c => char.IsControl(c) ? ' ' : c));
+        return $"{text} (SQLSTATE {error.SqlState})";
+    }
+
+    private async Task<string?> RunAsync(BranchScript script, NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        string whose = string.Equals(script.Id, options.Volume, StringComparison.OrdinalIgnoreCase)
+            ? $"the script of branch {UserText.Quote(options.Branch!)}"
+            : $"a script that branch {UserText.Quote(options.Branch!)} has inherited";
+        string place = "before its first line";
+        ScriptStatement? running = null;
+        try
+        {
+            var statements = ScriptText.Parse(script.Sql);
+            await RollBackPreparedAsync(connection, cancellation).ConfigureAwait(false);
+            using var session = await OpenAsync(script.Database, cancellation).ConfigureAwait(false);
+            await session.RunAsync("SET event_triggers = on", cancellation).ConfigureAwait(false); // not earlier: login triggers stay off
+            await session.RunAsync("BEGIN", cancellation).ConfigureAwait(false);
+            await session.RunAsync($"INSERT INTO pg_catalog.pg_shseclabel VALUES (0, 0, {Mark(script)}, 'done')", cancellation)
+                .ConfigureAwait(false);
+            foreach (var statement in statements)
+            {
+                running = statement;
+                await session.RunAsync(statement.Sql, statement.CopyData, cancellation).ConfigureAwait(false);
+                if (!session.IsInTransaction)
+                {
+                    throw new InvalidOperationException($"line {statement.Line} of {whose} has ended its transaction; please report it");
+                }
+            }
+
+            (running, place) = (null, "at its commit");
+            await session.RunAsync("COMMIT", cancellation).ConfigureAwait(false);
+            logger.ScriptRan(script.Id, statements.Count, UserText.Quote(script.Database));
+            return null;
+        }
+        catch (FormatException e)
+        {
+            return $"{whose} is refused at {e.Message}";
+        }
+        catch (Npgsql.PostgresException e) when (!IsOfServer(e))
+        {
+            return $"{whose} failed {(running is null ? place : $"at line {running.LineAt(e.Position)}")}: {Describe(e)}";
+        }
+    }
+
+    /// <summary>A script cannot see their rows, which a client could commit later, and it would wait for their locks for ever.</summary>
+    private async Task RollBackPreparedAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        const string Prepared = "SELECT database::text, gid FROM pg_prepared_xacts";
+        foreach (var (database, name) in await QueryAsync(connection, Prepared, cancellation).ConfigureAwait(false))
+        {
+            using var session = await OpenAsync(database, cancellation).ConfigureAwait(false);
+            await session.RunAsync($"ROLLBACK PREPARED {Sql.Literal(name)}", cancellation).ConfigureAwait(false);
+            logger.PreparedRolledBack(UserText.Quote(name));
+        }
+    }
+
+    private Task<ScriptSession> OpenAsync(string database, CancellationToken cancellation) =>
+        ScriptSession.OpenAsync(files.ServerSocket, login.Role, database, cancellation);
+}
