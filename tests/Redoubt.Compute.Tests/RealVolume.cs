@@ -124,6 +124,24 @@ internal sealed class RealVolume : IAsyncDisposable
         }
     }
 
+    /// <summary>The volume's id.</summary>
+    public string Id => _id;
+
+    /// <summary>A channel to a copy, with the cluster's certificate.</summary>
+    public GrpcChannel Channel(int copy) => GrpcChannel.ForAddress(
+        $"https://127.0.0.1:{_ports[copy]}",
+        new GrpcChannelOptions { HttpHandler = TlsIdentity.Use(new SocketsHttpHandler(), TlsIdentity.Open(_paths.TlsOf(ClusterPaths.ComputeRole), _id)), DisposeHttpClient = true });
+
+    /// <summary>The variables of a branch's agent, with a new certificate.</summary>
+    public Dictionary<string, string> SettingsOf(Branch branch)
+    {
+        string folder = _paths.TlsOf(branch.Volume);
+        Directory.CreateDirectory(folder);
+        using var signer = Authority();
+        ClusterCertificates.Write(folder, signer.IssueForBranch("branch", branch.Volume, _id, DateTimeOffset.UtcNow, TimeSpan.FromHours(1)), File.ReadAllText(_paths.AuthorityCertificate));
+        return new() { ["REDOUBT_BRANCH"] = branch.Name, ["REDOUBT_VOLUME"] = branch.Volume, ["REDOUBT_TLS_DIR"] = folder };
+    }
+
     /// <summary>Where the storage processes listen.</summary>
     public IReadOnlyList<int> Ports => _ports;
 
@@ -193,9 +211,7 @@ internal sealed class RealVolume : IAsyncDisposable
     /// <summary>Waits until what a copy says of one of its groups is as wanted.</summary>
     public async Task<SegmentState> WhenStorageAsync(int copy, int group, string what, Func<SegmentState, bool> condition)
     {
-        var identity = TlsIdentity.Open(_paths.TlsOf(ClusterPaths.ComputeRole), _id);
-        using var channel = GrpcChannel.ForAddress(
-            $"https://127.0.0.1:{_ports[copy]}", new GrpcChannelOptions { HttpHandler = TlsIdentity.Use(new SocketsHttpHandler(), identity), DisposeHttpClient = true });
+        using var channel = Channel(copy);
         var client = new SegmentService.SegmentServiceClient(channel);
         var watch = Stopwatch.StartNew();
         object last = "no answer";
@@ -269,7 +285,7 @@ internal sealed class RealVolume : IAsyncDisposable
         };
         environment["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot;
         environment["REDOUBT_NAME"] = name;
-        environment["REDOUBT_VOLUME"] = _id;
+        environment.TryAdd("REDOUBT_VOLUME", _id);
         environment["REDOUBT_DATA_DIR"] = Path.Combine(_folder, name);
         environment["REDOUBT_COPIES"] = Text(_shape.Copies);
         environment["REDOUBT_WRITE_QUORUM"] = Text(_shape.WriteQuorum);

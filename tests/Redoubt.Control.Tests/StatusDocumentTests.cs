@@ -75,7 +75,7 @@ public sealed class StatusDocumentTests
             foreach (var node in new[] { document, document["segments"]![0]! })
             {
                 node["state"] = "sleeping";
-                node["branches"] = new JsonArray(new JsonObject { ["name"] = "b" });
+                node["ofANewerRelease"] = new JsonArray(new JsonObject { ["name"] = "b" });
             }
 
             return document.ToJsonString();

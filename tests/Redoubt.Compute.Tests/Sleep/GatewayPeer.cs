@@ -80,7 +80,7 @@ internal sealed class GatewayPeer : IDisposable
     {
         socket.NoDelay = true;
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
-        await identity.Current.AuthenticateAsServerAsync(stream);
+        await identity.Current.AuthenticateAsServerAsync(stream, admitsBranches: true);
         var link = _link = new GatewayLink(stream);
         _links.Add(link);
         while (await link.ReceiveAsync(CancellationToken.None) is { } message)
