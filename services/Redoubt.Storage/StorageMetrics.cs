@@ -1,4 +1,5 @@
 using Prometheus;
+using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Protocol.Tls;
 using Redoubt.Storage.Disks;
@@ -60,6 +61,10 @@ public sealed class StorageMetrics
     private readonly Gauge _restorableLsn;
     private readonly Gauge _restorableTime;
     private readonly Counter _archiveLosses;
+    private readonly Gauge _branches;
+    private readonly Gauge _branchesOpen;
+    private readonly Gauge _branchesIncomplete;
+    private readonly Gauge _branchBytes;
 
     public StorageMetrics()
     {
@@ -117,6 +122,10 @@ public sealed class StorageMetrics
         _restorableTime = factory.CreateGauge("redoubt_storage_archive_window_timestamp_seconds", "Bounds (from, to) of the point-in-time recovery window (Unix time), or 0 if unknown.", "group", "bound");
         _archiveLosses = factory.CreateCounter("redoubt_storage_archive_losses_total", "Audits that found objects missing from the archive.", group);
         _connections = factory.CreateGauge("redoubt_storage_connections", "Open authenticated connections.");
+        _branches = factory.CreateGauge("redoubt_storage_branches", "Branches known to this copy, including deleted ones that still have children.");
+        _branchesOpen = factory.CreateGauge("redoubt_storage_branches_open", "Branches whose segments are open in this process.");
+        _branchesIncomplete = factory.CreateGauge("redoubt_storage_branches_incomplete", "Branches in whose quorums this copy does not count yet, or that it has to repair.");
+        _branchBytes = factory.CreateGauge("redoubt_storage_branch_bytes", "Disk space used by all branches on this copy.");
     }
 
     /// <summary>What <c>/metrics</c> exposes.</summary>
@@ -136,6 +145,16 @@ public sealed class StorageMetrics
 
     /// <summary>Connections that are served now.</summary>
     public void Connections(int count) => _connections.Set(count);
+
+    /// <summary>Every look at the metrics asks how the branches are; null: there are none.</summary>
+    internal void Branches(Func<BranchesReport?> report) => Registry.AddBeforeCollectCallback(() =>
+    {
+        var now = report();
+        _branches.Set(now?.Count ?? 0);
+        _branchesOpen.Set(now?.Open ?? 0);
+        _branchesIncomplete.Set(now?.Incomplete ?? 0);
+        _branchBytes.Set(now?.Bytes ?? 0);
+    });
 
     /// <summary>Room on the disk.</summary>
     internal void Disk(DiskRoom room)
@@ -191,6 +210,12 @@ public sealed class StorageMetrics
 
         /// <summary>Rows removed below the horizon so far.</summary>
         public double RowsCollected => _collected.Value;
+
+        /// <summary>A number that grows whenever WAL is applied or fetched, or rows are collected.</summary>
+        internal double WorkDone => _applied.Value + _gossip.Value + _collected.Value;
+
+        /// <summary>Bytes that the scrub has read so far.</summary>
+        internal double ScrubbedBytes => _scrubbedLog.Value + _scrubbedRows.Value;
 
         public void Synced(TimeSpan took, int bytes)
         {

@@ -59,6 +59,9 @@ public sealed record StorageOptions
     /// <summary>Bytes of one log file.</summary>
     public int LogFileBytes { get; init; } = 16 << 20;
 
+    /// <summary>Of a branch: under load its log files grow up to so many bytes, and it keeps no spares. 0: all have one size.</summary>
+    internal int LogFilesGrowTo { get; init; }
+
     /// <summary>The smallest log file that can be configured: the longest frame fits it, so that no frame needs a file of its own.</summary>
     public const int MinLogFileBytes = 1 << 20;
 
@@ -110,6 +113,15 @@ public sealed record StorageOptions
     /// <summary>From one round of maintenance to the next while the process is idle.</summary>
     public TimeSpan IdleUpkeepEvery { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>So many branches are open at once, their ancestors included.</summary>
+    public int MaxOpenBranches { get; init; } = 64;
+
+    /// <summary>A branch stays open for so long after the last request.</summary>
+    public TimeSpan BranchLinger { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>A closed branch that has a folder is scrubbed and garbage-collected so often.</summary>
+    public TimeSpan BranchVisitEvery { get; init; } = TimeSpan.FromDays(1);
+
     /// <summary>Connections that have said who they are: raw streams and gRPC together.</summary>
     public int MaxConnections { get; init; } = 4096;
 
@@ -159,6 +171,7 @@ public sealed record StorageOptions
             QuarantineAfter = s.Number("REDOUBT_QUARANTINE_AFTER", 0, 1000, 6),
             MaxConnections = s.Number("REDOUBT_MAX_CONNECTIONS", 16, 1 << 20, 4096),
             MaxUnauthenticated = s.Number("REDOUBT_MAX_UNAUTHENTICATED", 16, 1 << 16, 256),
+            MaxOpenBranches = s.Number("REDOUBT_MAX_OPEN_BRANCHES", 16, 4096, 64),
             RestoreFile = s.Optional(Variables.RestoreFile),
             Archive = s.Optional(Variables.Archive) is { } archive
                 ? new ArchiveOptions(archive, s.Optional(Variables.ArchiveKeyFile))

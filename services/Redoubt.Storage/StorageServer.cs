@@ -10,6 +10,7 @@ using Redoubt.Hosting;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
+using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Hosting;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
@@ -121,7 +122,7 @@ public sealed class StorageServer : IAsyncDisposable
                     var refusals = kestrel.ApplicationServices.GetRequiredService<Refusals>();
                     listen.UseHttps(new TlsHandshakeCallbackOptions
                     {
-                        OnConnection = _ => ValueTask.FromResult(identity.Current.ForServer(why => refusals.Add(Refusals.Certificate, why))),
+                        OnConnection = _ => ValueTask.FromResult(identity.Current.ForServer(why => refusals.Add(Refusals.Certificate, why), admitsBranches: true)),
                         HandshakeTimeout = options.HelloTimeout,
                     });
                 }
@@ -146,7 +147,7 @@ public sealed class StorageServer : IAsyncDisposable
         RestoreSource? source = null;
         SegmentHost? host = null;
         SeedingServer? seeding = null;
-        builder.Services.AddSingleton(_ => host!).AddSingleton(_ => host!.Catalog);
+        builder.Services.AddSingleton(_ => host!).AddSingleton(_ => host!.Branches.Service);
         var app = builder.Build();
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Storage");
         if (limits.Connections < options.MaxConnections)
@@ -176,7 +177,7 @@ public sealed class StorageServer : IAsyncDisposable
             app.Use(next => new GrpcDoor(next, refusals).InvokeAsync);
             app.MapGrpcService<SegmentGrpcService>();
             app.MapGrpcService<SnapshotGrpcService>();
-            app.MapGrpcService<Branches.Catalog.BranchGrpcService>();
+            app.MapGrpcService<BranchGrpcService>();
             StatusEndpoints.Map(app, host, metrics, options, logger);
             if (seeding is not null)
             {

@@ -14,6 +14,7 @@ public sealed class StartupTests
     [InlineData("REDOUBT_VOLUME", null, "REDOUBT_VOLUME")]
     [InlineData("REDOUBT_COPIES", "5", "5 copies")]
     [InlineData("REDOUBT_READ_QUORUM", "1", "unsafe")]
+    [InlineData("REDOUBT_MAX_OPEN_BRANCHES", "3", "16 to 4096")]
     [InlineData("REDOUBT_INDEX", "3", "0 to 2")]
     [InlineData("REDOUBT_LISTEN", "nonsense", "host:port")]
     [InlineData("REDOUBT_SEGMENTS", "storage-0=http://a:1", "names 1")]

@@ -48,6 +48,17 @@ internal sealed class TestCertificates
         return folder;
     }
 
+    /// <summary>Makes the files of a branch's compute, and returns their folder.</summary>
+    public string MakeForBranch(string branch)
+    {
+        string folder = Make(branch);
+        using var authority = CertificateAuthority.Load(_authority.Certificate, _authority.Key);
+        var issued = authority.IssueForBranch("branch", branch, _volume, DateTimeOffset.UtcNow, TimeSpan.FromDays(30));
+        Replace(Path.Combine(folder, "tls.key"), issued.Key);
+        Replace(Path.Combine(folder, "tls.crt"), issued.Certificate);
+        return folder;
+    }
+
     private static IssuedCertificate Authority() => CertificateAuthority.Create("test", DateTimeOffset.UtcNow.AddDays(-400), TimeSpan.FromDays(800));
 
     private static void Replace(string path, string text)

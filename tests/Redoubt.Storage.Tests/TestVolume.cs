@@ -22,15 +22,16 @@ internal sealed class TestVolume : IAsyncDisposable
 
     private TestVolume(VolumeShape shape, Func<StorageOptions, StorageOptions> change, bool tls)
     {
+        Volume = Root;
         Shape = shape;
         Change = change;
         HasTls = tls;
-        Certificates = new TestCertificates(Path.Combine(_root, "tls"), Volume);
+        Certificates = new TestCertificates(Path.Combine(_root, "tls"), Root);
         _servers = new StorageServer?[shape.Copies];
         _channels = new GrpcChannel?[shape.Copies];
         _ports = FreePorts.Take(shape.Copies);
         _issuer = new TestIssuer(
-            Volume, shape, Path.Combine(_root, "membership"), () => [.. _channels.Index().Where(c => c.Item is not null).Select(c => new StorageTarget(c.Index, new(c.Item)))]);
+            Root, shape, Path.Combine(_root, "membership"), () => [.. _channels.Index().Where(c => c.Item is not null).Select(c => new StorageTarget(c.Index, new(c.Item)))]);
     }
 
     public VolumeShape Shape { get; }
@@ -40,7 +41,10 @@ internal sealed class TestVolume : IAsyncDisposable
 
     public bool HasTls { get; }
 
-    public string Volume { get; } = Guid.NewGuid().ToString("D");
+    /// <summary>What requests name: <see cref="Root"/>, or a branch (<see cref="Of"/>).</summary>
+    public string Volume { get; private set; }
+
+    public string Root { get; } = Guid.NewGuid().ToString("D");
 
     /// <summary>Of the volume's processes, when it has TLS.</summary>
     public TestCertificates Certificates { get; }
@@ -63,6 +67,17 @@ internal sealed class TestVolume : IAsyncDisposable
         return volume;
     }
 
+    /// <summary>The same servers as the copies of a branch. The result is not disposed.</summary>
+    public TestVolume Of(string branch)
+    {
+        var view = (TestVolume)MemberwiseClone();
+        view.Volume = branch;
+        return view;
+    }
+
+    /// <summary>Has the issuer look at the processes again.</summary>
+    public void WakeIssuer() => _issuer.Wake();
+
     public SegmentId Id(int group = 0) => new() { Volume = Volume, Group = (uint)group };
 
     public string DataDir(int index) => Path.Combine(_root, $"storage-{index}");
@@ -72,7 +87,7 @@ internal sealed class TestVolume : IAsyncDisposable
     public StorageOptions Options(int index) => Change(new StorageOptions
     {
         Name = $"storage-{index}",
-        Volume = Volume,
+        Volume = Root,
         DataDir = DataDir(index),
         Index = index,
         Zone = ((char)('a' + (index % 3))).ToString(),
@@ -82,7 +97,7 @@ internal sealed class TestVolume : IAsyncDisposable
         PgVersion = PgVersion.Pg17,
         Segments = [.. _ports.Select(p => Address(p))],
         LogFileBytes = 1 << 20,
-        Tls = HasTls ? TlsIdentity.Open(Certificates.Storage, Volume) : null,
+        Tls = HasTls ? TlsIdentity.Open(Certificates.Storage, Root) : null,
         GatherFor = TimeSpan.FromMilliseconds(50),
         GossipEvery = TimeSpan.FromMilliseconds(200),
         IdleAfter = TimeSpan.FromHours(1),
@@ -93,7 +108,7 @@ internal sealed class TestVolume : IAsyncDisposable
     public async Task StartAsync(int index)
     {
         _servers[index] = await StorageServer.StartAsync(Options(index));
-        _channels[index] = Channel(index, HasTls ? TlsIdentity.Open(Certificates.Compute, Volume) : null);
+        _channels[index] = Channel(index, HasTls ? TlsIdentity.Open(Certificates.Compute, Root) : null);
         if (_issues)
         {
             _issuer.Wake();
@@ -126,6 +141,9 @@ internal sealed class TestVolume : IAsyncDisposable
     public void Wipe(int index) => Directory.Delete(DataDir(index), recursive: true);
 
     public SegmentService.SegmentServiceClient Client(int index) =>
+        new(_channels[index] ?? throw new InvalidOperationException($"storage-{index} is down"));
+
+    public BranchService.BranchServiceClient Branches(int index) =>
         new(_channels[index] ?? throw new InvalidOperationException($"storage-{index} is down"));
 
     public bool IsUp(int index) => _servers[index] is not null;

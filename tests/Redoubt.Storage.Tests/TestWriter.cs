@@ -15,6 +15,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     private readonly Dictionary<int, Task> _readers = [];
     private readonly Dictionary<int, (ulong Epoch, ulong Scl)> _replies = [];
     private readonly Dictionary<int, ulong> _horizons = [];
+    private readonly Dictionary<int, uint> _rooms = [];
     private readonly Lock _gate = new();
     private readonly LogFrameWriter _frames = new();
 
@@ -34,6 +35,15 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
         lock (_gate)
         {
             return _replies.GetValueOrDefault(index);
+        }
+    }
+
+    /// <summary>Whether the latest reply of a segment says that relations may not grow.</summary>
+    public bool IsTight(int index)
+    {
+        lock (_gate)
+        {
+            return (_rooms.GetValueOrDefault(index) & LogStream.TightBit) != 0;
         }
     }
 
@@ -76,7 +86,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
         {
             await socket.SendAsync(BitConverter.GetBytes(LogStream.Magic));
             var tls = new SslStream(stream);
-            await TlsIdentity.Open(volume.Certificates.Compute, volume.Volume).Current.AuthenticateAsClientAsync(tls);
+            await TlsIdentity.Open(volume.Certificates.Compute, volume.Root).Current.AuthenticateAsClientAsync(tls);
             stream = tls;
         }
 
@@ -182,6 +192,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
                 lock (_gate)
                 {
                     _replies[index] = reply;
+                    _rooms[index] = BinaryPrimitives.ReadUInt32LittleEndian(ack.AsSpan(32));
                 }
 
                 if (reply.Epoch > epoch)

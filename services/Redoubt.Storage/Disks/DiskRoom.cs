@@ -8,8 +8,11 @@ namespace Redoubt.Storage.Disks;
 /// <param name="State">What that allows.</param>
 public readonly record struct DiskRoom(long Total, long Free, DiskState State)
 {
+    /// <summary>Of a branch: what to say in place of the file system's figures.</summary>
+    internal string? Reason { get; init; }
+
     /// <summary>One sentence for people; empty while there is room.</summary>
-    public string Message => State switch
+    public string Message => Reason ?? State switch
     {
         DiskState.Low => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): expand it or delete data",
         DiskState.Tight => $"volume {Used} full ({Mib(Free)} of {Mib(Total)} are free): tables cannot grow until it is expanded or data is deleted",

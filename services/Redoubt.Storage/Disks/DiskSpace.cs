@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Disks;
 /// The room on the file system of the data directory. A reserve is kept for what makes room again: the log records of a DROP, and the page store's new
 /// files while old ones are merged into them. Up to half of it is held in the <see cref="Disks.Ballast"/>, which counts as free. Thread-safe.
 /// </summary>
-public sealed class DiskSpace
+public class DiskSpace
 {
     private const int MeasureEveryMs = 100;
     private const int WorkingLogFiles = 4;
@@ -50,7 +50,7 @@ public sealed class DiskSpace
     internal Ballast? Ballast { get; init; }
 
     /// <summary>The room now, or a tenth of a second ago. A disk that does not say how large it is has room.</summary>
-    public DiskRoom Room
+    public virtual DiskRoom Room
     {
         get
         {
@@ -100,6 +100,16 @@ public sealed class DiskSpace
     /// <summary>Notes the bytes of a group's page store, by which the ballast is sized.</summary>
     internal void NoteStore(int group, long bytes) => Volatile.Write(ref _storeBytes[group], bytes);
 
+    /// <summary>Bytes of all page stores, as they were noted.</summary>
+    private protected long StoreBytes => _storeBytes.Sum();
+
+    /// <summary>Whether WAL is taken while the volume is full; null: as far as its allowance goes.</summary>
+    internal virtual bool? AdmitsWhenFull(bool isFromWriter) => null;
+
+    /// <summary>Free bytes below which a file system of a size is <see cref="DiskState.Low"/>, and <see cref="DiskState.Tight"/>.</summary>
+    internal (long Low, long Tight) Thresholds(long total) =>
+        (Math.Max(Math.Min(total / 10, 2 * LargestReserve), Reserve(total) * 3 / 2), Reserve(total));
+
     /// <summary>A page store writes files, or has failed to: it gets the ballast if less than the ballast's size is free.</summary>
     internal void ReleaseForStore() => Ballast?.ReleaseForStore(BallastSize(Room.Total));
 
@@ -140,8 +150,7 @@ public sealed class DiskSpace
     /// <summary>A state is left only with some more room than it is entered with: it does not come and go with every file.</summary>
     private DiskState Judge(long total, long free)
     {
-        long reserve = Reserve(total);
-        long low = Math.Max(Math.Min(total / 10, 2 * LargestReserve), reserve * 3 / 2);
+        var (low, reserve) = Thresholds(total);
         var was = _room.State;
         return free < With(Floor(total), was >= DiskState.Full) ? DiskState.Full
             : free < With(reserve, was >= DiskState.Tight) ? DiskState.Tight

@@ -7,7 +7,12 @@ internal sealed class RealDisk(Ballast? ballast = null) : IDisk
 {
     public static readonly RealDisk Instance = new();
 
-    public void CreateFolder(string path) => Directory.CreateDirectory(path);
+    private volatile bool _isClosed;
+
+    /// <summary>Its volume is closed, and may be opened again: a task that has outlived it changes no file any more.</summary>
+    public void Close() => _isClosed = true;
+
+    public void CreateFolder(string path) => Directory.CreateDirectory(Writable(path));
 
     public bool FolderExists(string path) => Directory.Exists(path);
 
@@ -16,7 +21,7 @@ internal sealed class RealDisk(Ballast? ballast = null) : IDisk
     public IReadOnlyList<string> Files(string folder, string ending) => [.. Directory.EnumerateFiles(folder, "*" + ending).Order(StringComparer.Ordinal)];
 
     public IDiskFile Open(string path, bool create) => new RealFile(File.OpenHandle(
-        path, create ? FileMode.Create : FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        Writable(path), create ? FileMode.Create : FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
 
     public IDiskFile? OpenDirect(string path) => NativeIo.OpenDirect(path) is { } handle ? new RealFile(handle) : null;
 
@@ -24,11 +29,11 @@ internal sealed class RealDisk(Ballast? ballast = null) : IDisk
 
     public byte[] ReadAll(string path) => File.ReadAllBytes(path);
 
-    public void WriteAll(string path, byte[] bytes) => File.WriteAllBytes(path, bytes);
+    public void WriteAll(string path, byte[] bytes) => File.WriteAllBytes(Writable(path), bytes);
 
     public void Move(string from, string to)
     {
-        if (Directory.Exists(from))
+        if (Directory.Exists(Writable(from)))
         {
             Directory.Move(from, to);
         }
@@ -38,11 +43,13 @@ internal sealed class RealDisk(Ballast? ballast = null) : IDisk
         }
     }
 
-    public void Delete(string path) => File.Delete(path);
+    public void Delete(string path) => File.Delete(Writable(path));
 
     public void SyncFolder(string path) => NativeIo.SyncDirectory(path);
 
     public Task<T> Ahead<T>(Func<T> work) => Task.Run(work);
 
     public void AwaitRetry(ManualResetEventSlim stopping, TimeSpan atMost) => stopping.Wait(atMost);
+
+    private string Writable(string path) => _isClosed ? throw new ObjectDisposedException(path) : path;
 }

@@ -20,6 +20,18 @@ internal sealed class SpillFiles(string folder, DiskSpace disk) : IDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (ulong Epoch, SafeFileHandle File)> _files = [];
 
+    /// <summary>The lengths of all files.</summary>
+    public long Bytes
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _files.Count == 0 ? 0 : _files.Values.Sum(f => f.File.IsClosed ? 0 : RandomAccess.GetLength(f.File));
+            }
+        }
+    }
+
     /// <summary>Writes bytes.</summary>
     /// <param name="owner">A replica's name; empty: the primary.</param>
     /// <param name="epoch">Which of the owner's lives.</param>

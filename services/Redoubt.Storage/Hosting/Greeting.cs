@@ -125,7 +125,7 @@ internal sealed class Greeting(Socket socket, TlsIdentity? identity)
     {
         if (identity is not null)
         {
-            await _channel.AuthenticateAsServerAsync(identity.Current).ConfigureAwait(false);
+            await _channel.AuthenticateAsServerAsync(identity.Current, admitsBranches: true).ConfigureAwait(false);
         }
 
         byte[] prefix = new byte[StreamHello.PrefixLength];

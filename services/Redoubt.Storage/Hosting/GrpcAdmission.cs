@@ -1,4 +1,6 @@
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -23,17 +25,22 @@ internal sealed class GrpcAdmission
         connection.ConnectionClosed.Register(End);
     }
 
+    /// <summary>Whose certificate the connection has shown; null without TLS, and before the first call.</summary>
+    public CertifiedIdentity? Caller { get; private set; }
+
     /// <summary>A call came. False: as many connections as may be are served.</summary>
-    public bool TryAdmit()
+    /// <param name="certificate">The connection's; null without TLS.</param>
+    public bool TryAdmit(X509Certificate2? certificate)
     {
         lock (_lock)
         {
+            Caller ??= CertifiedIdentity.Of(certificate);
             if (_admitted || _ended)
             {
                 return true;
             }
 
-            if (!_served.TryAdd())
+            if (!_served.TryAdd(forBranch: Caller?.Branch is not null))
             {
                 return false;
             }

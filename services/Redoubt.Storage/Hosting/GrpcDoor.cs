@@ -1,5 +1,6 @@
 using System.Globalization;
 using Grpc.Core;
+using Redoubt.Protocol;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -13,16 +14,29 @@ internal sealed class GrpcDoor(RequestDelegate next, Refusals refusals)
             return next(context); // the HTTP port
         }
 
-        if (admission.TryAdmit())
+        if (!admission.TryAdmit(context.Connection.ClientCertificate))
         {
-            return next(context);
+            refusals.Add(Refusals.Full);
+            return Refuse(context, new RpcException(new Status(StatusCode.ResourceExhausted, Refusals.Sentence(Refusals.Full))));
         }
 
-        // As gRPC answers when there is nothing but a status.
-        refusals.Add(Refusals.Full);
+        // Here, because this port also serves the status and the drills.
+        return admission.Caller is { Branch: not null } caller && !CallRules.IsForBranches(context.Request.Path.Value ?? "")
+            ? Refuse(context, Refusal.Forbidden.ToException(CallRules.OnlyForCluster(caller)))
+            : next(context);
+    }
+
+    /// <summary>As gRPC answers when there is nothing but a status.</summary>
+    private static Task Refuse(HttpContext context, RpcException error)
+    {
         context.Response.ContentType = "application/grpc";
-        context.Response.Headers["grpc-status"] = ((int)StatusCode.ResourceExhausted).ToString(CultureInfo.InvariantCulture);
-        context.Response.Headers["grpc-message"] = Refusals.Sentence(Refusals.Full);
+        context.Response.Headers["grpc-status"] = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
+        context.Response.Headers["grpc-message"] = error.Status.Detail;
+        foreach (var trailer in error.Trailers)
+        {
+            context.Response.Headers[trailer.Key] = trailer.Value;
+        }
+
         return Task.CompletedTask;
     }
 }

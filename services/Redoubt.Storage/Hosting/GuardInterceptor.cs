@@ -1,42 +1,59 @@
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Redoubt.Protocol;
+using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 
-/// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, and exceptions as <see cref="Refusal"/>s.</summary>
+/// <summary>The door of the gRPC service, behind <see cref="GrpcDoor"/>: partitions of drills, <see cref="CallRules"/>, the call's volume, and exceptions as <see cref="Refusal"/>s.</summary>
 internal sealed class GuardInterceptor(StorageOptions options, DrillState drills, SegmentHost host, ILogger<GuardInterceptor> logger) : Interceptor
 {
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
-        Guard(context, () => continuation(request, context));
+        Guard(request, context, () => continuation(request, context));
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request, IServerStreamWriter<TResponse> stream, ServerCallContext context, ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
-        Guard(context, async () =>
+        Guard(request, context, async () =>
         {
             await continuation(request, stream, context).ConfigureAwait(false);
             return true;
         });
 
-    private async Task<T> Guard<T>(ServerCallContext context, Func<Task<T>> call)
+    private async Task<T> Guard<T>(object request, ServerCallContext context, Func<Task<T>> call)
     {
         if (drills.Partitioned)
         {
             throw Refusal.Stopping.ToException("partitioned (drill)");
         }
 
-        if (!IsPoll(context.Method))
+        var http = context.GetHttpContext();
+        var caller = http.Features.Get<GrpcAdmission>()?.Caller;
+        string? volume = CallRules.VolumeOf(request);
+        if ((caller is null && options.Tls is not null ? "the caller has shown no certificate" : CallRules.Forbids(caller, context.Method, volume)) is { } why)
+        {
+            throw Refusal.Forbidden.ToException(why);
+        }
+
+        if (!CallRules.IsPoll(context.Method))
         {
             host.Budget.Wake();
         }
 
         try
         {
+            using var lease = await host.UseAsync(volume ?? options.Volume, CallRules.UseOf(caller, context.Method), context.CancellationToken).ConfigureAwait(false);
+            if (lease.Volume != host.Root)
+            {
+                lease.OnEnd(http.Abort);
+            }
+
+            http.Features.Set(lease.Volume);
             return await call().ConfigureAwait(false);
         }
         catch (Exception e) when (e is not RpcException)
@@ -44,9 +61,6 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
             throw Translate(e, context);
         }
     }
-
-    /// <summary>Peers, replicas and the issuer make these calls all the time. Work that one of them leaves ends idleness by itself.</summary>
-    private static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1) is "GetState" or "GetProcessState" or "Attend" or "SyncPins" or "List" or "Inspect";
 
     private RpcException Translate(Exception e, ServerCallContext context)
     {
@@ -71,6 +85,8 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
                 return Refusal.Shape.ToException(e.Message);
             case UnknownSegmentException:
                 return Refusal.Segment.ToException(e.Message);
+            case BranchGoneException:
+                return Refusal.BranchGone.ToException(e.Message);
             case ChainException:
                 return Refusal.Contradiction.ToException(e.Message);
             case StoreCorruptException:

@@ -2,7 +2,7 @@ using Grpc.Core;
 using Redoubt.Archive.Stores;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
@@ -22,6 +22,7 @@ namespace Redoubt.Storage.Hosting;
 internal sealed class SegmentHost : IDisposable
 {
     private static readonly TimeSpan RehearseWhileIdle = TimeSpan.FromHours(1);
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
     private readonly StorageOptions _options;
     private readonly ILogger _logger;
     private readonly StorageMetrics _metrics;
@@ -68,6 +69,7 @@ internal sealed class SegmentHost : IDisposable
             Peers = _peers,
             Snapshots = new SnapshotMaker(options.Volume, options.Shape, Copies, options.Time),
             Space = Disk,
+            Disk = new RealDisk(_ballast),
             Drills = drills,
             Trust = new DiskTrust(options, options.Time),
             Budget = Budget,
@@ -96,12 +98,10 @@ internal sealed class SegmentHost : IDisposable
             throw;
         }
 
-        Catalog = Segments[0].NewBranches(Copies);
+        Branches = new BranchHost(Root, Copies);
+        metrics.Branches(() => Branches.Report);
         Disk.RefillBallast();
     }
-
-    /// <summary>The catalog of the root's branches, and what changes it.</summary>
-    public RootBranches Catalog { get; }
 
     public DrillState Drills { get; }
 
@@ -113,6 +113,11 @@ internal sealed class SegmentHost : IDisposable
 
     /// <summary>The cluster's volume.</summary>
     public VolumeHost Root { get; }
+
+    public BranchHost Branches { get; }
+
+    /// <summary>The root, and the branches that are open now. They may close at any time.</summary>
+    public List<VolumeHost> Volumes => [Root, .. Branches.Open.All.Select(b => b.Volume).OfType<VolumeHost>()];
 
     /// <summary>The root's.</summary>
     public List<Segment> Segments => Root.Segments;
@@ -133,7 +138,7 @@ internal sealed class SegmentHost : IDisposable
     public void Start()
     {
         Root.Start();
-        _tasks.Add(Task.Run(() => Catalog.RunAsync(_stopping.Token)));
+        _tasks.Add(Branches.RunAsync(_stopping.Token));
         if (_options.IssuerFile is { } file)
         {
             _tasks.Add(Task.Run(() => HostedIssuer.RunAsync(_options, file, _peers.All.Append(_self), Budget, _logger, _stopping.Token)));
@@ -142,32 +147,33 @@ internal sealed class SegmentHost : IDisposable
         _tasks.Add(Task.Run(RehearseSnapshotAsync));
     }
 
-    /// <summary>The segment that a request names.</summary>
-    /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
-    public Segment Find(SegmentId? id)
-    {
-        if (id is null || id.Volume != _options.Volume || id.Group >= (uint)Segments.Count)
-        {
-            throw new UnknownSegmentException(
-                $"{_options.Name} holds volume {_options.Volume}, groups 0 to {Segments.Count - 1}; asked for volume '{id?.Volume}' group {id?.Group}");
-        }
-
-        return Segments[(int)id.Group];
-    }
-
-    /// <exception cref="UnknownSegmentException">Another volume's.</exception>
-    public void RequireVolume(string volume) => _ = Find(new SegmentId { Volume = volume });
+    /// <summary>Holds the root or one of its branches open.</summary>
+    /// <exception cref="UnknownSegmentException">It is neither.</exception>
+    /// <exception cref="BranchGoneException">The branch is gone, or hidden from this kind of use.</exception>
+    /// <exception cref="SegmentNotReadyException">The branch cannot be opened now.</exception>
+    public async ValueTask<VolumeLease> UseAsync(string volume, VolumeUse use, CancellationToken cancellation) => volume == Root.Id
+        ? new VolumeLease(Root)
+        : await Branches.UseAsync(volume, use, cancellation).ConfigureAwait(false) ?? throw new UnknownSegmentException(
+            $"{Name} holds volume {Root.Id}, groups 0 to {Segments.Count - 1}, and its branches; asked for volume '{volume}'");
 
     /// <summary>Breaks all writers' streams.</summary>
-    public void DropStreams() => Root.DropWriters();
+    public void DropStreams() => Volumes.ForEach(v => v.DropWriters());
 
     public void Dispose()
     {
+        if (_stopping.IsCancellationRequested)
+        {
+            return;
+        }
+
         _stopping.Cancel();
-        Root.StopAsync().GetAwaiter().GetResult();
+
+        // The root's tasks first, because a branch may wait for its hydration. Its segments close after their children.
+        Root.StopAsync(StopPatience).GetAwaiter().GetResult();
+        Branches.Dispose();
         try
         {
-            Task.WaitAll([.. _tasks], TimeSpan.FromSeconds(10));
+            Task.WaitAll([.. _tasks], StopPatience);
         }
         catch (AggregateException)
         {
@@ -234,7 +240,7 @@ internal sealed class SegmentHost : IDisposable
     private void EndRound(VolumeHost root)
     {
         Disk.RefillBallast();
-        if (Budget.MustFreeSpace || Segments.Exists(static s => s.HasWork))
+        if (Budget.MustFreeSpace || Segments.Exists(static s => s.HasWork) || Branches.HasWork)
         {
             Budget.Wake();
         }

@@ -5,11 +5,11 @@ internal sealed class ServedConnections(int most, StorageMetrics metrics)
 {
     private int _count;
 
-    /// <summary>One more, unless there are as many as may be.</summary>
-    public bool TryAdd()
+    /// <summary>One more, unless there are as many as may be. Branches leave the last quarter to the root.</summary>
+    public bool TryAdd(bool forBranch = false)
     {
         int count = Interlocked.Increment(ref _count);
-        if (count > most)
+        if (count > (forBranch ? most - (most / 4) : most))
         {
             Interlocked.Decrement(ref _count);
             return false;

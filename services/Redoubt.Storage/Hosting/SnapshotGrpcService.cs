@@ -4,48 +4,45 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Storage.Hosting;
 
 /// <summary>The gRPC face of snapshots. Thin, as <see cref="SegmentGrpcService"/>.</summary>
-internal sealed class SnapshotGrpcService(SegmentHost host) : SnapshotService.SnapshotServiceBase
+internal sealed class SnapshotGrpcService : SnapshotService.SnapshotServiceBase
 {
     public override Task<Snapshot> Create(CreateSnapshotRequest request, ServerCallContext context)
     {
-        host.RequireVolume(request.Volume);
-        return host.Snapshots.CreateAsync(request.Name, request.Of, request.NeededBy, context.CancellationToken);
+        return context.Volume(request.Volume).Snapshots.CreateAsync(request.Name, request.Of, request.NeededBy, context.CancellationToken);
     }
 
     public override async Task<ListSnapshotsReply> List(ListSnapshotsRequest request, ServerCallContext context)
     {
-        host.RequireVolume(request.Volume);
-        return Reply(await host.Snapshots.ListAsync(context.CancellationToken).ConfigureAwait(false));
+        return Reply(await context.Volume(request.Volume).Snapshots.ListAsync(context.CancellationToken).ConfigureAwait(false));
     }
 
     public override async Task<ListSnapshotsReply> Delete(DeleteSnapshotRequest request, ServerCallContext context)
     {
-        host.RequireVolume(request.Volume);
-        return Reply(await host.Snapshots.DeleteAsync(request.Name, context.CancellationToken).ConfigureAwait(false));
+        return Reply(await context.Volume(request.Volume).Snapshots.DeleteAsync(request.Name, context.CancellationToken).ConfigureAwait(false));
     }
 
     public override Task<LocateLsnReply> LocateLsn(LocateLsnRequest request, ServerCallContext context) =>
-        Task.FromResult(host.Find(request.Segment).LocateLsn(request));
+        Task.FromResult(context.Segment(request.Segment).LocateLsn(request));
 
-    public override Task<Pin> PutPin(PutPinRequest request, ServerCallContext context) => Task.FromResult(host.Find(request.Segment).PutPin(request));
+    public override Task<Pin> PutPin(PutPinRequest request, ServerCallContext context) => Task.FromResult(context.Segment(request.Segment).PutPin(request));
 
     public override Task<SyncPinsReply> SyncPins(SyncPinsRequest request, ServerCallContext context) =>
-        Task.FromResult(host.Find(request.Segment).SyncPins(request));
+        Task.FromResult(context.Segment(request.Segment).SyncPins(request));
 
     public override async Task GetBase(GetBaseRequest request, IServerStreamWriter<BaseChunk> stream, ServerCallContext context)
     {
-        await foreach (var chunk in host.Find(request.Segment).BaseAsync(request, context.CancellationToken).ConfigureAwait(false))
+        await foreach (var chunk in context.Segment(request.Segment).BaseAsync(request, context.CancellationToken).ConfigureAwait(false))
         {
             await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
         }
     }
 
     public override Task<GetPagesReply> GetPinnedPages(GetPinnedPagesRequest request, ServerCallContext context) =>
-        host.Find(request.Segment).PinnedPagesAsync(request, context.CancellationToken);
+        context.Segment(request.Segment).PinnedPagesAsync(request, context.CancellationToken);
 
     public override async Task FetchPinnedPages(FetchPinnedPagesRequest request, IServerStreamWriter<PinnedPagesChunk> stream, ServerCallContext context)
     {
-        await foreach (var chunk in host.Find(request.Segment).AllPinnedPagesAsync(request, context.CancellationToken).ConfigureAwait(false))
+        await foreach (var chunk in context.Segment(request.Segment).AllPinnedPagesAsync(request, context.CancellationToken).ConfigureAwait(false))
         {
             await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
         }

@@ -97,7 +97,7 @@ internal static class StatusEndpoints
                     return Results.Text("drills: slow?ms=, flap?ms=, partition, fill, archive?fault=, heal\n", statusCode: StatusCodes.Status404NotFound);
             }
 
-            host.Segments.ForEach(s => s.Log.PretendFull = host.Drills.Full);
+            host.Volumes.ForEach(v => v.Segments.ForEach(s => s.Log.PretendFull = host.Drills.Full));
             host.Budget.Wake();
             logger.Drill(what);
             return Results.Text("ok\n");
@@ -117,6 +117,7 @@ internal static class StatusEndpoints
                 : segments.FirstOrDefault(s => s.State != SegmentStates.Complete)?.State ?? ProcessStates.Ready,
             Segments = segments,
             Disk = new DiskReport(room.Total, room.Free, NameOf(room.State), room.Message),
+            Branches = host.Branches.Report,
         };
     }
 
@@ -167,7 +168,7 @@ internal static class StatusEndpoints
     private static string StandingOf(SegmentState state) => state switch
     {
         { Configuration: null, Joined: true } => MembershipStates.Unconfigured,
-        { Configuration.Next.Count: > 0 } => MembershipStates.Changing,
+        { Configuration.Next.Count: > 0 } or { WantedGeneration: > 0 } => MembershipStates.Changing,
         { Vote: null } => MembershipStates.Learner,
         _ => MembershipStates.Member,
     };

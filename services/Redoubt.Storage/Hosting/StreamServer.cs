@@ -3,8 +3,10 @@ using System.Net.Sockets;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -36,7 +38,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
             return Refusals.Stopping;
         }
 
-        if (!served.TryAdd())
+        if (!served.TryAdd(forBranch: hello.Volume != options.Volume || channel.Peer?.Branch is not null))
         {
             return Refusals.Full;
         }
@@ -68,11 +70,22 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
 
     private void Run(StreamChannel channel, StreamHello hello)
     {
+        var log = logger;
         try
         {
             TcpLiveness.Apply(channel.Socket);
+            var caller = channel.Peer;
+            if ((caller is null && options.Tls is not null ? "it has shown no certificate" : CallRules.Forbids(caller, hello)) is { } why)
+            {
+                logger.StreamRefused(why);
+                return;
+            }
+
             host().Budget.Wake();
-            var segment = host().Find(new SegmentId { Volume = hello.Volume, Group = (uint)hello.Group });
+            using var lease = Use(hello);
+            lease.OnEnd(channel.Break);
+            log = lease.Volume.Parts.Logger;
+            var segment = lease.Volume.Find(new SegmentId { Volume = hello.Volume, Group = (uint)hello.Group });
             if (hello.Magic == LogStream.Magic)
             {
                 channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
@@ -88,26 +101,34 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
             }
             else
             {
-                new PageStreamHandler(channel, segment, drills, logger).Run();
+                new PageStreamHandler(channel, segment, drills, log).Run();
             }
         }
-        catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
+        catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException or OperationCanceledException)
         {
             // the other side or this process went away
         }
-        catch (Exception e) when (e is LogFrameException or ChainException or EpochRefusedException or GenerationRefusedException or SegmentNotReadyException or UnknownSegmentException)
+        catch (Exception e) when (e is LogFrameException or ChainException or EpochRefusedException or GenerationRefusedException or SegmentNotReadyException or UnknownSegmentException
+            or BranchGoneException)
         {
-            logger.StreamRefused(e.Message);
+            log.StreamRefused(e.Message);
         }
         catch (Exception e)
         {
-            logger.StreamFailed(e);
+            log.StreamFailed(e);
         }
         finally
         {
             channel.Dispose();
             Ended(channel);
         }
+    }
+
+    private VolumeLease Use(StreamHello hello)
+    {
+        // A branch may take long to open, and goes on opening without this stream.
+        using var patience = new CancellationTokenSource(options.HelloTimeout);
+        return host().UseAsync(hello.Volume, CallRules.UseOf(hello), patience.Token).AsTask().GetAwaiter().GetResult();
     }
 
     private void Ended(StreamChannel channel)

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.LogFiles;
 internal sealed class RecentLog(int capacity)
 {
     private readonly Lock _gate = new();
-    private readonly byte[] _ring = GC.AllocateUninitializedArray<byte>(capacity);
+    private byte[] _ring = [];
     private long _end;
 
     /// <summary>Takes the next bytes; returns the position of the first, counted over all that ever came.</summary>
@@ -14,6 +14,7 @@ internal sealed class RecentLog(int capacity)
     {
         lock (_gate)
         {
+            _ring = _ring.Length > 0 ? _ring : GC.AllocateUninitializedArray<byte>(capacity);
             long at = _end;
             _end += bytes.Length;
             int skip = Math.Max(0, bytes.Length - capacity);

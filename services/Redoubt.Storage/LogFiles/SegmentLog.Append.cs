@@ -11,6 +11,7 @@ internal sealed partial class SegmentLog
     private readonly ManualResetEventSlim _stopping = new();
     private readonly DirectWriter _writer;
     private readonly List<LogFileEnd> _ends = [];  // of earlier files, that the log does not say yet
+    private volatile bool _givesUp;
     private bool _failing;
     private long _writtenAt;
 
@@ -21,12 +22,15 @@ internal sealed partial class SegmentLog
         while (!TryAppend(frames))
         {
             // It would hold its thread for as long as the disk fails.
-            ObjectDisposedException.ThrowIf(frames[0].Writer is { IsReplaced: true }, this);
+            ObjectDisposedException.ThrowIf(_givesUp || frames[0].Writer is { IsReplaced: true }, this);
 
             // Not under the lock: nobody else waits for longer than an attempt takes.
             _disk.AwaitRetry(_stopping, RetryAfter);
         }
     }
+
+    /// <summary>The log is about to be closed: an append that fails is not tried again.</summary>
+    public void GiveUpRetries() => _givesUp = true;
 
     private bool TryAppend(IReadOnlyList<PendingAppend> frames)
     {

@@ -50,6 +50,9 @@ internal sealed partial class SegmentLog : IDisposable
     /// <summary>Whether the volume has space for frames; those that it refuses wait as after a failed write. Null: all are tried.</summary>
     public Func<IReadOnlyList<PendingAppend>, bool>? Admits { get; set; }
 
+    /// <summary>Sizes new files by the load; null: all have the same size, and the next one is always prepared.</summary>
+    public LogGrowth? Growth { get; set; }
+
     /// <summary>Bytes of all files, preallocated ones included.</summary>
     public long Bytes
     {
@@ -425,10 +428,10 @@ internal sealed partial class SegmentLog : IDisposable
             }
         }
 
-        return MakeFile(sequence);
+        return MakeFile(sequence, _fileSize);
     }
 
-    private LogFile MakeFile(ulong sequence)
+    private LogFile MakeFile(ulong sequence, int size)
     {
         LogFile? old;
         lock (_filesLock)
@@ -436,13 +439,18 @@ internal sealed partial class SegmentLog : IDisposable
             _retired.TryDequeue(out old);
         }
 
-        if (old is not null && old.Size == _fileSize)
+        if (old is not null && old.Size == size)
         {
             old.Recycle(_folder, sequence);
             return old;
         }
 
-        return LogFile.Create(_disk, _folder, sequence, _fileSize);
+        if (old is not null)
+        {
+            Remove(old);
+        }
+
+        return LogFile.Create(_disk, _folder, sequence, size);
     }
 
     private void Rotate(int footprint)
@@ -471,7 +479,10 @@ internal sealed partial class SegmentLog : IDisposable
         }
 
         ulong following = _lastSequence + 1;
-        _next = _disk.Ahead(() => MakeFile(following));
+        if ((Growth is null ? _fileSize : Growth.SizeAfter(file.Size)) is { } size)
+        {
+            _next = _disk.Ahead(() => MakeFile(following, size));
+        }
 
         // Before any frame, durably: as long as these are not there, what is behind the earlier file's end is a tail that a crash tore.
         if (_ends.Count > 0)

@@ -30,6 +30,7 @@ internal sealed unsafe class RocksDb : IRowStore
     private readonly nint _flush = RocksNative.rocksdb_flushoptions_create();
     private readonly nint _options;
     private readonly string _folder;
+    private readonly BranchStoreOptions? _branch;
     private readonly IdleIterators _idle = new();
     private nint _handle;
     private volatile bool _hasTakenFiles;
@@ -47,6 +48,7 @@ internal sealed unsafe class RocksDb : IRowStore
     public RocksDb(string folder, RocksCache cache, long writeBufferBytes, bool takesFiles = false)
     {
         _folder = folder;
+        _branch = cache.Branch;
         RocksNative.rocksdb_writeoptions_disable_WAL(_writes, 1);
         RocksNative.rocksdb_flushoptions_set_wait(_flush, 1);
         nint table = RocksNative.rocksdb_block_based_options_create();
@@ -54,6 +56,7 @@ internal sealed unsafe class RocksDb : IRowStore
         try
         {
             Configure(options, table, cache, writeBufferBytes);
+            _branch?.Configure(options);
             if (takesFiles)
             {
                 // Only this style leaves the lowest level alone.
@@ -131,6 +134,7 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <exception cref="RocksDbException">It cannot be written.</exception>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
+        _branch?.RequireSpace();
         byte* error = null;
         fixed (byte* k = key, v = value)
         {
@@ -143,6 +147,7 @@ internal sealed unsafe class RocksDb : IRowStore
     /// <exception cref="RocksDbException">It cannot be written.</exception>
     public void Write(WriteBatch batch)
     {
+        _branch?.RequireSpace();
         byte* error = null;
         RocksNative.rocksdb_write(Handle, _writes, batch.Handle, &error);
         GC.KeepAlive(batch);

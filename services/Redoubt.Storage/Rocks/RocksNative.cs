@@ -57,6 +57,15 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_get_options_from_string(nint from, byte* changes, nint to, byte** error);
 
     [LibraryImport(Library)]
+    public static partial nint rocksdb_write_buffer_manager_create(nuint bytes, byte allowStall);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_write_buffer_manager_destroy(nint manager);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_write_buffer_manager(nint options, nint manager);
+
+    [LibraryImport(Library)]
     public static partial nint rocksdb_create_default_env();
 
     [LibraryImport(Library)]

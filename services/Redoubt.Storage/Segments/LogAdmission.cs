@@ -50,8 +50,13 @@ internal sealed class LogAdmission(DiskSpace disk, Func<ulong> currentEpoch)
             return true;
         }
 
-        ulong epoch = currentEpoch();
         var writer = frames[0].Writer;
+        if (disk.AdmitsWhenFull(isFromWriter: writer is not null) is { } verdict)
+        {
+            return verdict;
+        }
+
+        ulong epoch = currentEpoch();
         if (writer is null && Volatile.Read(ref _recoveries) > 0)
         {
             return true;

@@ -39,7 +39,8 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     public long FlushAfter => Math.Max(options.LogFileBytes, Math.Min(Budget, LargestUnflushed));
 
     /// <summary>Log files that are kept to be written again: a new one is written twice, first with zeros, and there may be no room for it.</summary>
-    public int Spares => disk.Room.State < DiskState.Tight ? (int)Math.Clamp(Budget / 4 / options.LogFileBytes, 2, 8)
+    public int Spares => options.LogFilesGrowTo > 0 ? 0
+        : disk.Room.State < DiskState.Tight ? (int)Math.Clamp(Budget / 4 / options.LogFileBytes, 2, 8)
         : disk.Room.State == DiskState.Tight ? 1 : 0;
 
     /// <summary>So much log is there that how far other copies are decides what goes.</summary>

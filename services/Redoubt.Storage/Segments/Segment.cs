@@ -69,38 +69,58 @@ internal sealed partial class Segment : IDisposable
         Directory.CreateDirectory(folder);
         _context = new SegmentContext(options, group, folder, new GroupRouter(options.Shape.Groups), new PageHeat(options.CoalesceAfter),
             volume.Metrics.Of(group), disk, volume.Drills, logger)
-        { Trust = volume.Trust, Budget = volume.Budget, Time = options.Time, Disk = new RealDisk(disk.Ballast), Hot = volume.Hot };
+        {
+            Trust = volume.Trust,
+            Budget = volume.Budget,
+            Time = options.Time,
+            Disk = volume.Disk,
+            Hot = volume.Hot,
+            Seat = volume.Seats?[group],
+            Parent = volume.Parents?[group],
+        };
         Silence = new WriterSilence(options.Time);
         _ledger = new SegmentLedger(_context, kick);
-        _admission = new LogAdmission(disk, () => _ledger.Epoch);
-        _ledger.Log.Admits = _admission.Admits;
-        _slot = new StoreSlot(folder, volume.Cache, Math.Max(4 << 20, volume.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration)
+        try
         {
-            Parent = _context.Parent,
-        };
-        OpenStore();
-        _hurry = hurry;
-        _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, volume.Source);
-        _applier = new Applier(_context, _ledger, _slot, hurry);
-        var repair = new PageRepair(_context, _ledger, _slot, peers);
-        _pinRepair = repair.Pins;
-        _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
-        _packed = new PackedReads(_context, _ledger, _reads);
-        _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
-        _bootstrap = new BootstrapReads(_context, _ledger, _reads);
-        var retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
-        _logForPeers = new LogForPeers(_ledger);
-        _pinned = new PinnedPages(_context, _ledger, _reads);
-        _storeForPeers = new StoreForPeers(_context, _slot, retention);
-        _joining = new Joining(_context, _ledger, peers);
-        var rebuild = new StoreRebuild(_context, _ledger, _slot, peers);
-        _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
-        _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);
-        _pinSync = new PinSync(_context, _ledger, peers);
-        _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
-        _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-        _archive = archive is null ? null : new SegmentArchive(_context, _ledger, () => (_slot.Bytes, _applier.Rows), peers, _pinned, volume.Snapshots, archive, options.Archive!);
-        _ledger.OpenLog();
+            _admission = new LogAdmission(disk, () => _ledger.Epoch);
+            _ledger.Log.Admits = _admission.Admits;
+            _slot = new StoreSlot(folder, volume.Cache, Math.Max(4 << 20, volume.WriteBufferBytes / options.Shape.Groups), () => _ledger.StoreGeneration)
+            {
+                Parent = _context.Parent,
+            };
+            OpenStore();
+            _hurry = hurry;
+            _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, volume.Source);
+            _applier = new Applier(_context, _ledger, _slot, hurry);
+            var repair = new PageRepair(_context, _ledger, _slot, peers);
+            _pinRepair = repair.Pins;
+            _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
+            _packed = new PackedReads(_context, _ledger, _reads);
+            _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
+            _bootstrap = new BootstrapReads(_context, _ledger, _reads);
+            var retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
+            _logForPeers = new LogForPeers(_ledger);
+            _pinned = new PinnedPages(_context, _ledger, _reads);
+            _storeForPeers = new StoreForPeers(_context, _slot, retention);
+            _joining = new Joining(_context, _ledger, peers);
+            var rebuild = new StoreRebuild(_context, _ledger, _slot, peers);
+            _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
+            _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);
+            _pinSync = new PinSync(_context, _ledger, peers);
+            _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
+            _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
+            _archive = archive is null ? null : new SegmentArchive(_context, _ledger, () => (_slot.Bytes, _applier.Rows), peers, _pinned, volume.Snapshots, archive, options.Archive!);
+            _ledger.OpenLog();
+        }
+        catch
+        {
+            // The process goes on after a branch has failed, and opens the folder again.
+            _ledger.Dispose();
+            _applier?.Dispose();
+            _slot?.Dispose();
+            throw;
+        }
+
         var (epoch, scl, applied, _, _) = _ledger.Positions();
         logger.SegmentOpened(group, new Lsn(scl), new Lsn(applied), epoch, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
     }
@@ -143,6 +163,18 @@ internal sealed partial class Segment : IDisposable
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
     public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier, _pinRepair);
 
+    /// <inheritdoc cref="Housekeeper.IsCollecting"/>
+    public bool IsCollecting => _housekeeper.IsCollecting;
+
+    /// <inheritdoc cref="SegmentLedger.HasWriter"/>
+    public bool HasWriter => _ledger.HasWriter;
+
+    /// <summary>True once a writer has opened a stream.</summary>
+    public bool HadWriter { get; private set; }
+
+    /// <summary>Of a root: what the membership of its branches follows.</summary>
+    public (SegmentContext Context, SegmentLedger Ledger) Core => (_context, _ledger);
+
     /// <summary>The segment as others see it.</summary>
     public SegmentState State() => WithStore(_ledger.State());
 
@@ -153,6 +185,7 @@ internal sealed partial class Segment : IDisposable
     {
         var session = new AppendSession(epoch);
         _ledger.Enter(session, greeted);
+        HadWriter = true;
         Silence.Heard();
         return session;
     }
@@ -311,9 +344,15 @@ internal sealed partial class Segment : IDisposable
 
     public void Dispose()
     {
-        _ledger.Dispose();
-        _applier.Dispose();
-        _slot.Dispose();
+        try
+        {
+            _ledger.Dispose();
+        }
+        finally
+        {
+            _applier.Dispose();
+            _slot.Dispose();
+        }
     }
 
     /// <summary>Whoever opens the volume reads it next.</summary>

@@ -1,4 +1,6 @@
 using Redoubt.Archive;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
@@ -36,6 +38,9 @@ internal sealed record VolumeParts
     /// <summary>The space that the volume may use.</summary>
     public required DiskSpace Space { get; init; }
 
+    /// <summary>Its log files and segment files are written through it.</summary>
+    public required RealDisk Disk { get; init; }
+
     public required DrillState Drills { get; init; }
 
     public required DiskTrust Trust { get; init; }
@@ -50,4 +55,10 @@ internal sealed record VolumeParts
 
     /// <summary>Null: none is written.</summary>
     public VolumeArchive? Archive { get; init; }
+
+    /// <summary>Of a branch, by group: its membership.</summary>
+    public IReadOnlyList<BranchSeat>? Seats { get; init; }
+
+    /// <summary>Of a branch, by group: what it reads through to.</summary>
+    public IReadOnlyList<ParentSegment>? Parents { get; init; }
 }

@@ -1,3 +1,4 @@
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Peers;
@@ -9,14 +10,16 @@ namespace Redoubt.Storage.Volumes;
 /// <summary>This process's copy of one open volume, the root or a branch: its segments, their tasks, and its computes' files.</summary>
 internal sealed class VolumeHost : IDisposable
 {
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
     private readonly VolumeWorkers _workers;
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Task> _tasks = [];
 
     /// <summary>Opens the segments. Nothing runs before <see cref="Start"/>.</summary>
+    /// <param name="parts">What they share.</param>
+    /// <param name="workers">The threads that will serve them.</param>
+    /// <param name="opened">Is called after each segment.</param>
     /// <exception cref="LogFiles.LogFormatException">A folder is foreign, damaged or of a newer format.</exception>
-    public VolumeHost(VolumeParts parts, VolumeWorkers workers)
+    public VolumeHost(VolumeParts parts, VolumeWorkers workers, Action? opened = null)
     {
         (Parts, _workers) = (parts, workers);
         Spills = new SpillFiles(Options.DataDir, parts.Space);
@@ -26,6 +29,7 @@ internal sealed class VolumeHost : IDisposable
             for (int group = 0; group < Options.Shape.Groups; group++)
             {
                 Segments.Add(new Segment(parts, group, () => workers.Kick(Segments), workers.Hurry));
+                opened?.Invoke();
             }
         }
         catch
@@ -60,6 +64,9 @@ internal sealed class VolumeHost : IDisposable
     /// <summary>The worker threads that are at work in it.</summary>
     public Holds Workers { get; } = new();
 
+    /// <summary>Rounds of maintenance since it was opened. Only their thread writes it.</summary>
+    public int Upkeeps { get; set; }
+
     /// <summary>Starts background work.</summary>
     public void Start()
     {
@@ -82,15 +89,27 @@ internal sealed class VolumeHost : IDisposable
         }
     }
 
+    /// <summary>The segment that a request names.</summary>
+    /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
+    public Segment Find(SegmentId? id) => id is not null && id.Volume == Id && id.Group < (uint)Segments.Count
+        ? Segments[(int)id.Group]
+        : throw new UnknownSegmentException(
+            $"{Options.Name} holds volume {Id}, groups 0 to {Segments.Count - 1}; asked for volume '{id?.Volume}' group {id?.Group}");
+
     /// <summary>Breaks all writers' streams.</summary>
     public void DropWriters() => Segments.ForEach(s => s.DropSessions());
 
-    /// <summary>Ends background work. A task that waits for the disk is not waited for long: it ends when its log is closed.</summary>
-    public async Task StopAsync()
+    /// <summary>Ends the appends that wait for space, for good.</summary>
+    public void GiveUpAppends() => Segments.ForEach(s => s.Log.GiveUpRetries());
+
+    /// <summary>Ends background work.</summary>
+    /// <param name="patience">How long its tasks are waited for.</param>
+    public async Task StopAsync(TimeSpan patience)
     {
+        GiveUpAppends();
         await _stopping.CancelAsync().ConfigureAwait(false);
         Budget.Wake();
-        await Task.WhenAll(_tasks).WaitAsync(StopPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_tasks).WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _workers.Remove(this);
         await Workers.CloseAsync().ConfigureAwait(false);
     }
@@ -100,6 +119,7 @@ internal sealed class VolumeHost : IDisposable
     {
         Segments.ForEach(s => s.Dispose());
         Spills.Dispose();
+        Parts.Disk.Close();
     }
 
     private static Task OnThread(Action work) =>

@@ -257,6 +257,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
             }
         }
 
+        volume.Upkeeps++;
         AfterUpkeep?.Invoke(volume);
         return false;
     }

@@ -1,0 +1,148 @@
+using System.Collections.Concurrent;
+using Redoubt.Processes;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>The folders <c>volumes/ID</c> of a data directory. Thread-safe; only one caller at a time works on the same branch.</summary>
+/// <param name="dataDir">The root's.</param>
+/// <param name="time">Dates the visits.</param>
+internal sealed class BranchFolders(string dataDir, TimeProvider time)
+{
+    private const string Removed = ".removed", Damaged = ".damaged";
+
+    /// <summary>An empty file whose date is that of the last visit, so that restarts do not put visits off.</summary>
+    private const string VisitFile = "visited";
+
+    private readonly string _parent = Path.Combine(dataDir, "volumes");
+    private readonly ConcurrentDictionary<string, Facts> _known = [];
+
+    /// <summary>The branches that have a folder.</summary>
+    public ICollection<string> Volumes => _known.Keys;
+
+    public string PathOf(string volume) => Path.Combine(_parent, volume);
+
+    public string PathOf(string volume, int group) => Path.Combine(_parent, volume, $"group-{group}");
+
+    public bool Has(string volume) => _known.ContainsKey(volume);
+
+    /// <summary>As of the last <see cref="Measure"/>.</summary>
+    public long BytesOf(string volume) => _known.GetValueOrDefault(volume)?.Bytes ?? 0;
+
+    /// <summary>Null: it has no folder.</summary>
+    public DateTimeOffset? VisitedAt(string volume) => _known.GetValueOrDefault(volume)?.VisitedAt;
+
+    /// <summary>Finds the folders of an earlier process, and finishes the removals that it began.</summary>
+    /// <exception cref="IOException">A folder cannot be read or removed; those before it are known.</exception>
+    public void Load()
+    {
+        var paths = Directory.Exists(_parent) ? Directory.GetDirectories(_parent) : [];
+        foreach (string volume in paths.Select(p => Path.GetFileName(p)).Where(v => Guid.TryParseExact(v, "D", out _) && !Has(v)))
+        {
+            Measure(volume);
+        }
+
+        foreach (string path in paths.Where(p => p.EndsWith(Removed, StringComparison.Ordinal)))
+        {
+            Directory.Delete(path, recursive: true);
+        }
+    }
+
+    /// <summary>Makes a branch's folders, durably: what is promised inside them must not vanish with their names.</summary>
+    public void Create(string volume, int groups)
+    {
+        if (Enumerable.Range(0, groups).All(g => File.Exists(Path.Combine(PathOf(volume, g), SegmentFile.FileName))))
+        {
+            return;
+        }
+
+        for (int group = 0; group < groups; group++)
+        {
+            Directory.CreateDirectory(PathOf(volume, group));
+        }
+
+        MarkVisited(volume);
+        NativeIo.SyncDirectory(PathOf(volume));
+        NativeIo.SyncDirectory(_parent);
+        NativeIo.SyncDirectory(dataDir);
+    }
+
+    public void MarkVisited(string volume)
+    {
+        string path = Path.Combine(PathOf(volume), VisitFile);
+        _known[volume] = new Facts(BytesOf(volume), time.GetUtcNow());
+        File.WriteAllBytes(path, []);
+        File.SetLastWriteTimeUtc(path, time.GetUtcNow().UtcDateTime);
+    }
+
+    /// <summary>Adds up the files of a closed branch.</summary>
+    public long Measure(string volume)
+    {
+        try
+        {
+            var folder = new DirectoryInfo(PathOf(volume));
+            long bytes = folder.EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true }).Sum(f => f.Length);
+            _known[volume] = new Facts(bytes, VisitedAt(volume) ?? File.GetLastWriteTimeUtc(Path.Combine(folder.FullName, VisitFile)));
+        }
+        catch (IOException) when (!Directory.Exists(PathOf(volume)))
+        {
+            _known.TryRemove(volume, out _);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // It is opening meanwhile, or unreadable, which its next opening reports.
+            _known.TryAdd(volume, new Facts(0, DateTimeOffset.MinValue));
+        }
+
+        return BytesOf(volume);
+    }
+
+    /// <summary>Moves a group's folder out of the way. It is kept until the copy is whole again, in case no peer has its WAL.</summary>
+    public void SetAside(string volume, int group)
+    {
+        string path = PathOf(volume, group);
+        if (Directory.Exists(path + Damaged))
+        {
+            // The earlier one is what this copy had before it began to be rebuilt.
+            Discard(path, PathOf(volume) + Removed);
+            return;
+        }
+
+        Directory.Move(path, path + Damaged);
+        NativeIo.SyncDirectory(PathOf(volume));
+    }
+
+    /// <summary>Removes what <see cref="SetAside"/> kept.</summary>
+    public void RemoveDamaged(string volume)
+    {
+        foreach (string path in Directory.GetDirectories(PathOf(volume), "*" + Damaged))
+        {
+            Directory.Delete(path, recursive: true);
+        }
+    }
+
+    /// <summary>Removes the folder of a closed branch that is gone.</summary>
+    public void Remove(string volume)
+    {
+        Discard(PathOf(volume), PathOf(volume) + Removed);
+        _known.TryRemove(volume, out _);
+    }
+
+    /// <summary>Renames first, so that a crash leaves all of the folder or nothing under its name.</summary>
+    private void Discard(string path, string doomed)
+    {
+        if (Directory.Exists(doomed))
+        {
+            Directory.Delete(doomed, recursive: true);
+        }
+
+        if (Directory.Exists(path))
+        {
+            Directory.Move(path, doomed);
+            NativeIo.SyncDirectory(_parent);
+            Directory.Delete(doomed, recursive: true);
+        }
+    }
+
+    private sealed record Facts(long Bytes, DateTimeOffset VisitedAt);
+}

@@ -1,0 +1,93 @@
+using Redoubt.Control.Status;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>The branches of a process's root: catalog, membership, folders and the open ones, put together (docs/decisions/0145).</summary>
+internal sealed class BranchHost : IDisposable
+{
+    private readonly BranchFolders _folders;
+    private readonly BranchOpener _opener;
+    private readonly BranchKeeper _keeper;
+    private readonly BranchVisits _visits;
+
+    /// <param name="root">Open.</param>
+    /// <param name="copies">All copies by index.</param>
+    public BranchHost(VolumeHost root, IReadOnlyList<Peer> copies)
+    {
+        Service = root.Segments[0].NewBranches(copies);
+        Members = new BranchMembers([.. root.Segments.Select(s => s.Core)], Catalog, root.Peers);
+        _folders = new BranchFolders(root.Options.DataDir, root.Options.Time);
+        _opener = new BranchOpener(root.Parts, copies, Service, Members, _folders);
+        Open = new OpenBranches(root, Catalog, _opener, _folders);
+        _keeper = new BranchKeeper(root, Catalog, Members, Open, _folders);
+        _visits = new BranchVisits(root, Catalog, Members, Open, _folders);
+        _keeper.Loaded += _visits.Wake;
+        Service.Local = () => Catalog.Entries.Select(CopyOf);
+    }
+
+    /// <summary>Creates, lists and deletes them.</summary>
+    public RootBranches Service { get; }
+
+    public IBranchCatalog Catalog => Service.Catalog;
+
+    public BranchMembers Members { get; }
+
+    public OpenBranches Open { get; }
+
+    /// <summary>True while a branch keeps the process from being idle.</summary>
+    public bool HasWork => _visits.IsScrubbing || Open.All.Exists(static b => b.Volume?.Segments.Exists(static s => s.HasWork) ?? true);
+
+    /// <summary>Null: there is no branch.</summary>
+    public BranchesReport? Report => Catalog.Entries.Count is var count && count == 0 && _folders.Volumes.Count == 0
+        ? null
+        : new BranchesReport(count, Open.All.Count(b => b.Volume is not null), Members.Incomplete, _folders.Volumes.Sum(BytesOf));
+
+    /// <summary>What a branch takes on this disk.</summary>
+    public long BytesOf(string volume) =>
+        Open.Find(volume)?.Volume?.Parts.Space is BranchSpace space ? space.Used : _folders.BytesOf(volume);
+
+    /// <summary>Opens a branch if need be, and holds it open.</summary>
+    /// <returns>Null: neither this copy nor a peer knows it.</returns>
+    /// <exception cref="BranchGoneException">It is gone, or hidden from this kind of use.</exception>
+    /// <exception cref="Chain.SegmentNotReadyException">It cannot be opened now.</exception>
+    public async Task<VolumeLease?> UseAsync(string volume, VolumeUse use, CancellationToken cancellation)
+    {
+        var entry = Catalog.Find(volume);
+        if (entry is null && Guid.TryParseExact(volume, "D", out _) && !Catalog.IsGone(volume))
+        {
+            entry = await Catalog.LearnAsync(volume, cancellation).ConfigureAwait(false);
+        }
+
+        return entry is null ? (Catalog.IsGone(volume) ? throw new BranchGoneException(volume) : null)
+            : entry.IsHidden && use == VolumeUse.Compute ? throw new BranchGoneException($"'{entry.Name}'")
+            : await Open.UseAsync(entry, use, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Background work, until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(
+        Task.Run(() => _keeper.RunAsync(cancellation), CancellationToken.None),
+        Task.Run(() => _visits.RunAsync(cancellation), CancellationToken.None),
+        Task.Run(() => Service.RunAsync(cancellation), CancellationToken.None),
+        Task.Run(() => Members.RunAsync(cancellation), CancellationToken.None));
+
+    /// <summary>Closes all branches. The root is still open.</summary>
+    public void Dispose()
+    {
+        Open.StopAsync().GetAwaiter().GetResult();
+        _opener.Dispose();
+    }
+
+    private BranchCopy CopyOf(BranchEntry entry) => new()
+    {
+        Volume = entry.Volume,
+        Bytes = (ulong)BytesOf(entry.Volume),
+        Counts = Members.Counts(entry),
+        HasFolder = _folders.Has(entry.Volume),
+        Message = Open.FailureOf(entry.Volume) ?? Open.Find(entry.Volume)?.Message ?? "",
+    };
+}

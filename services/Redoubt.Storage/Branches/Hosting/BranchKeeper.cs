@@ -1,0 +1,221 @@
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>
+/// Makes the open branches follow the catalog, closes the idle ones, and removes the folders of those that are gone. While none is open it
+/// runs only when the catalog changes.
+/// </summary>
+/// <param name="root">The process's.</param>
+/// <param name="catalog">Its branches.</param>
+/// <param name="members">This disk's membership in them.</param>
+/// <param name="open">The open ones.</param>
+/// <param name="folders">Of the data directory.</param>
+internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
+{
+    /// <summary>The horizon passes a stopped writer's last WAL after more than a minute, and only then is that WAL's garbage freed.</summary>
+    private const int LingersAfterWriter = 4;
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
+
+    private readonly StorageOptions _options = root.Options;
+    private readonly WakeUp _look = new(root.Options.Time);
+    private readonly WakeUp _tidy = new(root.Options.Time);
+
+    /// <summary>Raised when the folders of an earlier process are known.</summary>
+    public event Action? Loaded;
+
+    /// <summary>Flushes a branch, and removes the WAL that its peers have too. They are asked only if there is much of it.</summary>
+    public static async Task TrimAsync(VolumeHost volume, CancellationToken cancellation)
+    {
+        foreach (var segment in volume.Segments.Where(s => LogRetention.IsLong(volume.Options, s.Log.Bytes)))
+        {
+            await volume.Peers.StatesAsync(segment.Group, cancellation).ConfigureAwait(false);
+            await Task.Factory.StartNew(() => FlushAndTrim(segment), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Runs until cancelled.</summary>
+    public Task RunAsync(CancellationToken cancellation)
+    {
+        catalog.Changed += Wake;
+        open.Changed += Wake;
+        return Task.WhenAll(RepeatAsync(_look, LookAsync, cancellation), TidyUpAsync(cancellation));
+    }
+
+    private static void FlushAndTrim(Segment segment)
+    {
+        using (var lease = segment.Store.Acquire())
+        {
+            lease.Store.Flush();
+        }
+
+        segment.UpkeepSafely();
+    }
+
+    private void Wake()
+    {
+        _look.Set();
+        _tidy.Set();
+    }
+
+    private Task TidyUpAsync(CancellationToken cancellation)
+    {
+        bool isLoaded = false;
+        return RepeatAsync(
+            _tidy,
+            _ => Task.Run(
+                () =>
+                {
+                    if (!isLoaded)
+                    {
+                        folders.Load();
+                        isLoaded = true;
+                        Loaded?.Invoke();
+                    }
+
+                    RemoveGone();
+                    return Timeout.InfiniteTimeSpan;
+                },
+                CancellationToken.None),
+            cancellation);
+    }
+
+    /// <param name="wanted">Ends a pause.</param>
+    /// <param name="round">Returns the pause after it.</param>
+    /// <param name="cancellation">Ends the loop.</param>
+    private async Task RepeatAsync(WakeUp wanted, Func<CancellationToken, Task<TimeSpan>> round, CancellationToken cancellation)
+    {
+        var failures = new Repeated();
+        while (!cancellation.IsCancellationRequested)
+        {
+            var pause = RetryAfter;
+            try
+            {
+                pause = await round(cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                if (!cancellation.IsCancellationRequested && failures.IsDue(e.Message, out _))
+                {
+                    root.Parts.Logger.BranchUpkeepFailed(e.Message);
+                }
+            }
+
+            await wanted.WaitAsync(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void RemoveGone()
+    {
+        open.ForgetGone();
+        List<Exception> failures = [];
+        foreach (string volume in folders.Volumes.Where(v => catalog.IsGone(v) && open.Find(v) is null))
+        {
+            try
+            {
+                folders.Remove(volume);
+                root.Parts.Logger.BranchRemoved(volume);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                failures.Add(e);
+            }
+        }
+
+        if (failures is [var first, ..])
+        {
+            throw new IOException(first.Message, first);
+        }
+    }
+
+    private async Task<TimeSpan> LookAsync(CancellationToken cancellation)
+    {
+        var all = open.All;
+        foreach (var branch in all.Where(b => b.Closing is null))
+        {
+            if (catalog.IsGone(branch.Id))
+            {
+                _ = open.Close(branch);
+            }
+            else if (branch.Volume is { } volume)
+            {
+                var entry = catalog.Find(branch.Id) ?? branch.Entry;
+                ((BranchSpace)volume.Parts.Space).Limit = entry.MaxBytes;
+                if (entry.IsHidden)
+                {
+                    await branch.HideAsync().ConfigureAwait(false);
+                }
+
+                CloseIfIdle(branch, volume, cancellation);
+            }
+        }
+
+        return all.Count == 0 ? Timeout.InfiniteTimeSpan : _options.BranchLinger / 4 < LookEvery ? _options.BranchLinger / 4 : LookEvery;
+    }
+
+    private void CloseIfIdle(OpenBranch branch, VolumeHost volume, CancellationToken cancellation)
+    {
+        bool isStuck = branch.Progress.IsStuck(volume);
+        if (branch.Users > 0)
+        {
+            branch.Progress.IsTrimmed &= !volume.Segments.Exists(static s => s.HasWriter);
+            return;
+        }
+
+        bool wasWritten = volume.Segments.Exists(static s => s.HadWriter);
+        var quiet = branch.UsedAt is { } at ? _options.Time.GetElapsedTime(at) : TimeSpan.MaxValue;
+        if (quiet < _options.BranchLinger || (!isStuck && volume.Segments.Exists(static s => s.HasWork)))
+        {
+            return;
+        }
+
+        if (wasWritten && !branch.Progress.IsTrimmed)
+        {
+            // Once after a writer: a poll opens the branch on the peers, which must not poll back.
+            branch.Progress.IsTrimmed = true;
+            _ = TrimInBackgroundAsync(branch, cancellation);
+        }
+        else if (!wasWritten || quiet >= _options.BranchLinger * LingersAfterWriter)
+        {
+            if (members.Counts(branch.Entry))
+            {
+                TryRemoveDamaged(branch);
+            }
+
+            open.CloseIfUnused(branch);
+        }
+    }
+
+    private void TryRemoveDamaged(OpenBranch branch)
+    {
+        try
+        {
+            folders.RemoveDamaged(branch.Id);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            branch.Logger.BranchUpkeepFailed(e.Message);
+        }
+    }
+
+    private async Task TrimInBackgroundAsync(OpenBranch branch, CancellationToken cancellation)
+    {
+        try
+        {
+            using var lease = await open.UseAsync(branch.Entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
+            await TrimAsync(lease.Volume, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            if (!cancellation.IsCancellationRequested)
+            {
+                branch.Logger.BranchUpkeepFailed(e.Message);
+            }
+        }
+    }
+}

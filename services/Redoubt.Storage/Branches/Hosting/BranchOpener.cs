@@ -1,0 +1,168 @@
+using System.Text.Json;
+using Redoubt.Processes;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Branches.Pages;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>Makes the <see cref="VolumeHost"/> of a branch: seeds its folder, replaces a damaged one, and sets its limits.</summary>
+internal sealed class BranchOpener : IDisposable
+{
+    /// <summary>For all branches together.</summary>
+    private const long AllWriteBufferBytes = 32 << 20;
+    private const long WriteBufferBytes = 8 << 20;
+    private const long LogRetentionBytes = 128 << 20;
+
+    /// <summary>A log file takes at most one part of so many of the size limit.</summary>
+    private const int LogFileParts = 64;
+
+    private readonly VolumeParts _root;
+    private readonly IReadOnlyList<Peer> _copies;
+    private readonly RootBranches _catalog;
+    private readonly BranchMembers _members;
+    private readonly BranchFolders _folders;
+    private readonly VolumeWorkers _workers;
+    private readonly WriteBuffers _buffers = new(AllWriteBufferBytes);
+    private readonly int _openFiles;
+
+    /// <param name="root">What the root's segments share.</param>
+    /// <param name="copies">All copies by index.</param>
+    /// <param name="catalog">Has the WAL between a branch's pin and its beginning.</param>
+    /// <param name="members">This disk's membership in branches.</param>
+    /// <param name="folders">Of the data directory.</param>
+    public BranchOpener(VolumeParts root, IReadOnlyList<Peer> copies, RootBranches catalog, BranchMembers members, BranchFolders folders)
+    {
+        (_root, _copies, _catalog, _members, _folders) = (root, copies, catalog, members, folders);
+        var options = root.Options;
+        _workers = new VolumeWorkers(options, root.Budget, root.Logger, forBranches: true);
+
+        // Connections may have five eighths of the descriptors, and the root's stores two. RocksDB takes no limit below 20.
+        _openFiles = Math.Clamp(Descriptors.Limit / 16 / options.Shape.Groups / options.MaxOpenBranches, 20, 1024);
+    }
+
+    /// <summary>Opens and starts a branch. It blocks.</summary>
+    /// <exception cref="SegmentNotReadyException">The parent cannot serve the pin yet, or there is no space for a new folder.</exception>
+    public VolumeHost Open(OpenBranch branch, VolumeHost parent)
+    {
+        for (int attempt = 0; ; attempt++)
+        {
+            var parts = PartsOf(branch, parent);
+            Seed(branch, parts);
+            int opened = 0;
+            try
+            {
+                return Start(new VolumeHost(parts, _workers, () => opened++));
+            }
+            catch (Exception e) when (IsDamage(e) && attempt < parts.Options.Shape.Groups && parts.Peers.All.Count > 0)
+            {
+                branch.Logger.BranchDamaged(opened, e.Message);
+                _folders.SetAside(branch.Id, opened);
+            }
+        }
+    }
+
+    /// <summary>All branches are closed.</summary>
+    public void Dispose()
+    {
+        _workers.Dispose();
+        _buffers.Dispose();
+    }
+
+    private static bool IsDamage(Exception e) => e is LogFormatException or JsonException or StoreCorruptException { IsStore: true };
+
+    private static VolumeHost Start(VolumeHost volume)
+    {
+        var space = (BranchSpace)volume.Parts.Space;
+        space.OtherBytes = () => volume.Segments.Sum(static s => s.Log.Bytes) + volume.Spills.Bytes;
+        foreach (var segment in volume.Segments)
+        {
+            space.NoteStore(segment.Group, segment.Store.Bytes);
+            segment.Log.Growth = new LogGrowth(() => LargestLogFile(volume.Options, space.Limit), volume.Options.Time);
+        }
+
+        volume.Start();
+        return volume;
+    }
+
+    private static int LargestLogFile(StorageOptions options, long limit) =>
+        (int)Math.Clamp(limit / LogFileParts / options.Shape.Groups >> 20 << 20, options.LogFileBytes, options.LogFilesGrowTo);
+
+    private VolumeParts PartsOf(OpenBranch branch, VolumeHost parent)
+    {
+        var options = _root.Options with
+        {
+            Volume = branch.Id,
+            DataDir = _folders.PathOf(branch.Id),
+            LogFileBytes = StorageOptions.MinLogFileBytes,
+            LogFilesGrowTo = Math.Max(_root.Options.LogFileBytes, StorageOptions.MinLogFileBytes),
+            LogRetentionBytes = Math.Min(_root.Options.LogRetentionBytes, LogRetentionBytes),
+            Archive = null,
+            RestoreFile = null,
+            IssuerFile = null,
+
+            // Its compute can store WAL that fails redo, which says nothing of the disk.
+            QuarantineAfter = 0,
+        };
+        var space = new BranchSpace(options, _root.Space) { Limit = branch.Entry.MaxBytes };
+        return new VolumeParts
+        {
+            Options = options,
+            Cache = new RocksCache(_root.Cache, new BranchStoreOptions(_buffers, () => space.HasSpace)) { OpenFiles = _openFiles },
+            Hot = _root.Hot,
+            WriteBufferBytes = WriteBufferBytes,
+            Metrics = new StorageMetrics(),
+            Peers = _root.Peers.For(branch.Id),
+            Snapshots = new SnapshotMaker(branch.Id, options.Shape, _copies, options.Time),
+            Space = space,
+            Disk = new RealDisk(),
+            Drills = _root.Drills,
+            Trust = new DiskTrust(options, options.Time),
+            Budget = _root.Budget.ForBranch(space),
+            Logger = branch.Logger,
+            Seats = [.. parent.Segments.Select(s => _members.SeatOf(branch.Entry, s.Group))],
+            Parents = [.. parent.Segments.Select(s => s.AsParent(branch.Id))],
+        };
+    }
+
+    private void Seed(OpenBranch branch, VolumeParts parts)
+    {
+        int groups = parts.Options.Shape.Groups;
+        var unseeded = Enumerable.Range(0, groups)
+            .Where(g => !File.Exists(Path.Combine(_folders.PathOf(branch.Id, g), SegmentFile.FileName))).ToList();
+        if (unseeded.Count > 0 && parts.Space is BranchSpace { HasSpace: false })
+        {
+            throw new SegmentNotReadyException(NotReadyReason.Joining, parts.Space.Room.Message);
+        }
+
+        foreach (int group in unseeded.Where(g => Directory.Exists(Path.Combine(_folders.PathOf(branch.Id, g), SegmentFile.LogFolder))))
+        {
+            const string Lost = "it has log files but no segment file";
+            if (parts.Peers.All.Count == 0)
+            {
+                throw new LogFormatException($"{_folders.PathOf(branch.Id, group)} is damaged: {Lost}; reset or delete the branch");
+            }
+
+            branch.Logger.BranchDamaged(group, Lost);
+            _folders.SetAside(branch.Id, group);
+        }
+
+        _folders.Create(branch.Id, groups);
+        BranchLog log = (group, after, upTo, cancellation) => _catalog.ReadParentLogAsync(branch.Entry, group, after, upTo, cancellation);
+        foreach (int group in unseeded)
+        {
+            string folder = _folders.PathOf(branch.Id, group);
+            BranchSeeding.SeedAsync(parts.Options, group, folder, parts.Parents![group], branch.Entry.At, parts.Cache, log, branch.Ending)
+                .GetAwaiter().GetResult();
+        }
+    }
+}

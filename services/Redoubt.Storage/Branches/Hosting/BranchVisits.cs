@@ -1,0 +1,164 @@
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>
+/// Opens closed branches in the background: a few at a time of those that have to join or catch up, and one at a time of those that are
+/// due for a scrub and a garbage collection. A branch without a folder is never visited.
+/// </summary>
+/// <param name="root">The process's.</param>
+/// <param name="catalog">Its branches.</param>
+/// <param name="members">Says which are behind.</param>
+/// <param name="open">The open ones.</param>
+/// <param name="folders">Of the data directory.</param>
+internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
+{
+    private const int RepairsAtOnce = 4;
+
+    /// <summary>The same branch is opened again no sooner than after so many gossip rounds.</summary>
+    private const int RoundsBetweenAttempts = 5;
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
+
+    private readonly StorageOptions _options = root.Options;
+    private readonly WakeUp _wanted = new(root.Options.Time);
+    private readonly Dictionary<string, (Task Task, bool IsScrub)> _jobs = [];
+    private readonly Dictionary<string, long> _endedAt = [];
+    private volatile bool _isScrubbing;
+
+    /// <summary>True during a scrub, which would take a day in an idle process.</summary>
+    public bool IsScrubbing => _isScrubbing;
+
+    private TimeSpan BetweenAttempts => _options.GossipEvery * RoundsBetweenAttempts;
+
+    /// <summary>There may be something to do.</summary>
+    public void Wake() => _wanted.Set();
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        members.WantedChanged += Wake;
+        open.Changed += Wake;
+        while (!cancellation.IsCancellationRequested)
+        {
+            await _wanted.WaitAsync(Plan(cancellation), cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await Task.WhenAll(_jobs.Values.Select(j => j.Task)).ConfigureAwait(false);
+    }
+
+    /// <summary>Starts what is due; returns the pause until more may be.</summary>
+    private TimeSpan Plan(CancellationToken cancellation)
+    {
+        foreach (string volume in _jobs.Where(j => j.Value.Task.IsCompleted).Select(j => j.Key).ToList())
+        {
+            _jobs.Remove(volume);
+            _endedAt[volume] = _options.Time.GetTimestamp();
+        }
+
+        // Those that were tried longest ago come first, so that stuck ones do not hold up the rest.
+        var wanted = members.Wanted;
+        int free = RepairsAtOnce - _jobs.Values.Count(j => !j.IsScrub);
+        foreach (string volume in wanted.Where(MayTry).OrderBy(v => _endedAt.GetValueOrDefault(v, long.MinValue)).Take(free).ToList())
+        {
+            Start(volume, isScrub: false, cancellation);
+        }
+
+        foreach (string volume in _endedAt.Keys.Where(MayTry).Except(wanted).ToList())
+        {
+            _endedAt.Remove(volume);
+        }
+
+        var pause = PlanScrub(cancellation);
+        return (wanted.Count > 0 || _endedAt.Count > 0) && (pause == Timeout.InfiniteTimeSpan || pause > BetweenAttempts)
+            ? BetweenAttempts
+            : pause;
+    }
+
+    private TimeSpan PlanScrub(CancellationToken cancellation)
+    {
+        string? oldest = _jobs.Values.Any(j => j.IsScrub) ? null
+            : folders.Volumes.Where(v => MayTry(v) && catalog.Find(v) is not null).MinBy(folders.VisitedAt);
+        if (oldest is null || folders.VisitedAt(oldest) is not { } at)
+        {
+            return folders.Volumes.Count == 0 ? Timeout.InfiniteTimeSpan : LongestPause;
+        }
+
+        var left = _options.BranchVisitEvery - (_options.Time.GetUtcNow() - at);
+        if (left <= TimeSpan.Zero)
+        {
+            Start(oldest, isScrub: true, cancellation);
+        }
+
+        return left > TimeSpan.Zero && left < LongestPause ? left : LongestPause;
+    }
+
+    private bool MayTry(string volume) =>
+        !_jobs.ContainsKey(volume) && (!_endedAt.TryGetValue(volume, out long at) || _options.Time.GetElapsedTime(at) >= BetweenAttempts);
+
+    private void Start(string volume, bool isScrub, CancellationToken cancellation)
+    {
+        if (catalog.Find(volume) is { } entry)
+        {
+            var job = Task.Run(() => VisitAsync(entry, isScrub, cancellation), CancellationToken.None);
+            _jobs[volume] = (job, isScrub);
+            _ = job.ContinueWith(_ => Wake(), TaskScheduler.Default);
+        }
+    }
+
+    private async Task VisitAsync(BranchEntry entry, bool isScrub, CancellationToken cancellation)
+    {
+        try
+        {
+            using var lease = await open.UseAsync(entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lease.Ending);
+            await AwaitWorkAsync(lease.Volume, isScrub, ending.Token).ConfigureAwait(false);
+            if (isScrub)
+            {
+                await BranchKeeper.TrimAsync(lease.Volume, ending.Token).ConfigureAwait(false);
+                folders.MarkVisited(entry.Volume);
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or SegmentNotReadyException or BranchGoneException)
+        {
+            // It closes, or its opening has logged why it failed.
+        }
+        catch (Exception e)
+        {
+            root.Parts.Logger.BranchUpkeepFailed($"branch '{entry.Name}': {e.Message}");
+        }
+        finally
+        {
+            if (isScrub)
+            {
+                _isScrubbing = false;
+            }
+        }
+    }
+
+    private async Task AwaitWorkAsync(VolumeHost volume, bool isScrub, CancellationToken cancellation)
+    {
+        if (isScrub)
+        {
+            _isScrubbing = true;
+            volume.Budget.Wake();
+        }
+
+        var progress = new BranchProgress();
+        int upkeeps = volume.Upkeeps;
+        long[] scrubs = [.. volume.Segments.Select(s => s.ScrubRounds)];
+        bool scrubsRun = isScrub && _options.ScrubBytesPerSecond > 0;
+
+        // A branch with a writer maintains itself, and has work for as long as that stays.
+        while (!progress.IsStuck(volume, scrubsRun && !IsScrubbed())
+            && !(IsScrubbed() && volume.Upkeeps > upkeeps && volume.Segments.TrueForAll(s => !s.HasWork || s.HasWriter)))
+        {
+            await Pause.ForAsync(LookEvery, _options.Time, cancellation).ConfigureAwait(false);
+        }
+
+        bool IsScrubbed() => !scrubsRun || volume.Segments.TrueForAll(s => s.ScrubRounds > scrubs[s.Group]);
+    }
+}

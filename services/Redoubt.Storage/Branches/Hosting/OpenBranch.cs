@@ -1,0 +1,67 @@
+using Redoubt.Control.Status;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>One branch from the first request for it until it is closed. <see cref="OpenBranches"/> changes it, under its lock.</summary>
+/// <param name="entry">As of the request.</param>
+/// <param name="logger">Names the branch.</param>
+internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposable
+{
+    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _hidden = new();
+
+    public BranchEntry Entry => entry;
+
+    public string Id => entry.Volume;
+
+    public ILogger Logger => logger;
+
+    /// <summary>Ends with the open volume, or with why there is none.</summary>
+    public Task<VolumeHost> Opening { get; set; } = null!;
+
+    /// <summary>Null until it begins to close. It never fails.</summary>
+    public Task? Closing { get; set; }
+
+    /// <summary>Null while it opens.</summary>
+    public VolumeHost? Volume => Opening is { IsCompletedSuccessfully: true } opened ? opened.Result : null;
+
+    /// <summary>Keeps the parent open.</summary>
+    public VolumeLease? Parent { get; set; }
+
+    /// <summary>Leases: streams, calls, open children and background jobs.</summary>
+    public int Users { get; set; }
+
+    /// <summary>Completes when a closing branch has lost its last user.</summary>
+    public TaskCompletionSource Unused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>When its last request ended; null: only children and background jobs have used it.</summary>
+    public long? UsedAt { get; set; }
+
+    /// <summary>Cancelled when it closes: all of its streams and calls end.</summary>
+    public CancellationToken Ending => _ending.Token;
+
+    /// <summary>Cancelled when it is hidden: those of its computes end.</summary>
+    public CancellationToken Hidden => _hidden.Token;
+
+    /// <summary>What <see cref="BranchKeeper"/> has seen of it.</summary>
+    public BranchProgress Progress { get; } = new();
+
+    /// <summary>What is wrong with this copy; empty: nothing.</summary>
+    public string Message => Volume is not { } volume ? ""
+        : volume.Segments.Select(s => s.State()).FirstOrDefault(s => s.State is SegmentStates.Failed or SegmentStates.Repairing)?.Message
+            ?? volume.Parts.Space.Room.Message;
+
+    /// <summary>Ends the streams and calls of its computes.</summary>
+    public async Task HideAsync()
+    {
+        await _hidden.CancelAsync().ConfigureAwait(false);
+        Volume?.DropWriters();
+    }
+
+    /// <summary>Ends all streams and calls, and an opening that waits.</summary>
+    public Task EndAsync() => _ending.CancelAsync();
+
+    public void Dispose() => Parent?.Dispose();
+}

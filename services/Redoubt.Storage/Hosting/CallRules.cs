@@ -1,0 +1,99 @@
+using System.Collections.Frozen;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Hosting;
+
+/// <summary>
+/// Which volume a gRPC call or a raw stream is for, and who may make it. The root's certificate may make all. A branch's may make only
+/// those that are listed here for it, and only for that branch (docs/decisions/0145).
+/// </summary>
+internal static class CallRules
+{
+    private const string Segments = "/redoubt.segment.v1.SegmentService/", Snapshots = "/redoubt.snapshot.v1.SnapshotService/";
+
+    /// <summary>Only computes make these.</summary>
+    private static readonly FrozenSet<string> OfComputes = Names(
+        Segments,
+        "OpenEpoch", "Truncate", "CatchUp", "EndEpoch", "GetBootstrap", "GetFreeSpace", "Attend", "Configure",
+        "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").ToFrozenSet();
+
+    /// <summary>Computes and peers make these.</summary>
+    private static readonly FrozenSet<string> OfBoth = Names(Segments, "GetState", "GetPages", "FetchLog").ToFrozenSet();
+
+    /// <summary>A cluster that is restored from a snapshot makes these.</summary>
+    private static readonly FrozenSet<string> OfRestores =
+        Names(Snapshots, "GetBase", "GetPinnedPages", "FetchPinnedPages").Append(Segments + "GetWorkingSet").ToFrozenSet();
+
+    /// <summary>True when a branch's certificate may request a path at all.</summary>
+    public static bool IsForBranches(string path) => OfComputes.Contains(path) || OfBoth.Contains(path) || OfRestores.Contains(path);
+
+    /// <summary>Why a caller may not make a call; null: it may.</summary>
+    /// <param name="caller">Null without TLS.</param>
+    /// <param name="method">The call's path.</param>
+    /// <param name="volume">As <see cref="VolumeOf"/> says.</param>
+    public static string? Forbids(CertifiedIdentity? caller, string method, string? volume) =>
+        caller?.Branch is null ? null : Forbids(caller, IsForBranches(method), volume);
+
+    /// <summary>Why a caller may not open a stream; null: it may.</summary>
+    public static string? Forbids(CertifiedIdentity? caller, StreamHello hello) =>
+        caller?.Branch is null ? null : Forbids(caller, UseOf(hello) == VolumeUse.Compute, hello.Volume);
+
+    /// <summary>What is said to a branch's certificate about a request that only the cluster's may make.</summary>
+    public static string OnlyForCluster(CertifiedIdentity caller) =>
+        $"the certificate of {caller} does not allow this request; use the cluster's certificate";
+
+    public static VolumeUse UseOf(CertifiedIdentity? caller, string method) =>
+        OfComputes.Contains(method) || method == Snapshots + "Create" || (caller?.Branch is not null && OfBoth.Contains(method))
+            ? VolumeUse.Compute
+            : VolumeUse.Maintenance;
+
+    public static VolumeUse UseOf(StreamHello hello) =>
+        hello.Magic is LogStream.Magic or PageStream.Magic or TailStream.Magic ? VolumeUse.Compute : VolumeUse.Maintenance;
+
+    /// <summary>Peers, replicas and the issuer make these calls all the time. Work that one of them leaves ends idleness by itself.</summary>
+    public static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1)
+        is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "SyncPins" or "List" or "Inspect";
+
+    /// <summary>The volume that a request names; null: such a request can only be for the root.</summary>
+    public static string? VolumeOf(object request) => request switch
+    {
+        SegmentId r => r.Volume,
+        GetPagesRequest r => r.Segment?.Volume,
+        GetFreeSpaceRequest r => r.Segment?.Volume,
+        GetBootstrapRequest r => r.Segment?.Volume,
+        OpenEpochRequest r => r.Segment?.Volume,
+        TruncateRequest r => r.Segment?.Volume,
+        CatchUpRequest r => r.Segment?.Volume,
+        EndEpochRequest r => r.Segment?.Volume,
+        FetchLogRequest r => r.Segment?.Volume,
+        AttendRequest r => r.Segment?.Volume,
+        ChecksumPagesRequest r => r.Segment?.Volume,
+        ConfigureRequest r => r.Volume,
+        PutSpillRequest r => r.Volume,
+        GetSpillRequest r => r.Volume,
+        TrimSpillRequest r => r.Volume,
+        PutWorkingSetRequest r => r.Volume,
+        GetWorkingSetRequest r => r.Volume,
+        CreateSnapshotRequest r => r.Volume,
+        ListSnapshotsRequest r => r.Volume,
+        DeleteSnapshotRequest r => r.Volume,
+        LocateLsnRequest r => r.Segment?.Volume,
+        PutPinRequest r => r.Segment?.Volume,
+        SyncPinsRequest r => r.Segment?.Volume,
+        GetBaseRequest r => r.Segment?.Volume,
+        GetPinnedPagesRequest r => r.Segment?.Volume,
+        FetchPinnedPagesRequest r => r.Segment?.Volume,
+        _ => null,
+    };
+
+    private static string? Forbids(CertifiedIdentity branch, bool isForBranches, string? volume) =>
+        !isForBranches || volume is null ? OnlyForCluster(branch)
+        : !branch.Opens(volume) || string.Equals(volume, branch.Root, StringComparison.OrdinalIgnoreCase)
+            ? $"the certificate of {branch} opens no other volume"
+        : null;
+
+    private static IEnumerable<string> Names(string service, params string[] methods) => methods.Select(method => service + method);
+}

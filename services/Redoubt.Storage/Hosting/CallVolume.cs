@@ -1,0 +1,25 @@
+using Grpc.Core;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Hosting;
+
+/// <summary>How a gRPC method gets at the volume that <see cref="GuardInterceptor"/> has checked and holds open for its call.</summary>
+internal static class CallVolume
+{
+    /// <summary>The segment that a request names.</summary>
+    /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>
+    public static Segment Segment(this ServerCallContext context, SegmentId? id) => Of(context).Find(id);
+
+    /// <summary>The volume that a request names.</summary>
+    /// <exception cref="UnknownSegmentException">It is another.</exception>
+    public static VolumeHost Volume(this ServerCallContext context, string id)
+    {
+        _ = context.Segment(new SegmentId { Volume = id });
+        return Of(context);
+    }
+
+    private static VolumeHost Of(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<VolumeHost>() ?? throw new InvalidOperationException("the call has not been checked");
+}

@@ -1,0 +1,31 @@
+namespace Redoubt.Storage.Rocks;
+
+/// <summary>How a branch's databases differ: there may be many, most are tiny, and they must not take the root's space.</summary>
+/// <param name="buffers">Shared by all branches.</param>
+/// <param name="hasSpace">False when the rest of the disk is the root's.</param>
+internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<bool> hasSpace)
+{
+    /// <summary>Changes a <c>rocksdb_options_t</c>.</summary>
+    public void Configure(nint options)
+    {
+        // RocksDB would allocate 4 MiB ahead for the manifest alone.
+        fixed (byte* small = "allow_fallocate=false;arena_block_size=131072;keep_log_file_num=1;max_log_file_size=131072\0"u8)
+        {
+            byte* error = null;
+            RocksNative.rocksdb_get_options_from_string(options, small, options, &error);
+            RocksNative.Check(error);
+        }
+
+        RocksNative.rocksdb_options_set_write_buffer_manager(options, buffers.Handle);
+    }
+
+    /// <summary>Before each write: one short record, such as a copy of a database, can make any amount of pages.</summary>
+    /// <exception cref="RocksDbException">As for a full disk.</exception>
+    public void RequireSpace()
+    {
+        if (!hasSpace())
+        {
+            throw new RocksDbException("No space left for branches: expand the storage volumes or delete a branch");
+        }
+    }
+}

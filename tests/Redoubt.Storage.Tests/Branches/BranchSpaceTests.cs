@@ -1,0 +1,208 @@
+using System.Diagnostics;
+using System.Globalization;
+using Google.Protobuf;
+using Grpc.Core;
+using Redoubt.Control.Status;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Hosting;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.LogFiles;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Tests.Branches;
+
+/// <summary>A branch costs little, keeps to its size limit, and leaves the root its disk.</summary>
+public sealed class BranchSpaceTests
+{
+    private const int MiB = 1 << 20;
+    private const int PagesPerMiB = MiB / PageRedo.PageSize;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_branch_with_one_changed_page_adds_less_than_two_megabytes()
+    {
+        await using var volume = await TestVolume.StartAsync(1, change: o => BranchHostingTests.Brief(o) with { LogFileBytes = 16 * MiB });
+        await using var root = await TestBranch.RootAsync(volume, pages: 4 * PagesPerMiB);
+        await using var branch = await root.BranchAsync("a");
+        await branch.OpenAsync();
+        await branch.WriteAsync(7);
+        await branch.AssertPagesAsync(0);
+        AssertSmall();
+        await branch.DisposeAsync();
+        await branch.UntilClosedAsync();
+        AssertSmall();
+
+        void AssertSmall()
+        {
+            Assert.InRange(DiskUsage(branch.Folder(0), "--block-size=1"), MiB, 2_000_000);
+            Assert.InRange(DiskUsage(branch.Folder(0), "--bytes"), MiB, 2_000_000);
+        }
+    }
+
+    [Fact]
+    public void Log_files_grow_while_they_fill_quickly_and_are_small_again_after_a_pause()
+    {
+        var time = new SkippedTime();
+        var growth = new LogGrowth(() => 4 * MiB, time);
+        Assert.Null(growth.SizeAfter(MiB));
+        Assert.Equal([2 * MiB, 4 * MiB, 4 * MiB], new[] { MiB, 2 * MiB, 4 * MiB }.Select(growth.SizeAfter));
+        time.Skip(TimeSpan.FromMinutes(1));
+        Assert.Null(growth.SizeAfter(4 * MiB));
+    }
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(10_000)]
+    [InlineData(4_000_000)]
+    public void On_any_disk_a_branch_is_tight_before_the_root_is_low_and_stops_before_the_root_is_tight(long totalMib)
+    {
+        var seen = new HashSet<(DiskState Root, DiskState Branch, bool Writes)>();
+        for (long free = totalMib * MiB / 2; free > MiB; free -= free / 50)
+        {
+            var root = new DiskSpace(TestOptions.Of(), () => (totalMib * MiB, free));
+            var branch = new BranchSpace(TestOptions.Of(), root);
+            seen.Add((root.Room.State, branch.Room.State, branch.HasSpace));
+        }
+
+        Assert.Contains((DiskState.Ample, DiskState.Tight, true), seen);
+        Assert.Contains((DiskState.Low, DiskState.Full, false), seen);
+        Assert.DoesNotContain(seen, s => (s.Root >= DiskState.Low && s.Branch != DiskState.Full) || (s.Root >= DiskState.Tight && s.Writes));
+    }
+
+    [Fact]
+    public async Task Over_its_limit_a_branch_is_tight_then_stops_and_goes_on_when_the_limit_is_raised()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var root = await TestBranch.RootAsync(volume);
+        await using var branch = await root.BranchAsync("a", maxBytes: 8 * MiB);
+        await branch.OpenAsync();
+        int written = 0;
+        while (!branch.Writer.IsTight(0))
+        {
+            Assert.InRange(written, 0, 16);
+            await branch.WriteAsync((uint)(written++ * PagesPerMiB), PagesPerMiB);
+        }
+
+        Assert.InRange(written, 3, 16);
+        var spill = new PutSpillRequest { Volume = branch.Id, Epoch = 1, Contents = ByteString.CopyFromUtf8("x") };
+        var refused = await Assert.ThrowsAsync<RpcException>(() => volume.Client(0).PutSpillAsync(spill, cancellationToken: Token).ResponseAsync);
+        Assert.Contains("its limit of 8 MiB", refused.Status.Detail, StringComparison.Ordinal);
+
+        await FillAsync(branch, (uint)(written * PagesPerMiB), atMostMib: 64);
+        Assert.Contains("its limit of 8 MiB", (await branch.Volume.StateAsync(0)).Message, StringComparison.Ordinal);
+        await root.WriteAsync(0);
+        Assert.False(root.Writer.IsTight(0));
+
+        await branch.SetLimitAsync(1024 * MiB);
+        await branch.CommitAsync();
+        await branch.WriteAsync(0);
+        Assert.False(branch.Writer.IsTight(0));
+        await branch.AssertPagesAsync(0);
+    }
+
+    [Fact]
+    public async Task A_tight_branch_takes_a_truncation_and_may_grow_again_after_it()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var root = await TestBranch.RootAsync(volume);
+        await using var branch = await root.BranchAsync("a", maxBytes: 12 * MiB);
+        await branch.OpenAsync();
+        await branch.WriteAsync(0, 14 * PagesPerMiB);
+        await branch.Writer.UntilApplied([0]);
+        await branch.AppendAsync(TestRecords.Truncate(TestBranch.Table, 0));
+        Assert.True(branch.Writer.IsTight(0));
+        await TestVolume.Until(
+            async () =>
+            {
+                await branch.AppendAsync(TestRecords.Commit(1000));
+                await branch.Writer.HeartbeatAsync(0, horizon: branch.End);
+                return volume.Server(0).Host.Branches.BytesOf(branch.Id) < 6 * MiB && !branch.Writer.IsTight(0);
+            },
+            "the space is free");
+    }
+
+    [Fact]
+    public async Task Temporary_files_count_against_the_limit()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var root = await TestBranch.RootAsync(volume);
+        await using var branch = await root.BranchAsync("a", maxBytes: 8 * MiB);
+        var contents = ByteString.CopyFrom(new byte[MiB]);
+        await Assert.ThrowsAsync<RpcException>(async () =>
+        {
+            for (ulong offset = 0; offset < 32 * MiB; offset += MiB)
+            {
+                await PutAsync(branch, offset);
+            }
+        });
+        await PutAsync(root, 0);
+
+        Task PutAsync(TestBranch owner, ulong offset) => volume.Client(0).PutSpillAsync(
+            new PutSpillRequest { Volume = owner.Id, Epoch = 1, Offset = offset, Contents = contents }, cancellationToken: Token).ResponseAsync;
+    }
+
+    [Fact]
+    public async Task Branches_together_leave_the_root_its_space_and_go_on_when_one_is_deleted()
+    {
+        using var disk = new SmallDisk(160);
+        await using var volume = await TestVolume.StartAsync(1, change: o => o with { DataDir = disk.Folder });
+        await using var root = await TestBranch.RootAsync(volume);
+        await using TestBranch a = await root.BranchAsync("a"), b = await root.BranchAsync("b");
+        await a.OpenAsync();
+        await b.OpenAsync();
+        await Task.WhenAll(FillAsync(a, 0, atMostMib: 160), FillAsync(b, 0, atMostMib: 160));
+        await root.WriteAsync(0);
+        Assert.False(root.Writer.IsTight(0));
+
+        await a.DeleteAsync();
+        await b.CommitAsync();
+        await b.AssertPagesAsync(0);
+    }
+
+    [Fact]
+    public async Task Copies_of_a_database_in_a_branch_stop_before_the_root_is_tight()
+    {
+        using var disk = new SmallDisk(200);
+        await using var volume = await TestVolume.StartAsync(1, change: o => o with { DataDir = disk.Folder });
+        await using var root = await TestBranch.RootAsync(volume, pages: 16 * PagesPerMiB);
+        await using var branch = await root.BranchAsync("a");
+        await branch.OpenAsync();
+        for (uint database = 100; database < 116; database++)
+        {
+            await branch.Writer.SendAsync(0, branch.Writer.Frame(TestRecords.CopyDatabase(database, TestBranch.Table.DbOid), 64));
+        }
+
+        await branch.CommitAsync();
+        await TestVolume.Until(
+            async () => (await branch.Volume.StateAsync(0)).Message.Contains("No space left for branches", StringComparison.Ordinal),
+            "the apply stops");
+        await root.WriteAsync(0);
+        Assert.False(root.Writer.IsTight(0));
+    }
+
+    /// <summary>Writes until a batch is not acknowledged.</summary>
+    private static async Task FillAsync(TestBranch branch, uint block, int atMostMib)
+    {
+        for (int quarters = 0; ; quarters++, block += PagesPerMiB / 4)
+        {
+            Assert.InRange(quarters, 0, 4 * atMostMib);
+            await branch.SendAsync(block, PagesPerMiB / 4);
+            await TestVolume.Until(
+                async () => branch.Writer.Acked(0) >= branch.Writer.End || (await branch.Volume.StateAsync(0)).State == SegmentStates.Failed,
+                "an acknowledgement or a refusal");
+            if (branch.Writer.Acked(0) < branch.Writer.End)
+            {
+                return;
+            }
+
+            branch.Writer.Vdl = branch.Writer.End;
+        }
+    }
+
+    private static long DiskUsage(string folder, string how)
+    {
+        using var du = Process.Start(new ProcessStartInfo("du", ["--summarize", how, folder]) { RedirectStandardOutput = true })!;
+        return long.Parse(du.StandardOutput.ReadToEnd().Split('\t')[0], CultureInfo.InvariantCulture);
+    }
+}
