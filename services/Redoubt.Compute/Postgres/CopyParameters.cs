@@ -12,6 +12,15 @@ internal static class CopyParameters
     /// <summary>Extensions whose workers connect to other servers, or run the user's jobs, by themselves.</summary>
     private static readonly string[] ActOnTheirOwn = ["citus", "pg_net", "pgactive", "pglogical", "spock", "timescaledb"];
 
+    /// <summary>With these a commit or a logical slot waits for standbys, which a branch does not inherit.</summary>
+    private static readonly string[] NameStandbys = ["synchronous_standby_names", "synchronized_standby_slots"];
+
+    /// <summary>What a branch sets besides, each with its warning.</summary>
+    public static IEnumerable<(string Name, string? Value, string Warning)> OfBranch(IReadOnlyDictionary<string, string> user) =>
+        from name in NameStandbys
+        where user.GetValueOrDefault(name, "").Length > 0
+        select (name, (string?)"", ParameterWarnings.Sentence(name, user[name], "it is ignored, because a branch has no standbys"));
+
     /// <summary>What a copy's primary sets, each with its warning; a null value sets nothing.</summary>
     /// <param name="user">The user's parameters.</param>
     /// <param name="holdFailure">Why the subscriptions could not be disabled; null when they were.</param>

@@ -240,6 +240,7 @@ public sealed class ServerFiles
         long disk = Budget?.Size ?? long.MaxValue;
         var raised = VolumeMinimums.Of(settings.InForce, _options.PgData, _options.PgVersion, Prepared).ToList();
         var ofCopy = _options is { CopyId: not null, IsReplica: false } ? CopyParameters.Of(settings.InForce, HoldFailure).ToList() : [];
+        ofCopy.AddRange(_options.Branch is null ? [] : CopyParameters.OfBranch(settings.InForce));
         settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning), .. ofCopy.Select(p => p.Warning)]);
         (string, string)[] forClients =
             [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];

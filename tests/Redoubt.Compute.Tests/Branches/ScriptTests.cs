@@ -43,6 +43,7 @@ public sealed class ScriptTests
                 WHILE pg_stat_file('{gate}', true) IS NULL LOOP PERFORM pg_sleep(0.02); END LOOP;
             END $$
             """);
+        volume.WriteFile("parameters", "synchronous_standby_names = 'of_the_parent'\n");
         settings["REDOUBT_BRANCH"] = "dev";
         settings["REDOUBT_BRANCH_SCRIPTS_FILE"] = Write(first, second);
         settings["REDOUBT_GATEWAY_FILE"] = volume.WriteFile("gateway.json", gateway.Settings());
