@@ -10,7 +10,8 @@ internal static class StatusEndpoints
 {
     private const int MaxWaitSeconds = 300;
 
-    public static void MapStatus(this IEndpointRouteBuilder routes, GatewayServer gateway, GatewayOptions options, CancellationToken stopping)
+    public static void MapStatus(
+        this IEndpointRouteBuilder routes, GatewayServer gateway, GatewayOptions options, CancellationToken stopping)
     {
         routes.MapGet("/healthz", () => Results.Text("ok\n"));
         routes.MapGet("/readyz", () => gateway.State is var state && state == ProcessStates.Ready
