@@ -63,6 +63,10 @@ spec:
               message: spec.storage.size cannot shrink below what the volumes have (status.storageSize); write that size or a larger one
             - rule: '!(has(self.spec.bootstrap.restore) && has(self.spec.bootstrap.snapshot))'
               message: spec.bootstrap names an archive and a snapshot; write restore or snapshot, not both
+            - rule: '!has(self.spec.bootstrap.branch) || !(has(self.spec.bootstrap.restore) || has(self.spec.bootstrap.snapshot))'
+              message: spec.bootstrap names a branch and another source; write only one of branch, restore and snapshot
+            - rule: '!has(self.spec.bootstrap.branch) || self.spec.bootstrap.branch.name != self.metadata.name'
+              message: a cluster cannot have the name of the branch that it is made from, because their Secrets would have the same names; choose another
             - rule: '!has(self.spec.retention) || has(self.spec.objectStore)'
               message: spec.retention says how long an archive is kept, and there is none; write spec.objectStore, or remove retention
             - rule: '!has(self.spec.bootstrap.restore) || !has(self.spec.bootstrap.restore.follow) || !self.spec.bootstrap.restore.follow || has(self.spec.promote) || !has(self.spec.sleepAfter)'
@@ -783,6 +787,16 @@ spec:
                       x-kubernetes-validations:
                         - rule: has(self.providerLocale) == (has(self.localeProvider) && self.localeProvider != 'libc')
                           message: spec.bootstrap.initdb.providerLocale goes with localeProvider icu or builtin; write both or remove both
+                    branch:
+                      description: Detach a DatabaseBranch into this cluster. The branch stops and refuses clients while this cluster exists. Delete the branch when status.restore.copied is true.
+                      type: object
+                      required: [name]
+                      properties:
+                        name:
+                          description: Name of the DatabaseBranch, in the same namespace.
+                          type: string
+                          minLength: 1
+                          maxLength: 40
                     snapshot:
                       description: Create the cluster from a DatabaseSnapshot of another cluster. That cluster must exist until status.restore.copied is true.
                       type: object

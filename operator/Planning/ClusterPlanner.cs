@@ -1,3 +1,4 @@
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
@@ -48,6 +49,7 @@ public static class ClusterPlanner
 
         UpkeepPlan.Plan(draft);
         GatewayPlan.Plan(draft);
+        BranchHostPlan.Plan(draft);
         if (RestorePlan.Plan(draft))
         {
             StoragePlan.Plan(draft);

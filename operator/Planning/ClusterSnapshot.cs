@@ -29,6 +29,15 @@ public sealed record ClusterSnapshot
     /// <summary>What <c>spec.bootstrap.snapshot</c> names; null: it is not there.</summary>
     public DatabaseSnapshot? SourceSnapshot { get; init; }
 
+    /// <summary>What <c>spec.bootstrap.branch</c> names; null: it is not there.</summary>
+    public DatabaseBranch? SourceBranch { get; init; }
+
+    /// <summary>The cluster's own branches.</summary>
+    public IReadOnlyList<DatabaseBranch> Branches { get; init; } = [];
+
+    /// <summary>Whether what branches share was ever made for the cluster. It stays, so that nothing changes with each last branch.</summary>
+    public bool HadBranches { get; init; }
+
     /// <summary>The cluster that it is of, with the volume that has it; null: it is not there.</summary>
     public DatabaseCluster? SourceCluster { get; init; }
 

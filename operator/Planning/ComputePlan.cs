@@ -99,7 +99,7 @@ internal static class ComputePlan
 
         // After the hash too, and on every pod: the file appears when the cluster gets gateways, and no pod is replaced for that.
         pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.GatewayFile, "/etc/redoubt/postgres/" + PostgresConfigBuilder.GatewayKey));
-        SuccessorParts.AddTurn(draft, pod, isReplica ? null : generation);
+        SuccessorParts.AddTurn(draft.Cluster.Metadata.Uid, pod, isReplica ? null : generation);
         SuccessorParts.AvoidSilentNodes(draft, pod);
         pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
         pod.Metadata.Annotations[Names.SilenceAnnotation] = silences.ToString(CultureInfo.InvariantCulture);
@@ -344,11 +344,14 @@ internal static class ComputePlan
     /// <param name="draft">The plan.</param>
     /// <param name="ended">The pod.</param>
     /// <param name="attempt">How many have ended so, with this one.</param>
-    public static TimeSpan PauseAfter(PlanDraft draft, V1Pod ended, out int attempt)
+    public static TimeSpan PauseAfter(PlanDraft draft, V1Pod ended, out int attempt) => PauseAfter(draft.Snapshot.Now, ended, out attempt);
+
+    /// <inheritdoc cref="PauseAfter(PlanDraft, V1Pod, out int)"/>
+    public static TimeSpan PauseAfter(DateTime now, V1Pod ended, out int attempt)
     {
         attempt = AttemptAfter(ended, out var endedAt);
         var wait = attempt <= 1 ? TimeSpan.Zero : Durations.Min(TimeSpan.FromSeconds(Math.Pow(2, Math.Min(attempt - 2, 10))), LongestWait);
-        return endedAt + wait - draft.Snapshot.Now;
+        return endedAt + wait - now;
     }
 
     private static int AttemptAfter(V1Pod ended, out DateTime endedAt)

@@ -5,6 +5,7 @@ using k8s;
 using k8s.Models;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
@@ -67,6 +68,12 @@ internal static class InPlacePlan
         {
             if (decided.Groups is { } groups ? groups == draft.Snapshot.WantedGroups : wanted?.Id == decided.Id)
             {
+                if (BranchHostPlan.AgainstAnotherVolume(draft) is { } branches)
+                {
+                    draft.Event("RestoreCancelled", $"The cluster stays as it is for now: {branches}", warning: true);
+                    return true;
+                }
+
                 draft.Restoring = decided;
                 return false;
             }
@@ -227,7 +234,7 @@ internal static class InPlacePlan
         : draft.IsFollowing ? "it is a standby cluster; promote it first"
         : !draft.WasOpened ? "it has no database yet"
         : draft.Restore is { Copied: false } ? "it is still copying pages from its restore source; wait until status.restore.copied is true"
-        : null;
+        : BranchHostPlan.AgainstAnotherVolume(draft);
 
     private static RestoreStatus? InArchive(PlanDraft draft, RestoreToSpec wanted)
     {

@@ -73,6 +73,9 @@ public static class Names
     /// <summary>Role of a compute pod that follows the log and answers reads. It becomes the primary when this changes.</summary>
     public const string Replica = "replica";
 
+    /// <summary>Role of a branch's pod, which has no <see cref="ClusterLabel"/>.</summary>
+    public const string Branch = "branch";
+
     /// <summary>Role of a pod that holds clients' sessions in front of the primary.</summary>
     public const string Gateway = "gateway";
 
@@ -118,6 +121,11 @@ public static class Names
         return rest.IndexOf('-') is var end and > 0 && rest[0] == 'v' ? int.TryParse(rest[1..end], NumberStyles.None, CultureInfo.InvariantCulture, out int generation) ? generation : 0
             : int.TryParse(rest, NumberStyles.None, CultureInfo.InvariantCulture, out _) ? 1 : 0;
     }
+
+    /// <summary>Begins the name, in storage, of each snapshot that an operator has asked for.</summary>
+    public const string StoredSnapshotPrefix = "k8s-";
+
+    public static string StoredSnapshot(Control.Resources.DatabaseSnapshot snapshot) => StoredSnapshotPrefix + snapshot.Metadata.Uid;
 
     public static string StorageService(string cluster) => cluster + "-storage";
     public static string ReadWriteService(string cluster) => cluster + "-rw";

@@ -215,7 +215,7 @@ public sealed class PlanDraft
     {
         if (value is V1Pod pod)
         {
-            Builders.UnhashedParts.AddTo(pod, Snapshot);
+            Builders.UnhashedParts.AddTo(pod, Cluster, Snapshot.Options, Snapshot.Refusals);
         }
 
         Steps.Add(new PlanStep.Create(value, why) { Told = told });

@@ -1,4 +1,5 @@
 using k8s.Models;
+using Redoubt.Operator.Planning.Branches;
 
 namespace Redoubt.Operator.Planning;
 
@@ -25,7 +26,8 @@ internal static class RepairPlan
     {
         var others = draft.Copies.Where(c => c.Index != copy.Index).ToList();
         int complete = others.Count(c => c.IsComplete(draft.Groups));
-        return !draft.CopyGoes && draft.Shape.Copies > 1 && complete >= (copy.IsReady ? others.Count : draft.Shape.WriteQuorum);
+        return !draft.CopyGoes && draft.Shape.Copies > 1 && complete >= (copy.IsReady ? others.Count : draft.Shape.WriteQuorum)
+            && (!copy.IsReady || !BranchHostPlan.AwaitsOthers(draft, copy));
     }
 
     /// <summary>Notes on a claim where its pod runs. Kubernetes does not for volumes that exist beforehand, as <c>local</c> ones do, nor when a pod moves.</summary>

@@ -36,6 +36,9 @@ internal static class RestorePlan
         {
             switch (draft.Origin)
             {
+                case VolumeOrigin.Snapshot { IsOfBranch: true } branch:
+                    TakeBranch(draft, branch.Name);
+                    break;
                 case VolumeOrigin.Snapshot snapshot:
                     Take(draft, snapshot.Name);
                     break;
@@ -139,6 +142,37 @@ internal static class RestorePlan
         }
     }
 
+    /// <summary>The branch's own plan sees this cluster, stops the branch and takes the snapshot.</summary>
+    private static void TakeBranch(PlanDraft draft, string name)
+    {
+        var (branch, source) = (draft.Snapshot.SourceBranch, draft.Snapshot.SourceCluster);
+        if (branch is null || source is null)
+        {
+            draft.Problems.Add(new Problem(
+                Failed,
+                branch is null ? $"There is no DatabaseBranch {name} in this namespace: set another name in spec.bootstrap.branch"
+                : $"DatabaseBranch {name} cannot be used: there is no DatabaseCluster {branch.Spec.Cluster}, whose storage holds it",
+                Blocks: true));
+        }
+        else if (Differs(draft, $"{source.Metadata.Name} is", source.Spec.Postgres.Version, null))
+        {
+            return;
+        }
+        else if (branch.Status is { Detach: { Pin: { } pin, Lsn: { } lsn }, VolumeId: { } volume } status && status.RootVolumeId == source.Status?.VolumeId)
+        {
+            draft.Restore = new RestoreStatus { VolumeId = volume, Lsn = lsn, Cluster = source.Metadata.Name, Pin = pin, StorageGeneration = source.Status!.StorageGeneration };
+            Begin(draft);
+        }
+        else if (branch.Status?.Phase is BranchPhases.Failed or BranchPhases.Lost or BranchPhases.Expired or BranchPhases.Waiting or BranchPhases.Deleting)
+        {
+            draft.Problems.Add(new Problem(Failed, $"DatabaseBranch {name} cannot be used: {branch.Status.Message}", Blocks: true));
+        }
+        else
+        {
+            draft.Activities.Add($"Waiting for DatabaseBranch {name}: {branch.Status?.Message ?? "it is not ready yet"}");
+        }
+    }
+
     private static void Begin(PlanDraft draft)
     {
         draft.CopyId = draft.VolumeId;
@@ -180,7 +214,7 @@ internal static class RestorePlan
         return draft.Origin switch
         {
             { Store: { } store } => RestoreDocument.FromArchive(status.VolumeId, ObjectStoreParts.Point(store, Lsn.Parse(status.Base!), Lsn.Parse(status.Lsn))),
-            VolumeOrigin.Snapshot snapshot when draft.Snapshot.SourceCluster is { } source && source.Status?.VolumeId == status.VolumeId => RestoreDocument.FromSnapshot(
+            VolumeOrigin.Snapshot snapshot when draft.Snapshot.SourceCluster is { } source && (snapshot.IsOfBranch || source.Status?.VolumeId == status.VolumeId) => RestoreDocument.FromSnapshot(
                 status.VolumeId, status.Pin, snapshot.Name, PodParts.Endpoints(source), ObjectStoreParts.SourceFolder, source.Spec.Storage.Groups),
             _ => null,
         };

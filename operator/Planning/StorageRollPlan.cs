@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Failover;
 
 namespace Redoubt.Operator.Planning;
@@ -34,7 +35,8 @@ internal static class StorageRollPlan
         }
 
         // A disk that is lost while some pods run release 33c64ee becomes a member only after the last of them is upgraded.
-        var next = outdated.Find(c => draft.NodeTrouble(c.Pod!) is null && draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o)));
+        var next = outdated.Find(c => draft.NodeTrouble(c.Pod!) is null && draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o))
+            && !BranchHostPlan.AwaitsOthers(draft, c));
         if (!draft.CopyGoes && next is not null && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
         {
             draft.DeletePod(

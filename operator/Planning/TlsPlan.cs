@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using k8s.Models;
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
@@ -27,7 +28,7 @@ internal static class TlsPlan
         draft.ServerCertificate = Given(draft);
         var authority = Authority(draft);
         var existing = Existing(draft, Names.TlsSecret(draft.Name, draft.StorageGeneration));
-        string signer = SecretBuilder.SignerOf(draft.Cluster, authority, draft.VolumeId);
+        string signer = SecretBuilder.SignerOf(draft.Cluster, authority, draft.VolumeId, BranchHostPlan.Hosts(draft));
         if (existing?.Data is null || SecretBuilder.TlsKeys.Any(k => Text(existing, k) is null))
         {
             Issue(draft, authority, signer, authority.Certificate, existing is null);
@@ -105,7 +106,7 @@ internal static class TlsPlan
                 values[role + ".key"] = issued.Key;
             }
 
-            var server = draft.Snapshot.NewServerCertificate(authority, SecretBuilder.Hosts(draft.Cluster));
+            var server = draft.Snapshot.NewServerCertificate(authority, [.. SecretBuilder.Hosts(draft.Cluster), .. BranchHostPlan.Hosts(draft)]);
             (values["server.crt"], values["server.key"]) = (server.Certificate, server.Key);
             AddGateway(draft, authority, values, existing: null);
         }

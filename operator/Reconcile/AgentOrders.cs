@@ -67,7 +67,9 @@ public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneM
         }
     }
 
-    private byte[] Sign(ObjectKey cluster, byte[] message)
+    /// <summary>Signs with a cluster's CA.</summary>
+    /// <exception cref="TlsFilesException">Its Secret is missing or damaged.</exception>
+    public byte[] Sign(ObjectKey cluster, byte[] message)
     {
         var secret = caches.Secrets.Get(new ObjectKey(cluster.Namespace, Names.AuthoritySecret(cluster.Name)));
         string Pem(string key) => secret?.Data is { } data && data.TryGetValue(key, out var value) ? Encoding.UTF8.GetString(value) : "";

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Redoubt.Operator.Reconcile.Branches;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -10,8 +11,10 @@ namespace Redoubt.Operator.Reconcile;
 /// <param name="time">The clock.</param>
 /// <param name="logs">Logs.</param>
 /// <param name="pods">How requests reach pods; null: over the network.</param>
+/// <param name="branchStorage">How calls about branches reach storage; null: over the network.</param>
 public sealed class ClusterController(
-    OperatorOptions options, KubeApi api, OperatorMetrics metrics, TimeProvider time, ILoggerFactory logs, HttpMessageHandler? pods = null)
+    OperatorOptions options, KubeApi api, OperatorMetrics metrics, TimeProvider time, ILoggerFactory logs, HttpMessageHandler? pods = null,
+    IBranchStorage? branchStorage = null)
 {
     private const int Workers = 4;
     private readonly ILogger log = logs.CreateLogger("Redoubt.Operator");
@@ -52,6 +55,8 @@ public sealed class ClusterController(
             Log.CachesFilled(log);
             IsRunning = true;
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
+            var branches = new BranchServices(options, api, caches, http, monitor, events, metrics, time, log);
+            tasks.Add(branches.RunAsync(branchStorage ?? new BranchStorage(caches), stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             tasks.Add(new SnapshotController(options, api, caches, metrics, time, log).RunAsync(stop.Token));

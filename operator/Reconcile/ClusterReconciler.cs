@@ -7,6 +7,7 @@ using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
@@ -49,11 +50,15 @@ public sealed class ClusterReconciler(
         using var activity = Tracing.StartActivity("reconcile");
         activity?.SetTag("redoubt.cluster", key.ToString());
         var pods = caches.Pods.OwnedBy(key);
-        var source = VolumeOrigin.Of(cluster) is VolumeOrigin.Snapshot { IsInPlace: false } from ? caches.Snapshots.Get(new ObjectKey(key.Namespace, from.Name)) : null;
+        var source = VolumeOrigin.Of(cluster) is VolumeOrigin.Snapshot { IsInPlace: false, IsOfBranch: false } from ? caches.Snapshots.Get(new ObjectKey(key.Namespace, from.Name)) : null;
+        var branch = ObjectCaches.DetachedFrom(cluster) is { } detached ? caches.Branches.Get(detached) : null;
         var snapshot = new ClusterSnapshot
         {
             SourceSnapshot = source,
-            SourceCluster = SourceOf(cluster, source),
+            SourceCluster = SourceOf(cluster, source, branch),
+            SourceBranch = branch,
+            Branches = caches.Branches.OwnedBy(key),
+            HadBranches = caches.ServiceAccounts.Get(key with { Name = BranchNames.Shared(key.Name) })?.Metadata.Label(Names.ClusterLabel) == key.Name,
             Snapshots = caches.Snapshots.Synced.IsCompletedSuccessfully ? caches.Snapshots.OwnedBy(key) : null,
             CopiedByOthers = [.. caches.Clusters.All.Where(c => ObjectCaches.CopiesFrom(c) == key).Select(c => c.Status!.Restore!)],
             Cluster = cluster,
@@ -139,9 +144,9 @@ public sealed class ClusterReconciler(
     }
 
     /// <summary>The cluster whose snapshot a new one begins with, as it was with that volume when it has another one since.</summary>
-    private DatabaseCluster? SourceOf(DatabaseCluster cluster, DatabaseSnapshot? snapshot)
+    private DatabaseCluster? SourceOf(DatabaseCluster cluster, DatabaseSnapshot? snapshot, DatabaseBranch? branch)
     {
-        if ((cluster.Status?.Restore?.Cluster ?? snapshot?.Spec.Cluster) is not { } name)
+        if ((cluster.Status?.Restore?.Cluster ?? snapshot?.Spec.Cluster ?? branch?.Spec.Cluster) is not { } name)
         {
             return null;
         }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -26,12 +27,13 @@ public sealed class ObjectCaches
         DisruptionBudgets = Children<V1PodDisruptionBudget>();
         NetworkPolicies = Children<V1NetworkPolicy>();
         Snapshots = new Informer<DatabaseSnapshot>(api, watchNamespace, null, s => new ObjectKey(s.Metadata.NamespaceProperty, s.Spec.Cluster), log, metrics);
+        Branches = new Informer<DatabaseBranch>(api, watchNamespace, null, b => ClusterOf(b), log, metrics);
         Nodes = new Informer<V1Node>(api, null, null, _ => null, log, metrics);
         StorageClasses = new Informer<V1StorageClass>(api, null, null, _ => null, log, metrics);
 
         Informer<T> Children<T>()
             where T : class, IKubernetesObject<V1ObjectMeta> =>
-            new(api, watchNamespace, Ours, OwnerOf, log, metrics);
+            new(api, watchNamespace, Ours, v => OwnerOf(v) ?? (BranchOf(v) is { } branch ? PartsKey(branch) : null), log, metrics);
     }
 
     private readonly ConcurrentDictionary<ObjectKey, string> lost = new();
@@ -64,6 +66,9 @@ public sealed class ObjectCaches
 
     /// <summary>By the cluster that they are of. Not among <see cref="All"/>: an older chart has no such kind, and clusters are looked after all the same.</summary>
     public Informer<DatabaseSnapshot> Snapshots { get; }
+
+    /// <inheritdoc cref="Snapshots"/>
+    public Informer<DatabaseBranch> Branches { get; }
     public Informer<V1Pod> Pods { get; }
     public Informer<V1PersistentVolumeClaim> Claims { get; }
     public Informer<V1Secret> Secrets { get; }
@@ -119,6 +124,18 @@ public sealed class ObjectCaches
                 clusterChanged(ObjectKey.Of(waiting));
             }
         };
+        Branches.Changed += (old, now) =>
+        {
+            if (old?.TakesStorage() != now?.TakesStorage())
+            {
+                clusterChanged(ClusterOf((now ?? old)!));
+            }
+
+            foreach (var waiting in Clusters.All.Where(c => c.Status?.Restore is null && DetachedFrom(c) == ObjectKey.Of((now ?? old)!)))
+            {
+                clusterChanged(ObjectKey.Of(waiting));
+            }
+        };
 
         void Hook<T>(Informer<T> informer)
             where T : class, IKubernetesObject<V1ObjectMeta> =>
@@ -150,7 +167,20 @@ public sealed class ObjectCaches
 
     /// <summary>The other cluster from which one still copies pages of a snapshot; null: there is none.</summary>
     public static ObjectKey? CopiesFrom(DatabaseCluster? cluster) =>
-        cluster?.Status?.Restore is { Copied: false, Id: null, Cluster: { } source } ? new ObjectKey(cluster.Metadata.NamespaceProperty, source) : null;
+        cluster?.Status?.Restore is { Copied: false, Id: null, Cluster: { } source } && DetachedFrom(cluster) is null ? new ObjectKey(cluster.Metadata.NamespaceProperty, source) : null;
+
+    /// <summary>The branch that a cluster's volume is made from; null: there is none.</summary>
+    public static ObjectKey? DetachedFrom(DatabaseCluster? cluster) =>
+        cluster is { Spec.Bootstrap.Branch: { } branch } && Names.StorageGeneration(cluster) == 1 ? new ObjectKey(cluster.Metadata.NamespaceProperty, branch.Name) : null;
+
+    public static ObjectKey ClusterOf(DatabaseBranch branch) => new(branch.Metadata.NamespaceProperty, branch.Spec.Cluster);
+
+    /// <summary>The branch that a pod or a Secret belongs to; null: none.</summary>
+    public static ObjectKey? BranchOf(IMetadata<V1ObjectMeta> value) =>
+        value.Metadata.Label(BranchNames.BranchLabel) is { } branch ? new ObjectKey(value.Metadata.NamespaceProperty, branch) : null;
+
+    /// <summary>By what <see cref="Informer{T}.OwnedBy"/> finds the pods and Secrets of a branch. No cluster has such a name.</summary>
+    public static ObjectKey PartsKey(ObjectKey branch) => branch with { Name = "branch/" + branch.Name };
 
     /// <summary>The cached object of a kind that the operator applies; null when there is none or the kind is not watched.</summary>
     public IKubernetesObject<V1ObjectMeta>? Find(IKubernetesObject<V1ObjectMeta> like)
@@ -177,6 +207,7 @@ public sealed class ObjectCaches
     /// <summary>Whether the cache of a kind has caught up with a version; true for kinds that are not watched.</summary>
     public bool HasSeen(ResourceType type, string? version) =>
         type == ResourceType.DatabaseClusters ? Clusters.HasSeen(version)
+        : type == ResourceType.DatabaseBranches ? Branches.HasSeen(version)
         : type == ResourceType.Pods ? Pods.HasSeen(version)
         : type == ResourceType.Claims ? Claims.HasSeen(version)
         : type == ResourceType.Secrets ? Secrets.HasSeen(version)

@@ -7,12 +7,13 @@ using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>Does the steps of a plan, leaving out what is so already.</summary>
+/// <summary>Does the steps of a plan for a cluster or a branch, leaving out what is so already.</summary>
 public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, AgentOrders orders, Repeats repeats, ILogger log)
 {
     /// <summary>Reason of a refusal that is our own: somebody else's object has a name that the cluster needs.</summary>
@@ -33,7 +34,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     /// </summary>
     /// <returns>What is to be told: events of steps that were done, and about steps that the cluster gets on without.</returns>
     /// <exception cref="KubeApiException">The caches are behind (409), or the cluster could not be claimed.</exception>
-    public async Task<IReadOnlyList<PlannedEvent>> DoAsync(DatabaseCluster cluster, IReadOnlyList<PlanStep> steps, CancellationToken cancel)
+    public async Task<IReadOnlyList<PlannedEvent>> DoAsync(IKubernetesObject<V1ObjectMeta> cluster, IReadOnlyList<PlanStep> steps, CancellationToken cancel)
     {
         var key = ObjectKey.Of(cluster);
         var events = new List<PlannedEvent>();
@@ -88,12 +89,12 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     }
 
     /// <summary>A refused step is tried once more before its fallback is: the obstacle may have gone for both.</summary>
-    private bool IsFallbackDue(DatabaseCluster cluster, IReadOnlyList<PlanStep> steps, int index) =>
+    private bool IsFallbackDue(IKubernetesObject<V1ObjectMeta> cluster, IReadOnlyList<PlanStep> steps, int index) =>
         steps.Skip(index + 1).TakeWhile(s => s.IfPreviousDone is not null).Where(s => s.IfPreviousDone == false)
             .Select(s => Identity(cluster, s)).Any(s => !refusals.Stands(ObjectKey.Of(cluster), s.Subject, s.Wish));
 
     /// <summary>What a step is about and what it asks for. The pods of a role are one subject: when one is refused, its likes are not tried.</summary>
-    private static (string Subject, string Wish) Identity(DatabaseCluster cluster, PlanStep step)
+    private static (string Subject, string Wish) Identity(IKubernetesObject<V1ObjectMeta> cluster, PlanStep step)
     {
         var generation = cluster.Metadata.Generation?.ToString() ?? "";
         return step switch
@@ -115,7 +116,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         };
     }
 
-    private async Task DoAsync(DatabaseCluster cluster, PlanStep step, List<PlannedEvent> events, CancellationToken cancel)
+    private async Task DoAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep step, List<PlannedEvent> events, CancellationToken cancel)
     {
         switch (step)
         {
@@ -180,7 +181,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task ApplyAsync(DatabaseCluster cluster, PlanStep.Apply step, List<PlannedEvent> events, CancellationToken cancel)
+    private async Task ApplyAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Apply step, List<PlannedEvent> events, CancellationToken cancel)
     {
         var value = step.Object;
         var type = ResourceType.Of(value);
@@ -205,7 +206,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
             return;
         }
 
-        if (existing is null)
+        if (existing is null || !IsOurs(cluster, existing.Metadata))
         {
             await IsOursAsync(cluster, type, key, cancel);
         }
@@ -229,7 +230,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task CreateAsync(DatabaseCluster cluster, PlanStep.Create step, CancellationToken cancel)
+    private async Task CreateAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Create step, CancellationToken cancel)
     {
         var type = ResourceType.Of(step.Object);
         var key = ObjectKey.Of(step.Object);
@@ -263,23 +264,24 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     /// <summary>Leaves alone what somebody else has made under a name that the cluster needs; the caches show only our own.</summary>
     /// <returns>Whether there is an object of ours of that name.</returns>
     /// <exception cref="KubeApiException">There is one of somebody else's.</exception>
-    private async Task<bool> IsOursAsync(DatabaseCluster cluster, ResourceType type, ObjectKey key, CancellationToken cancel)
+    private async Task<bool> IsOursAsync(IKubernetesObject<V1ObjectMeta> cluster, ResourceType type, ObjectKey key, CancellationToken cancel)
     {
         var found = await api.GetMetadataAsync(type, key, cancel);
         if (found is not null && !IsOurs(cluster, found))
         {
             throw new KubeApiException(
                 HttpStatusCode.UnprocessableEntity, NameTaken,
-                $"{type.Kind} {key.Name} exists and does not belong to this cluster: delete it, or choose another name for the cluster");
+                cluster is DatabaseBranch ? $"{type.Kind} {key.Name} exists and does not belong to this branch: choose another name for the branch"
+                : $"{type.Kind} {key.Name} exists and does not belong to this cluster: delete it, or choose another name for the cluster");
         }
 
         return found is not null;
     }
 
-    private static bool IsOurs(DatabaseCluster cluster, V1ObjectMeta found) =>
-        found.Label(Names.ClusterLabel) == cluster.Metadata.Name || Owners.Include(found, cluster);
+    private static bool IsOurs(IKubernetesObject<V1ObjectMeta> cluster, V1ObjectMeta found) =>
+        found.Label(cluster is DatabaseBranch ? BranchNames.BranchLabel : Names.ClusterLabel) == cluster.Metadata.Name || Owners.Include(found, cluster);
 
-    private async Task DeleteAsync(DatabaseCluster cluster, PlanStep.Delete step, CancellationToken cancel)
+    private async Task DeleteAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Delete step, CancellationToken cancel)
     {
         var uid = step.Uid;
         if (uid is null)
@@ -313,7 +315,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     }
 
     private async Task MarkAsync(
-        DatabaseCluster cluster, ObjectKey pod, IEnumerable<KeyValuePair<string, string?>> labels, IEnumerable<KeyValuePair<string, string?>> annotations, string done, CancellationToken cancel)
+        IKubernetesObject<V1ObjectMeta> cluster, ObjectKey pod, IEnumerable<KeyValuePair<string, string?>> labels, IEnumerable<KeyValuePair<string, string?>> annotations, string done, CancellationToken cancel)
     {
         static JsonObject Map(IEnumerable<KeyValuePair<string, string?>> values) => new(values.Select(v => KeyValuePair.Create(v.Key, (JsonNode?)v.Value)));
         try
@@ -329,7 +331,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task DisownAsync(DatabaseCluster cluster, PlanStep.Disown step, CancellationToken cancel)
+    private async Task DisownAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Disown step, CancellationToken cancel)
     {
         // Read anew: an earlier step of the plan may have written the object, and the version guards its other owners.
         if (await api.GetMetadataAsync(step.Type, step.Key, cancel) is { } found && Owners.Include(found, cluster))
@@ -339,7 +341,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task PatchAsync(DatabaseCluster cluster, ResourceType type, ObjectKey key, JsonObject metadata, string why, CancellationToken cancel)
+    private async Task PatchAsync(IKubernetesObject<V1ObjectMeta> cluster, ResourceType type, ObjectKey key, JsonObject metadata, string why, CancellationToken cancel)
     {
         try
         {
@@ -353,34 +355,32 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         }
     }
 
-    private async Task SetFinalizerAsync(DatabaseCluster cluster, PlanStep.SetFinalizer step, CancellationToken cancel)
+    private async Task SetFinalizerAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.SetFinalizer step, CancellationToken cancel)
     {
         var present = step.Present;
+        var (type, own) = (ResourceType.Of(cluster), cluster is DatabaseBranch ? BranchNames.Finalizer : Names.Finalizer);
         var finalizers = new JsonArray();
-        foreach (var other in (cluster.Metadata.Finalizers ?? []).Where(f => f != Names.Finalizer))
+        foreach (var other in (cluster.Metadata.Finalizers ?? []).Where(f => f != own))
         {
             finalizers.Add(other);
         }
 
         if (present)
         {
-            finalizers.Add(Names.Finalizer);
+            finalizers.Add(own);
         }
 
         // The version guards the finalizers of others, which a merge patch would overwrite.
         var patch = new JsonObject
         {
-            ["metadata"] = new JsonObject
-            {
-                ["finalizers"] = finalizers,
-                ["annotations"] = new JsonObject { [Names.OperatorAnnotation] = step.Claim },
-                ["resourceVersion"] = cluster.Metadata.ResourceVersion,
-            },
+            ["finalizers"] = finalizers,
+            ["annotations"] = new JsonObject { [Names.OperatorAnnotation] = step.Claim },
+            ["resourceVersion"] = cluster.Metadata.ResourceVersion,
         };
         try
         {
-            var written = await api.MergePatchAsync<DatabaseCluster>(ObjectKey.Of(cluster), patch, cancel);
-            expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(ResourceType.DatabaseClusters, written.Metadata.ResourceVersion));
+            var written = await api.PatchMetadataAsync(type, ObjectKey.Of(cluster), patch, cancel);
+            expectations.Expect(ObjectKey.Of(cluster), () => caches.HasSeen(type, written.ResourceVersion));
         }
         catch (KubeApiException e) when (e.IsNotFound && !present)
         {

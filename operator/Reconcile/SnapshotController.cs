@@ -18,8 +18,6 @@ namespace Redoubt.Operator.Reconcile;
 /// </summary>
 public sealed class SnapshotController(OperatorOptions options, KubeApi api, ObjectCaches caches, OperatorMetrics metrics, TimeProvider time, ILogger log)
 {
-    /// <summary>Before the names in storage of what this operator has asked for.</summary>
-    private const string Prefix = "k8s-";
     private const int Workers = 2;
 
     private readonly Informer<DatabaseSnapshot> snapshots = caches.Snapshots;
@@ -88,8 +86,6 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
     }
 
     private static ObjectKey ClusterOf(V1ObjectMeta metadata, string cluster) => new(metadata.NamespaceProperty, cluster);
-
-    private static string NameOf(DatabaseSnapshot snapshot) => Prefix + snapshot.Metadata.Uid;
 
     /// <returns>When to look again though nothing changes.</returns>
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
@@ -178,16 +174,16 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
                 volume, caches.Pods.OwnedBy(key).Where(p => p.Role() == Names.Storage && Names.StorageGeneration(key.Name, p.Metadata.Name) == generation), certificates);
             foreach (var snapshot in missing)
             {
-                var made = await storage.CreateAsync(NameOf(snapshot), $"DatabaseSnapshot {snapshot.Metadata.Name}", cancel);
+                var made = await storage.CreateAsync(Names.StoredSnapshot(snapshot), $"DatabaseSnapshot {snapshot.Metadata.Name}", cancel);
                 await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.Taken(snapshot, made, volume, view.Now), cancel);
                 left.Remove(snapshot);
             }
 
             // Looked at before the list is asked for: what goes while this runs is compared again.
             compared[key] = volume;
-            var names = snapshots.OwnedBy(key).Select(NameOf).ToHashSet();
+            var names = snapshots.OwnedBy(key).Select(Names.StoredSnapshot).ToHashSet();
             var needed = caches.Clusters.All.SelectMany(c => new[] { c.Status?.Restore, c.Status?.Restoring }).Where(r => r is { Copied: false, Pin: not null }).Select(r => r!.Pin).ToHashSet();
-            foreach (var orphan in (await storage.ListAsync(cancel)).Where(s => s.Name.StartsWith(Prefix, StringComparison.Ordinal) && !names.Contains(s.Name) && !needed.Contains(s.Id)))
+            foreach (var orphan in (await storage.ListAsync(cancel)).Where(s => s.Name.StartsWith(Names.StoredSnapshotPrefix, StringComparison.Ordinal) && !names.Contains(s.Name) && !needed.Contains(s.Id)))
             {
                 await storage.DeleteAsync(orphan.Name, cancel);
             }

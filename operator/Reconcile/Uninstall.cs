@@ -70,6 +70,11 @@ public static class Uninstall
             await output.WriteLineAsync($"DatabaseCluster {key} keeps running without an operator; deleting it leaves its volumes.");
         }
 
+        if (force)
+        {
+            await ReleaseBranchesAsync(api, clusters);
+        }
+
         if (clusters.Count > 0 && !force)
         {
             await errors.WriteLineAsync("Or leave them running without an operator: helm rollback RELEASE REVISION (with the revision that helm list shows, because this uninstallation has failed), "
@@ -78,5 +83,24 @@ public static class Uninstall
         }
 
         return 0;
+    }
+
+    private static async Task ReleaseBranchesAsync(KubeApi api, IReadOnlyList<DatabaseCluster> clusters)
+    {
+        foreach (var namesakes in clusters.GroupBy(c => c.Metadata.NamespaceProperty, c => c.Metadata.Name))
+        {
+            try
+            {
+                foreach (var branch in (await api.ListAsync<DatabaseBranch>(namesakes.Key, null, CancellationToken.None)).Items.Where(b => namesakes.Contains(b.Spec.Cluster)))
+                {
+                    var others = new JsonArray([.. (branch.Metadata.Finalizers ?? []).Where(f => f != Planning.Branches.BranchNames.Finalizer).Select(f => (JsonNode)f)]);
+                    await api.PatchMetadataAsync(ResourceType.DatabaseBranches, ObjectKey.Of(branch), new JsonObject { ["finalizers"] = others }, CancellationToken.None);
+                }
+            }
+            catch (KubeApiException e) when (e.IsNotFound)
+            {
+                // The kind is not installed.
+            }
+        }
     }
 }

@@ -218,6 +218,21 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
         return SendAsync<T>("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
     }
 
+    /// <summary>Server-side apply of a status; 409 when the object has changed since it was read.</summary>
+    public Task<V1ObjectMeta> ApplyStatusAsync(IKubernetesObject<V1ObjectMeta> read, object status, CancellationToken cancel)
+    {
+        var (type, key) = (ResourceType.Of(read), ObjectKey.Of(read));
+        var fields = new JsonObject
+        {
+            ["apiVersion"] = type.ApiVersion,
+            ["kind"] = type.Kind,
+            ["metadata"] = new JsonObject { ["name"] = key.Name, ["namespace"] = key.Namespace, ["resourceVersion"] = read.Metadata.ResourceVersion },
+            ["status"] = JsonNode.Parse(KubernetesJson.Serialize(status)),
+        };
+        var path = PathOf(type, key) + "/status" + new Query().Add("fieldManager", FieldManager).Add("force", "true");
+        return SendForMetadataAsync("apply", HttpMethod.Patch, path, fields.ToJsonString(), "application/apply-patch+yaml", cancel);
+    }
+
     /// <summary>JSON merge patch (RFC 7386). Put <c>metadata.resourceVersion</c> into it to be refused (409) when the object has changed.</summary>
     public Task<T> MergePatchAsync<T>(ObjectKey key, JsonObject patch, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta> =>

@@ -65,6 +65,21 @@ internal static partial class Log
     [LoggerMessage(20, LogLevel.Warning, "No membership configuration can be issued for cluster {Cluster}: {Error} (times: {Times})")]
     public static partial void MembershipFailed(ILogger log, string cluster, string error, int times);
 
+    [LoggerMessage(70, LogLevel.Information, "Branch {Branch}: {Message}")]
+    public static partial void BranchPhase(ILogger log, ObjectKey branch, string? message);
+
+    [LoggerMessage(71, LogLevel.Warning, "Branch {Branch} could not be reconciled and is retried: {Error} (times: {Times})")]
+    public static partial void BranchFailed(ILogger log, string branch, string error, int times);
+
+    [LoggerMessage(72, LogLevel.Warning, "The branches of cluster {Cluster} cannot be compared with storage: {Error} (times: {Times})")]
+    public static partial void BranchesFailed(ILogger log, string cluster, string error, int times);
+
+    [LoggerMessage(73, LogLevel.Information, "Cluster {Cluster}: deleted branch {Branch} in storage, because its DatabaseBranch is gone")]
+    public static partial void OrphanDeleted(ILogger log, ObjectKey cluster, string branch);
+
+    [LoggerMessage(74, LogLevel.Warning, "Cluster {Cluster}: Pod {Pod} has not accepted the list of branches: {Error} (times: {Times})")]
+    public static partial void RoutesFailed(ILogger log, ObjectKey cluster, string pod, string error, int times);
+
     [LoggerMessage(60, LogLevel.Information, "Cluster {Cluster}: Pod {Pod} has accepted the request to {Action}")]
     public static partial void Ordered(ILogger log, ObjectKey cluster, string pod, string action);
 

@@ -20,6 +20,7 @@ public sealed class OperatorMetrics
         Clusters = factory.CreateGauge("redoubt_operator_clusters", "DatabaseClusters that the operator manages.");
         ClusterReady = factory.CreateGauge("redoubt_cluster_ready", "1 when the condition Ready is True.", "namespace", "name");
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
+        ClusterBranches = factory.CreateGauge("redoubt_cluster_branches", "DatabaseBranches of a cluster by phase.", "namespace", "name", "phase");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
         Gateways = new ClusterGatewayMetrics(factory);
@@ -33,6 +34,7 @@ public sealed class OperatorMetrics
     public Gauge Clusters { get; }
     public Gauge ClusterReady { get; }
     public Gauge ClusterSegments { get; }
+    public Gauge ClusterBranches { get; }
     public Gauge Leader { get; }
     public VerifyMetrics Verify { get; }
     public ClusterGatewayMetrics Gateways { get; }
@@ -40,7 +42,7 @@ public sealed class OperatorMetrics
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, .. Verify.Gauges, .. Gateways.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, ClusterBranches, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

@@ -1,3 +1,4 @@
+using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
 
@@ -16,28 +17,27 @@ public static class Owners
         ["argocd.argoproj.io/sync-options"] = "Prune=false,Delete=false",
     };
 
-    /// <summary>Whether the cluster is among the owners of an object.</summary>
-    public static bool Include(V1ObjectMeta metadata, DatabaseCluster cluster) => metadata.OwnerReferences?.Any(o => o.Uid == cluster.Metadata.Uid) == true;
+    /// <summary>Whether a cluster or a branch is among the owners of an object.</summary>
+    public static bool Include(V1ObjectMeta metadata, IMetadata<V1ObjectMeta> owner) => metadata.OwnerReferences?.Any(o => o.Uid == owner.Metadata.Uid) == true;
 
     /// <summary>Metadata of an object that goes with the cluster when it is deleted.</summary>
     public static V1ObjectMeta Owned(DatabaseCluster cluster, string name, string? role = null)
     {
         var metadata = Kept(cluster, name, role);
         metadata.Annotations = null;
-        metadata.OwnerReferences =
-        [
-            new V1OwnerReference
-            {
-                ApiVersion = cluster.ApiVersion,
-                Kind = cluster.Kind,
-                Name = cluster.Metadata.Name,
-                Uid = cluster.Metadata.Uid,
-                Controller = true,
-                BlockOwnerDeletion = true,
-            },
-        ];
+        metadata.OwnerReferences = [Reference(cluster)];
         return metadata;
     }
+
+    public static V1OwnerReference Reference(IKubernetesObject<V1ObjectMeta> owner) => new()
+    {
+        ApiVersion = owner.ApiVersion,
+        Kind = owner.Kind,
+        Name = owner.Metadata.Name,
+        Uid = owner.Metadata.Uid,
+        Controller = true,
+        BlockOwnerDeletion = true,
+    };
 
     /// <summary>Metadata of an object that the deletion policy decides about.</summary>
     public static V1ObjectMeta Kept(DatabaseCluster cluster, string name, string? role = null) => new()

@@ -121,7 +121,7 @@ public static class PolicyBuilder
         };
     }
 
-    private static V1NetworkPolicyPeer Operator(string operatorNamespace) => new()
+    internal static V1NetworkPolicyPeer Operator(string operatorNamespace) => new()
     {
         NamespaceSelector = new V1LabelSelector { MatchLabels = new Dictionary<string, string> { ["kubernetes.io/metadata.name"] = operatorNamespace } },
         PodSelector = new V1LabelSelector { MatchLabels = new Dictionary<string, string> { ["app.kubernetes.io/name"] = "redoubt-operator" } },

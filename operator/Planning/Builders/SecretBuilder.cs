@@ -71,8 +71,8 @@ public static class SecretBuilder
     }
 
     /// <summary>Tells certificates of one authority, volume and set of hosts from others.</summary>
-    public static string SignerOf(DatabaseCluster cluster, IssuedCertificate authority, string volumeId) =>
-        PodParts.Hash(authority.Certificate + volumeId + string.Join(',', Hosts(cluster)));
+    public static string SignerOf(DatabaseCluster cluster, IssuedCertificate authority, string volumeId, IEnumerable<string>? moreHosts = null) =>
+        PodParts.Hash(authority.Certificate + volumeId + string.Join(',', Hosts(cluster).Concat(moreHosts ?? [])));
 
     /// <summary>The cluster's certificate authority, which no pod mounts.</summary>
     public static V1Secret Authority(DatabaseCluster cluster, IssuedCertificate authority, string renewAt) => new()

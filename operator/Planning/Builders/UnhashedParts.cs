@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
 
@@ -18,18 +19,18 @@ internal static class UnhashedParts
     /// <summary>Storage makes a span of every append.</summary>
     private const string SampledShare = "0.01";
 
-    public static void AddTo(V1Pod pod, ClusterSnapshot snapshot)
+    public static void AddTo(V1Pod pod, DatabaseCluster cluster, OperatorOptions options, IReadOnlyList<Refusal> refusals)
     {
         var container = pod.Spec.Containers[0];
         if (pod.IsCompute())
         {
             Default(container, Variables.DiskKeepFreePercent, KeepFreePercent);
-            RequestDisk(container, snapshot);
+            RequestDisk(container, cluster, refusals);
         }
 
         if (pod.Role() is not (Names.Restore or Names.Gateway))
         {
-            Trace(container, pod.Metadata, snapshot);
+            Trace(container, pod.Metadata, cluster.Metadata.Name, options);
         }
     }
 
@@ -37,25 +38,25 @@ internal static class UnhashedParts
     /// Requests the part of the cache that the agent does not give up on a full node. The rest gives way, and to reserve it would leave
     /// computes without a node. Where a LimitRange or a quota refuses the request, the pod goes without.
     /// </summary>
-    private static void RequestDisk(V1Container container, ClusterSnapshot snapshot)
+    private static void RequestDisk(V1Container container, DatabaseCluster cluster, IReadOnlyList<Refusal> refusals)
     {
         if (container.Resources?.Limits?.ContainsKey(EphemeralStorage) == true
-            || snapshot.Refusals.Any(r => r.IsAboutPods && r.Error.Message.Contains(EphemeralStorage, StringComparison.Ordinal)))
+            || refusals.Any(r => r.IsAboutPods && r.Error.Message.Contains(EphemeralStorage, StringComparison.Ordinal)))
         {
             return;
         }
 
-        long mb = Math.Clamp(PostgresConfigBuilder.CacheMb(snapshot.Cluster.Spec), 1, ComputeEnvironment.AssuredDiskMb);
+        long mb = Math.Clamp(PostgresConfigBuilder.CacheMb(cluster.Spec), 1, ComputeEnvironment.AssuredDiskMb);
         var requests = container.Resources?.Requests?.ToDictionary() ?? [];
         requests.TryAdd(EphemeralStorage, new ResourceQuantity($"{mb}Mi"));
         container.Resources = new V1ResourceRequirements { Requests = requests, Limits = container.Resources?.Limits };
     }
 
-    private static void Trace(V1Container container, V1ObjectMeta pod, ClusterSnapshot snapshot)
+    private static void Trace(V1Container container, V1ObjectMeta pod, string cluster, OperatorOptions options)
     {
-        if (snapshot.Options.OtlpEndpoint is { } endpoint && Default(container, OtlpEndpoint, endpoint))
+        if (options.OtlpEndpoint is { } endpoint && Default(container, OtlpEndpoint, endpoint))
         {
-            Default(container, "OTEL_EXPORTER_OTLP_PROTOCOL", snapshot.Options.OtlpProtocol ?? "grpc");
+            Default(container, "OTEL_EXPORTER_OTLP_PROTOCOL", options.OtlpProtocol ?? "grpc");
             if (Default(container, "OTEL_TRACES_SAMPLER", "parentbased_traceidratio"))
             {
                 Default(container, "OTEL_TRACES_SAMPLER_ARG", SampledShare);
@@ -64,7 +65,6 @@ internal static class UnhashedParts
 
         if (container.Env.Any(e => e.Name == OtlpEndpoint))
         {
-            string cluster = snapshot.Cluster.Metadata.Name;
             string attributes = $"k8s.namespace.name={pod.NamespaceProperty},k8s.pod.name={pod.Name},redoubt.cluster={cluster}";
             Default(container, "OTEL_RESOURCE_ATTRIBUTES", attributes);
         }

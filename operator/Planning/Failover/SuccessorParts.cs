@@ -11,10 +11,10 @@ internal static class SuccessorParts
     private const string TurnFile = "turn";
 
     /// <summary>Tells the agent its number among the primaries, by which it yields to a later one.</summary>
-    /// <param name="draft">The plan.</param>
+    /// <param name="scope">Within which the numbers count: a cluster's uid or a branch's volume.</param>
     /// <param name="pod">The new pod.</param>
     /// <param name="turn">Null for a replica, which gets it with its promotion.</param>
-    public static void AddTurn(PlanDraft draft, V1Pod pod, long? turn)
+    public static void AddTurn(string scope, V1Pod pod, long? turn)
     {
         if (turn is { } number)
         {
@@ -27,7 +27,7 @@ internal static class SuccessorParts
             FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = $"metadata.annotations['{Names.TurnAnnotation}']" },
         });
         pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.TurnFile, $"{ComputePodBuilder.PodFolder}/{TurnFile}"));
-        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.ClusterUid, draft.Cluster.Metadata.Uid));
+        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.ClusterUid, scope));
     }
 
     /// <summary>The scheduler takes a lost node for ready for most of a minute, and prefers it, because its pods are gone.</summary>

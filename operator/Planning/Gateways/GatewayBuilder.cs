@@ -61,8 +61,16 @@ public static class GatewayBuilder
                 Volumes = [PodParts.TlsFiles(cluster, Names.Gateway), ServerTlsFiles(cluster, certificate)],
             },
         };
-        return PodParts.Hashed(cluster, pod, more: null);
+        PodParts.Hashed(cluster, pod, more: null);
+
+        // After the hash: no gateway is outdated for lacking it.
+        pod.Spec.Containers[0].Env.Add(PodParts.Env(Variables.GatewayDomains, string.Join(',', Domains(cluster))));
+        return pod;
     }
+
+    /// <summary>The server name <c>BRANCH.DOMAIN</c> selects a branch. No name of the Service itself is below one of these.</summary>
+    public static IEnumerable<string> Domains(DatabaseCluster cluster) =>
+        [Names.ClientHost(cluster), Names.ClientHost(cluster) + ".cluster.local"];
 
     /// <summary>Leads clients to the gateways that are ready.</summary>
     public static V1Service Clients(DatabaseCluster cluster) =>

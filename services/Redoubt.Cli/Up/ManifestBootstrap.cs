@@ -42,6 +42,8 @@ internal static class ManifestBootstrap
         {
             VolumeOrigin.Archive archive => await RestoreAsync(spec, archive.Source, request, paths, cancellation),
             VolumeOrigin.Following following => await RestoreAsync(spec, following.Source, request, paths, cancellation),
+            VolumeOrigin.Snapshot { IsOfBranch: true } => throw request.Manifest!.Refusal(
+                "spec.bootstrap.branch", "only Kubernetes supports spec.bootstrap.branch; run ./redoubt branch detach"),
             VolumeOrigin.Snapshot snapshot => await CopyAsync(spec, snapshot.Name, request, paths, cancellation),
             _ => spec,
         };

@@ -24,6 +24,7 @@ public abstract record VolumeOrigin
         { Restore: { Follow: true } source } => new Following(source),
         { Restore: { } source } => new Archive(source),
         { Snapshot: { } snapshot } => new Snapshot(snapshot.Name, null),
+        { Branch: { } branch } => new Snapshot(branch.Name, null) { IsOfBranch = true },
         _ => new New(),
     };
 
@@ -52,7 +53,11 @@ public abstract record VolumeOrigin
     /// <param name="Name">Name of the snapshot; for an in-place restore on Kubernetes, the id of that restore.</param>
     /// <param name="Holder">The cluster that holds it: its name on Kubernetes, its folder locally; null while that is not known.</param>
     /// <param name="IsInPlace">The snapshot is of an earlier volume of the same cluster.</param>
-    public sealed record Snapshot(string Name, string? Holder, bool IsInPlace = false) : VolumeOrigin;
+    public sealed record Snapshot(string Name, string? Holder, bool IsInPlace = false) : VolumeOrigin
+    {
+        /// <summary><see cref="Name"/> is that of a DatabaseBranch, and the snapshot is its last state.</summary>
+        public bool IsOfBranch { get; init; }
+    }
 
     /// <summary>A recovery target in an archive (PITR).</summary>
     public sealed record Archive(RestoreSpec Source) : VolumeOrigin;

@@ -12,4 +12,7 @@ public sealed class BootstrapSpec
 
     /// <summary>A snapshot of another cluster, in place of an empty database.</summary>
     [JsonPropertyName("snapshot")] public SnapshotSourceSpec? Snapshot { get; set; }
+
+    /// <summary>A branch of another cluster, which this one takes the place of.</summary>
+    [JsonPropertyName("branch")] public BranchSourceSpec? Branch { get; set; }
 }

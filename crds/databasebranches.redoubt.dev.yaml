@@ -1,0 +1,279 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: databasebranches.redoubt.dev
+  annotations:
+    # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
+    redoubt.dev/revision: "1"
+spec:
+  group: redoubt.dev
+  scope: Namespaced
+  names:
+    kind: DatabaseBranch
+    listKind: DatabaseBranchList
+    plural: databasebranches
+    singular: databasebranch
+    shortNames: [dbb]
+    categories: [all]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Cluster
+          type: string
+          jsonPath: .spec.cluster
+        - name: Parent
+          type: string
+          jsonPath: .spec.parent
+        - name: Status
+          type: string
+          jsonPath: .status.phase
+        - name: Size
+          type: string
+          jsonPath: .status.size
+        - name: Expires
+          type: string
+          jsonPath: .status.expiresAt
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: LSN
+          type: string
+          priority: 1
+          jsonPath: .status.lsn
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.message
+      schema:
+        openAPIV3Schema:
+          description: A writable copy of a DatabaseCluster that shares its pages and its storage pods. Clients reach it through the cluster's gateway. Deleting it deletes its data.
+          type: object
+          required: [spec]
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() <= 40
+              message: metadata.name is longer than 40 characters; choose a shorter name, because the names of pods and Secrets are made from it
+            - rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+              message: metadata.name may hold only lower-case letters, digits and '-', because it is a label of a host name; write for example pr-123
+            - rule: self.metadata.name != self.spec.cluster
+              message: a branch cannot have its cluster's name, because their Secrets would have the same names; choose another
+            - rule: '!has(self.spec.parent) || self.spec.parent != self.metadata.name'
+              message: a branch cannot be its own parent; remove spec.parent to start from the cluster
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Source and limits of the branch. Without snapshot, lsn and time, it starts from its parent's present state.
+              type: object
+              required: [cluster]
+              x-kubernetes-validations:
+                - rule: '(has(self.snapshot) ? 1 : 0) + (has(self.lsn) ? 1 : 0) + (has(self.time) ? 1 : 0) <= 1'
+                  message: spec names two starting points; write at most one of snapshot, lsn and time
+                - rule: '!(has(self.snapshot) && has(self.parent))'
+                  message: a DatabaseSnapshot is of a cluster, not of a branch; remove spec.parent or spec.snapshot
+                - rule: self.cluster == oldSelf.cluster
+                  message: spec.cluster cannot change, because the branch is in that cluster's storage; make another branch
+                - rule: "(has(self.parent) ? self.parent : '') == (has(oldSelf.parent) ? oldSelf.parent : '')"
+                  message: spec.parent cannot change; make another branch
+                - rule: >-
+                    (has(self.snapshot) ? self.snapshot : '') == (has(oldSelf.snapshot) ? oldSelf.snapshot : '')
+                    && (has(self.lsn) ? self.lsn : '') == (has(oldSelf.lsn) ? oldSelf.lsn : '')
+                    && (has(self.time) ? self.time : '') == (has(oldSelf.time) ? oldSelf.time : '')
+                  message: spec.snapshot, spec.lsn and spec.time cannot change; make another branch
+                - rule: >-
+                    (has(self.script) ? has(oldSelf.script) && self.script == oldSelf.script : !has(oldSelf.script))
+                    || (has(self.reset) && (!has(oldSelf.reset) || self.reset != oldSelf.reset))
+                  message: spec.script runs only in a new or reset branch; write a new value into spec.reset in the same change, which discards the branch's data
+                - rule: '!self.deleteOnExpiry || has(self.expiresAfter)'
+                  message: spec.deleteOnExpiry has no effect on a branch that never expires; write spec.expiresAfter, or remove deleteOnExpiry
+              properties:
+                cluster:
+                  description: Name of the DatabaseCluster, in the same namespace. It needs spec.gateway. Immutable.
+                  type: string
+                  maxLength: 40
+                  pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                parent:
+                  description: Name of the DatabaseBranch to start from, of the same cluster. Defaults to the cluster itself. The parent can be deleted or reset later. Immutable.
+                  type: string
+                  maxLength: 40
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                snapshot:
+                  description: Name of the DatabaseSnapshot to start from. Immutable.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                lsn:
+                  description: LSN of the parent to start from, such as 0/1A2B3C4. Immutable.
+                  type: string
+                  maxLength: 17
+                  pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
+                time:
+                  description: Point in time of the parent to start from, such as 2026-03-01T14:03:00+01:00. Immutable.
+                  type: string
+                  maxLength: 40
+                  pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                reset:
+                  description: Any text, such as a commit hash. Each new value discards the branch's data and makes it again from its starting point, with the same Secrets. It also brings back a branch that has expired.
+                  type: string
+                  minLength: 1
+                  maxLength: 128
+                expiresAfter:
+                  description: Lifetime from the creation or the last reset, such as 7d. Then the data is deleted, and the object stays with the phase Expired. By default, the branch does not expire.
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[1-9][0-9]{0,4}(s|m|min|h|d)$')
+                      message: spec.expiresAfter is not a whole number of seconds, minutes, hours or days; write for example 12h or 7d
+                deleteOnExpiry:
+                  description: Deletes the object too when the branch expires. Do not set it under Argo CD or Flux, which would create the branch again.
+                  type: boolean
+                  default: false
+                maxSize:
+                  description: Limit of what the branch adds to each copy's disk. Writes are refused beyond it.
+                  type: string
+                  default: 10Gi
+                  maxLength: 24
+                  pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                  x-kubernetes-validations:
+                    - rule: quantity(self).compareTo(quantity('64Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                      message: spec.maxSize is out of range; write a size from 64Mi to 1Pi
+                script:
+                  description: SQL that runs as the superuser in one transaction before the first client gets in, such as for masking. It is read at the creation and at each reset. Branches of this branch inherit it.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: '(has(self.sql) ? 1 : 0) + (has(self.configMapKeyRef) ? 1 : 0) + (has(self.secretKeyRef) ? 1 : 0) == 1'
+                      message: spec.script must name one source; write one of sql, configMapKeyRef and secretKeyRef
+                  properties:
+                    sql:
+                      description: Text of the script.
+                      type: string
+                      minLength: 1
+                      maxLength: 131072
+                    configMapKeyRef:
+                      description: Entry of a ConfigMap that holds the script.
+                      type: object
+                      required: [name, key]
+                      properties:
+                        name:
+                          description: Name of the ConfigMap, in the same namespace.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        key: {description: Key of the entry., type: string, minLength: 1, maxLength: 253}
+                    secretKeyRef:
+                      description: Entry of a Secret that holds the script. The Secret must have the label redoubt.dev/branch-script=true.
+                      type: object
+                      required: [name, key]
+                      properties:
+                        name:
+                          description: Name of the Secret, in the same namespace.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        key: {description: Key of the entry., type: string, minLength: 1, maxLength: 253}
+                    database:
+                      description: Database in which the script runs. Defaults to the cluster's spec.database.name.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                compute:
+                  description: The pod that runs PostgreSQL for the branch. It starts when a client connects.
+                  type: object
+                  default: {}
+                  properties:
+                    resources:
+                      description: CPU and memory of the PostgreSQL container. Defaults to the cluster's spec.compute.resources. When it is set, the cluster's shared_buffers, effective_cache_size and huge_pages do not apply.
+                      type: object
+                      properties:
+                        requests:
+                          description: Resource requests of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        limits:
+                          description: Resource limits of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    sleepAfter:
+                      description: How long the branch is idle before PostgreSQL stops, or never.
+                      type: string
+                      default: 5m
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([1-9][0-9]{0,4}(s|m|min|h|d)|never)$')
+                          message: spec.compute.sleepAfter is not a whole number of seconds, minutes, hours or days; write for example 30s or 5m, or never
+                    releasePodAfter:
+                      description: How long the branch sleeps before its pod is deleted, or never. A client then waits for a new pod, and unlogged tables are emptied.
+                      type: string
+                      default: 5m
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([1-9][0-9]{0,4}(s|m|min|h|d)|never)$')
+                          message: spec.compute.releasePodAfter is not a whole number of seconds, minutes, hours or days; write for example 30m or 1h, or never
+            status:
+              description: State of the branch, as last observed by the operator.
+              type: object
+              properties:
+                phase:
+                  description: Waiting, Creating, Resetting, Sleeping, Waking, Ready, Failed, Lost, Expired, Detaching, Detached or Deleting.
+                  type: string
+                message:
+                  description: The state as a sentence, with the remedy if something is wrong.
+                  type: string
+                observedGeneration: {description: Generation of the spec that the status describes., type: integer, format: int64}
+                conditions:
+                  description: Ready and Degraded. A sleeping branch is ready.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime, reason, message]
+                    properties:
+                      type: {type: string, maxLength: 316}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      observedGeneration: {type: integer, format: int64}
+                      lastTransitionTime: {type: string, format: date-time}
+                      reason: {type: string, maxLength: 1024}
+                      message: {type: string, maxLength: 32768}
+                secretName: {description: Secret with the application's credentials and connection strings., type: string}
+                volumeId: {description: UUID of the branch's volume. A reset changes it., type: string}
+                rootVolumeId: {description: UUID of the cluster's volume., type: string}
+                lsn: {description: LSN at which the branch left its parent., type: string}
+                createdAt: {description: Time of the creation or the last reset., type: string, format: date-time}
+                expiresAt: {description: When the branch expires., type: string, format: date-time}
+                size: {description: What the branch adds to one copy. It is refreshed every minute., type: string}
+                reset: {description: The last value of spec.reset that was carried out., type: string}
+                next:
+                  description: The volume that a creation or a reset is making.
+                  type: object
+                  properties:
+                    volumeId: {description: Its UUID., type: string}
+                    parentVolumeId: {description: UUID of its parent., type: string}
+                    reset: {description: The value of spec.reset that it is made for., type: string}
+                    scripts: {description: Number of its scripts., type: integer, format: int32}
+                scripts: {description: Number of the branch's own and inherited scripts., type: integer, format: int32}
+                scriptsDone: {description: True once they have run. They run when the first client connects., type: boolean}
+                scriptError: {description: Why a script has failed., type: string}
+                refusal: {description: What the gateway tells clients while the branch cannot be served., type: string}
+                pod: {description: Name of the branch's pod while it has one., type: string}
+                computeGeneration: {description: Number of the newest pod., type: integer, format: int64}
+                detach:
+                  description: The snapshot from which a cluster with spec.bootstrap.branch is made.
+                  type: object
+                  properties:
+                    snapshot: {description: Its name in storage., type: string}
+                    pin: {description: Its ID in storage., type: string}
+                    lsn: {description: Its LSN., type: string}

@@ -1,0 +1,170 @@
+using System.Globalization;
+using System.Text;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Protocol.Tls;
+
+#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
+namespace Redoubt.Operator.Planning.Branches;
+#pragma warning restore CA1716
+
+/// <summary>
+/// The Secrets and the pod of a branch. Whoever uses a branch may be its superuser and read the pod's files, so the pod mounts one Secret,
+/// its volume's, and has neither the cluster's pod template nor its ServiceAccount.
+/// </summary>
+public static class BranchBuilder
+{
+    public const string ScriptsKey = "scripts.json";
+    public const string SuperuserKey = "superuser";
+    public const string AppKey = "app";
+    public const string CertificateKey = "branch.crt";
+    public const string PrivateKey = "branch.key";
+    public const string ServerCertificateKey = "server.crt";
+    public const string ServerPrivateKey = "server.key";
+
+    private const string ConfigFolder = "/etc/redoubt/postgres/";
+
+    /// <summary>They are sized for the cluster's memory.</summary>
+    private static readonly string[] MemoryParameters = ["shared_buffers", "effective_cache_size", "huge_pages"];
+
+    private static readonly string[] UnusedVariables = [Variables.RoleFile, Variables.DeclaredFile, Variables.RolePasswordsDir];
+
+    public static V1ObjectMeta Metadata(DatabaseBranch branch, string name, string? volume = null)
+    {
+        var labels = new Dictionary<string, string>
+        {
+            ["app.kubernetes.io/name"] = "redoubt",
+            ["app.kubernetes.io/instance"] = branch.Metadata.Name,
+            [Names.ManagedByLabel] = Names.ManagedBy,
+            [Names.ComponentLabel] = Names.Branch,
+            [Names.RoleLabel] = Names.Branch,
+            [BranchNames.BranchLabel] = branch.Metadata.Name,
+            [BranchNames.ClusterLabel] = branch.Spec.Cluster,
+        };
+        if (volume is not null)
+        {
+            labels[Names.VolumeLabel] = volume;
+        }
+
+        return new V1ObjectMeta
+        {
+            Name = name,
+            NamespaceProperty = branch.Metadata.NamespaceProperty,
+            Labels = labels,
+            OwnerReferences = [Owners.Reference(branch)],
+        };
+    }
+
+    /// <summary>Turns a Secret with the cluster's address into one that selects the branch there.</summary>
+    public static V1Secret Credentials(DatabaseBranch branch, string name, V1Secret secret)
+    {
+        string options = $"-c redoubt.branch={branch.Metadata.Name}";
+        secret.Metadata = Metadata(branch, name);
+        secret.Data["options"] = Encoding.UTF8.GetBytes(options);
+        foreach (var (key, separator) in ((string, char)[])[("uri", '?'), ("jdbc-uri", '&')])
+        {
+            secret.Data[key] = [.. secret.Data[key], .. Encoding.UTF8.GetBytes($"{separator}options={Uri.EscapeDataString(options)}")];
+        }
+
+        return secret;
+    }
+
+    /// <summary>The Secret of one volume. It begins with the scripts, and gets the rest when a pod needs it.</summary>
+    public static V1Secret Files(DatabaseBranch branch, string volume, IReadOnlyDictionary<string, string> files) => new()
+    {
+        Metadata = Metadata(branch, BranchNames.VolumeSecret(branch.Metadata.Name, volume), volume),
+        Type = "Opaque",
+        Data = files.ToDictionary(f => f.Key, f => Encoding.UTF8.GetBytes(f.Value)),
+    };
+
+    /// <summary>The cluster as the builders of its computes are to see it for a branch.</summary>
+    public static DatabaseCluster AsCluster(DatabaseBranch branch, DatabaseCluster cluster)
+    {
+        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(cluster.Spec));
+        (spec.Bootstrap, spec.Tls, spec.Compute.PodTemplate) = (new BootstrapSpec(), new TlsSpec(), null);
+        (spec.Roles, spec.Databases, spec.Database.Extensions, spec.ServiceAccountAnnotations) = (null, null, null, null);
+        if (branch.Spec.Compute.Resources is { } resources)
+        {
+            spec.Compute.Resources = resources;
+            spec.Postgres.Parameters = spec.Postgres.Parameters
+                ?.Where(p => !MemoryParameters.Contains(p.Key, StringComparer.OrdinalIgnoreCase)).ToDictionary();
+        }
+
+        var status = new DatabaseClusterStatus { StorageGeneration = cluster.Status?.StorageGeneration };
+        return new DatabaseCluster { Metadata = cluster.Metadata, Spec = spec, Status = status };
+    }
+
+    /// <summary>The files that a cluster has in its ConfigMap.</summary>
+    /// <param name="branch">The branch.</param>
+    /// <param name="cluster">From <see cref="AsCluster"/>.</param>
+    public static Dictionary<string, string> Config(DatabaseBranch branch, DatabaseCluster cluster) =>
+        new(PostgresConfigBuilder.Build(cluster).Data)
+        {
+            [PostgresConfigBuilder.GatewayKey] = (GatewayBuilder.Settings(cluster) with
+            {
+                SleepAfterMs = (long?)Delay(branch.Spec.Compute.SleepAfter)?.TotalMilliseconds,
+            }).ToJson(),
+        };
+
+    /// <summary>A field that may be <see cref="GatewaySpec.Never"/>, which is null.</summary>
+    public static TimeSpan? Delay(string text) => text == GatewaySpec.Never ? null : Duration.Parse(text).Length;
+
+    /// <param name="branch">The branch.</param>
+    /// <param name="cluster">From <see cref="AsCluster"/>.</param>
+    /// <param name="userId">As <see cref="PodParts.PodSecurity"/> has it.</param>
+    /// <param name="generation">Number of the pod.</param>
+    /// <param name="volume">The branch's volume.</param>
+    /// <param name="images">What the cluster's computes run.</param>
+    public static V1Pod Pod(
+        DatabaseBranch branch, DatabaseCluster cluster, long? userId, long generation, string volume, ComputeImages images)
+    {
+        var pod = ComputePodBuilder.Build(cluster, userId, generation, volume, images);
+        var (spec, container) = (pod.Spec, pod.Spec.Containers[0]);
+        string name = branch.Metadata.Name;
+        pod.Metadata = Metadata(branch, BranchNames.Pod(name, generation), volume);
+        spec.ServiceAccountName = BranchNames.Shared(cluster.Metadata.Name);
+
+        // It neither preempts other pods, nor takes a place that the cluster's rules mean for its own.
+        (spec.PriorityClassName, spec.TopologySpreadConstraints) = (null, null);
+        spec.Affinity = spec.Affinity?.NodeAffinity is { } nodes ? new V1Affinity { NodeAffinity = nodes } : null;
+
+        string secret = BranchNames.VolumeSecret(name, volume);
+        spec.Volumes =
+        [
+            .. spec.Volumes.Where(v => v.EmptyDir is not null || v.DownwardAPI is not null),
+            PodParts.SecretFiles(
+                "config", secret, PostgresConfigBuilder.ParametersKey, PostgresConfigBuilder.HbaKey, PostgresConfigBuilder.CacheSizeKey,
+                PostgresConfigBuilder.GatewayKey, ScriptsKey),
+            PodParts.SecretFiles(
+                "tls", secret, (TlsIdentity.AuthoritiesFile, TlsIdentity.AuthoritiesFile), (CertificateKey, TlsIdentity.CertificateFile),
+                (PrivateKey, TlsIdentity.KeyFile)),
+            PodParts.SecretFiles(
+                "server-tls", secret, (TlsIdentity.AuthoritiesFile, TlsIdentity.AuthoritiesFile),
+                (ServerCertificateKey, TlsIdentity.CertificateFile), (ServerPrivateKey, TlsIdentity.KeyFile)),
+            PodParts.SecretFiles("superuser", secret, (SuperuserKey, "password")),
+            PodParts.SecretFiles("app", secret, (AppKey, "password")),
+        ];
+        container.VolumeMounts = [.. container.VolumeMounts.Where(m => spec.Volumes.Any(v => v.Name == m.Name))];
+        container.Env =
+        [
+            .. container.Env.Where(e => !UnusedVariables.Contains(e.Name)),
+            PodParts.Env(Variables.Branch, name),
+            PodParts.Env(Variables.CopyId, volume),
+            PodParts.Env(Variables.BranchScriptsFile, ConfigFolder + ScriptsKey),
+            PodParts.Env(Variables.GatewayFile, ConfigFolder + PostgresConfigBuilder.GatewayKey),
+        ];
+        PodParts.Hashed(cluster, pod, more: null);
+        SuccessorParts.AddTurn(volume, pod, generation);
+        return pod;
+    }
+
+    /// <summary>The number that <see cref="Pod"/> was given.</summary>
+    public static long GenerationOf(V1Pod pod) =>
+        long.TryParse(pod.Metadata.Annotation(Names.TurnAnnotation), CultureInfo.InvariantCulture, out long turn) ? turn : 0;
+}

@@ -1,0 +1,111 @@
+using System.Text;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>The plan of a branch while it is being made.</summary>
+internal sealed class BranchDraft(BranchView view)
+{
+    /// <summary>Timers take at most 49 days.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+
+    public BranchView View => view;
+
+    public DatabaseBranch Branch => view.Branch;
+
+    public DatabaseBranchSpec Spec => Branch.Spec;
+
+    public string Name => Branch.Metadata.Name;
+
+    /// <summary>Only the parts that run while there is a cluster use it.</summary>
+    public DatabaseCluster Cluster => view.Cluster!;
+
+    public DatabaseBranchStatus Old { get; } = view.Branch.Status ?? new DatabaseBranchStatus();
+
+    public DatabaseBranchStatus Status { get; set; } =
+        (view.Branch.Status ?? new DatabaseBranchStatus()) with { Refusal = null, Pod = null };
+
+    public List<PlanStep> Steps { get; } = [];
+
+    public List<PlannedEvent> Events { get; } = [];
+
+    /// <summary>What is wrong, whether or not the branch serves.</summary>
+    public List<Problem> Problems { get; } = [];
+
+    /// <summary>Why the branch is not ready; the first that is found.</summary>
+    public (string Phase, string Reason, string Message)? Obstacle { get; private set; }
+
+    /// <summary>The phase of a branch that is ready.</summary>
+    public string Activity { get; set; } = BranchPhases.Sleeping;
+
+    public StorageCall? Call { get; private set; }
+
+    public bool NeedsScript { get; set; }
+
+    public TimeSpan? CheckAgainAfter { get; private set; }
+
+    /// <summary>Its own pods, oldest first.</summary>
+    public IReadOnlyList<V1Pod> Pods { get; } =
+        [.. view.Pods.Where(p => Owners.Include(p.Metadata, view.Branch)).OrderBy(BranchBuilder.GenerationOf)];
+
+    /// <summary>How a user resets it.</summary>
+    public string ResetAdvice => $"kubectl redoubt branch reset {Name}, or a new value in spec.reset";
+
+    public static string? Text(V1Secret? secret, string key) =>
+        secret?.Data is { } data && data.TryGetValue(key, out byte[]? value) && value.Length > 0 ? Encoding.UTF8.GetString(value) : null;
+
+    public V1Secret? Secret(string name) =>
+        view.Secrets.FirstOrDefault(s => s.Metadata.Name == name && Owners.Include(s.Metadata, Branch));
+
+    public V1Secret? ClusterSecret(string name) => view.ClusterSecrets.FirstOrDefault(s => s.Metadata.Name == name);
+
+    public void NotReady(string phase, string reason, string message) => Obstacle ??= (phase, reason, message);
+
+    /// <summary>The same for something that a person has to mend.</summary>
+    public void Fail(string phase, string reason, string message)
+    {
+        NotReady(phase, reason, message);
+        Problems.Add(new Problem(reason, message));
+    }
+
+    /// <summary>Turns clients away and stops the pod. They read it before they authenticate, so it names no data.</summary>
+    public void Refuse(string why) => Status = Status with { Refusal = Status.Refusal ?? $"{why}; see kubectl describe dbb {Name}" };
+
+    /// <summary>Asks for a call, unless another comes first.</summary>
+    /// <returns>How it ended when it was last made; null: it was not.</returns>
+    public CallResult? Ask(StorageCall call)
+    {
+        Call ??= call;
+        return ResultOf(call);
+    }
+
+    public CallResult? ResultOf(StorageCall call) => view.Result?.Subject == call.Subject ? view.Result : null;
+
+    /// <summary>Creates a Secret, or brings the one that was read up to date.</summary>
+    public void Put(V1Secret secret) => Steps.Add(Secret(secret.Metadata.Name) is { } read
+        ? new PlanStep.Apply(secret) { ReadVersion = read.Metadata.ResourceVersion }
+        : new PlanStep.Create(secret, "the branch needs it"));
+
+    public void DeletePod(V1Pod pod, string why)
+    {
+        if (!pod.IsTerminating())
+        {
+            Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, null, why));
+        }
+    }
+
+    /// <summary>Whether any of a wait is left, and if so plans again at its end.</summary>
+    public bool Waits(TimeSpan? left)
+    {
+        if (left is not { Ticks: > 0 } rest)
+        {
+            return false;
+        }
+
+        CheckAgainAfter = Durations.Min(rest, CheckAgainAfter ?? LongestWait);
+        return true;
+    }
+}

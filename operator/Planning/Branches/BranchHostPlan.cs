@@ -1,0 +1,91 @@
+using k8s.Models;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Gateways;
+using Redoubt.Processes;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>What a cluster does differently for its branches. One that never had any gets nothing of it.</summary>
+public static class BranchHostPlan
+{
+    private const int MostNamed = 5;
+
+    /// <summary>What the gateways get: each branch that has a volume, in the order of the names.</summary>
+    public static RouteList Routes(IEnumerable<DatabaseBranch> branches) => new(
+    [
+        .. branches.Where(b => b.Status?.VolumeId is not null).OrderBy(b => b.Name(), StringComparer.Ordinal)
+            .Select(b => new BranchRoute(b.Name(), b.Status!.VolumeId!) { Refusal = b.Status.Refusal }),
+    ]);
+
+    /// <summary>The identity of the branches' pods, and their ways to storage and the gateways. Policies add up.</summary>
+    internal static void Plan(PlanDraft draft)
+    {
+        if (!IsHost(draft))
+        {
+            return;
+        }
+
+        string name = BranchNames.Shared(draft.Name);
+        var branches = new Dictionary<string, string> { [BranchNames.ClusterLabel] = draft.Name };
+        var gateways = Names.Selector(draft.Name, Names.Gateway);
+        draft.Apply(new V1ServiceAccount { Metadata = Owners.Owned(draft.Cluster, name), AutomountServiceAccountToken = false });
+        Admit(
+            draft, name, branches, From(Pods(gateways), Ports.Postgres),
+            From(PolicyBuilder.Operator(draft.Snapshot.Options.Namespace), Ports.ComputeHttp));
+        Admit(draft, $"{name}-storage", Names.Selector(draft.Name, Names.Storage), From(Pods(branches), Ports.StorageGrpc));
+        Admit(draft, $"{name}-gateway", gateways, From(Pods(branches), Ports.GatewayLink));
+    }
+
+    /// <summary>Further names in the cluster's own certificate, for clients that select a branch by the server name.</summary>
+    internal static IEnumerable<string> Hosts(PlanDraft draft) => IsHost(draft) && draft.Spec.GatewayInForce() is not null
+        ? GatewayBuilder.Domains(draft.Cluster).Select(domain => "*." + domain)
+        : [];
+
+    /// <summary>Why the cluster cannot get another volume, which would have none of its branches; null: it has none.</summary>
+    internal static string? AgainstAnotherVolume(PlanDraft draft)
+    {
+        List<string> names = [.. draft.Snapshot.Branches.Where(b => b.TakesStorage()).Select(b => b.Name())];
+        if (names.Count > 0)
+        {
+            string more = names.Count > MostNamed ? $" and {names.Count - MostNamed} more" : "";
+            return $"it would lose its branches ({string.Join(", ", names.Take(MostNamed))}{more}); delete or detach them, and it goes on";
+        }
+
+        // Storage knows of them while the objects cannot be listed.
+        int stored = draft.Copies.Max(c => c.Report?.Storage?.Branches?.Count) ?? 0;
+        return stored > 0 ? $"its storage still holds {Plural.Of(stored, "branch volume")}; see kubectl get dbb" : null;
+    }
+
+    /// <summary>Whether a copy that serves has to stay, because another one lacks a branch.</summary>
+    internal static bool AwaitsOthers(PlanDraft draft, CopyState copy)
+    {
+        if (draft.Copies.FirstOrDefault(c => c != copy && c.Report?.Storage?.Branches?.Incomplete > 0) is not { } lacking)
+        {
+            return false;
+        }
+
+        const string Waiting = "Waiting until all branches are complete";
+        if (!draft.Activities.Exists(a => a.StartsWith(Waiting, StringComparison.Ordinal)))
+        {
+            draft.Activities.Add($"{Waiting} on {lacking.Name}");
+        }
+
+        return true;
+    }
+
+    private static bool IsHost(PlanDraft draft) => draft.Snapshot.HadBranches || draft.Snapshot.Branches.Count > 0;
+
+    private static V1NetworkPolicyPeer Pods(Dictionary<string, string> labels) => new() { PodSelector = new() { MatchLabels = labels } };
+
+    private static V1NetworkPolicyIngressRule From(V1NetworkPolicyPeer peer, int port) =>
+        new() { FromProperty = [peer], Ports = [PolicyBuilder.Port(port)] };
+
+    private static void Admit(PlanDraft draft, string name, Dictionary<string, string> pods, params V1NetworkPolicyIngressRule[] rules) =>
+        draft.Apply(new V1NetworkPolicy
+        {
+            Metadata = Owners.Owned(draft.Cluster, name),
+            Spec = new V1NetworkPolicySpec { PodSelector = new() { MatchLabels = pods }, PolicyTypes = ["Ingress"], Ingress = rules },
+        });
+}

@@ -1,0 +1,17 @@
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>What the planner of a branch wants: first the steps, then the status, then the call.</summary>
+/// <param name="Steps">In order.</param>
+/// <param name="Status">Null: it stays as it is.</param>
+/// <param name="Call">It depends only on what the status has recorded before.</param>
+/// <param name="Events">To record once the status is written.</param>
+/// <param name="CheckAgainAfter">When to plan again though nothing has changed; null: only on a change.</param>
+public sealed record BranchPlan(
+    IReadOnlyList<PlanStep> Steps, DatabaseBranchStatus? Status, StorageCall? Call, IReadOnlyList<PlannedEvent> Events,
+    TimeSpan? CheckAgainAfter)
+{
+    /// <summary>Whether to plan again with <see cref="BranchView.Script"/>, which no cache has.</summary>
+    public bool NeedsScript { get; init; }
+}

@@ -1,0 +1,172 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>
+/// The operator's judgement of one branch, free of input and output (docs/decisions/0146). A branch that nobody uses gets a plan without
+/// steps and with the status that it has.
+/// </summary>
+public static class BranchPlanner
+{
+    /// <summary>Then the object goes though storage has not answered; its volume is deleted as an orphan later.</summary>
+    private static readonly TimeSpan DeletionLimit = TimeSpan.FromMinutes(1);
+
+    public static BranchPlan Plan(BranchView view)
+    {
+        var draft = new BranchDraft(view);
+        bool hasFinalizer = view.Branch.Metadata.Finalizers?.Contains(BranchNames.Finalizer) == true;
+        bool hasCluster = view.Cluster is { Metadata.DeletionTimestamp: null };
+        if (view.Branch.Metadata.DeletionTimestamp is { } since)
+        {
+            StopAll(draft, "the branch is deleted");
+            return hasCluster && hasFinalizer && !IsReleased(draft, since) ? Finish(draft) : Finalize(draft, present: false, hasFinalizer);
+        }
+
+        // Without a cluster there may be no operator either when the branch is deleted.
+        if (hasFinalizer != hasCluster)
+        {
+            return Finalize(draft, hasCluster, hasFinalizer);
+        }
+
+        if (!hasCluster)
+        {
+            StopAll(draft, "the cluster is deleted");
+            draft.NotReady(BranchPhases.Waiting, "NoCluster", view.Cluster is null
+                ? $"There is no DatabaseCluster {draft.Spec.Cluster} in this namespace: create it, or delete the branch"
+                : $"DatabaseCluster {draft.Spec.Cluster} is being deleted");
+            return Finish(draft);
+        }
+
+        RemoveLeftovers(draft);
+        foreach (var refusal in view.Refusals.Where(r => r.IsTold))
+        {
+            var problem = refusal.ToProblem(draft.Cluster.Spec);
+            draft.Fail(BranchPhases.Waiting, problem.Reason, problem.Message);
+        }
+
+        if (draft.Cluster.Spec.GatewayInForce() is null)
+        {
+            draft.Refuse("its cluster has no gateway");
+            draft.Fail(
+                BranchPhases.Waiting, "NoGateway",
+                $"Clients reach branches through the gateway, and {draft.Spec.Cluster} has none; add one: "
+                + $"kubectl patch dbc {draft.Spec.Cluster} --type merge -p 'spec: {{gateway: {{}}}}'");
+        }
+        else
+        {
+            BranchSecretsPlan.Plan(draft);
+        }
+
+        BranchVolumePlan.Plan(draft);
+        BranchPodPlan.Observe(draft);
+        DetachPlan.Plan(draft);
+        BranchPodPlan.Plan(draft);
+        return Finish(draft);
+    }
+
+    private static BranchPlan Finalize(BranchDraft draft, bool present, bool hasFinalizer) =>
+        new([.. draft.Steps, .. present == hasFinalizer ? [] : (PlanStep[])[new PlanStep.SetFinalizer(present)]], null, null, [], null);
+
+    private static void StopAll(BranchDraft draft, string why)
+    {
+        draft.Refuse(why);
+        foreach (var pod in draft.Pods)
+        {
+            draft.DeletePod(pod, why);
+        }
+    }
+
+    /// <summary>Whether a branch that is deleted may go. Its children do not hold it back.</summary>
+    private static bool IsReleased(BranchDraft draft, DateTime since)
+    {
+        if (draft.Old.Detach?.Pin is not null && DetachPlan.Reader(draft) is { } reader)
+        {
+            draft.NotReady(
+                BranchPhases.Deleting, "StillCopied", $"The branch is deleted when DatabaseCluster {reader} has copied all pages");
+            return false;
+        }
+
+        if (draft.View.Stored is [] || !draft.Waits(since + DeletionLimit - draft.View.Now))
+        {
+            return true;
+        }
+
+        var result = draft.View.Stored is [var stored, ..] ? draft.Ask(new StorageCall.Delete(stored.Volume)) : null;
+        draft.NotReady(BranchPhases.Deleting, "Deleting", $"Deleting the branch in storage{(result?.Error is { } why ? $": {why}" : "")}");
+        return draft.Old is { VolumeId: null, Next: null } && draft.View.Stored is null;
+    }
+
+    /// <summary>What an earlier branch of this name has left is never taken over: its passwords and scripts are not this one's.</summary>
+    private static void RemoveLeftovers(BranchDraft draft)
+    {
+        string?[] volumes = [null, draft.Old.VolumeId, draft.Old.Next?.VolumeId];
+        var secrets = draft.View.Secrets.Where(s => Owners.Include(s.Metadata, draft.Branch)
+            ? !volumes.Contains(s.Metadata.Label(Names.VolumeLabel))
+            : s.Metadata.Name == Names.AppSecret(draft.Name) || s.Metadata.Name == Names.SuperuserSecret(draft.Name));
+        foreach (var secret in secrets)
+        {
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.Secrets, ObjectKey.Of(secret), secret.Metadata.Uid, null, "it is outdated"));
+        }
+
+        foreach (var pod in draft.View.Pods.Except(draft.Pods))
+        {
+            draft.DeletePod(pod, "it belongs to an earlier branch of this name");
+        }
+    }
+
+    private static BranchPlan Finish(BranchDraft draft)
+    {
+        // Once ready, it does not follow the gateways: a restart of one would rewrite the status of every branch.
+        bool wasReady = Condition(draft, ConditionTypes.Ready)?.Status == "True" && draft.Old.VolumeId == draft.Status.VolumeId;
+        if (!wasReady && (draft.Status.VolumeId is null || draft.View.RoutedVolume != draft.Status.VolumeId))
+        {
+            draft.NotReady(BranchPhases.Creating, "Routing", $"Waiting until the gateways of {draft.Spec.Cluster} know the branch");
+        }
+
+        var (phase, reason, message) = draft.Obstacle ?? draft.Activity switch
+        {
+            BranchPhases.Ready => (BranchPhases.Ready, "AcceptingConnections", $"PostgreSQL in {draft.Status.Pod} accepts connections"),
+            BranchPhases.Waking => (BranchPhases.Waking, BranchPhases.Waking, $"PostgreSQL starts in {draft.Status.Pod}"),
+            _ => (BranchPhases.Sleeping, BranchPhases.Sleeping, $"A client that connects with Secret {draft.Status.SecretName} wakes it"),
+        };
+        var problem = draft.Problems.FirstOrDefault();
+        if (problem is not null && Condition(draft, ConditionTypes.Degraded)?.Reason != problem.Reason)
+        {
+            draft.Events.Add(new PlannedEvent(true, problem.Reason, problem.Message));
+        }
+
+        var status = draft.Status with
+        {
+            Phase = phase,
+            Message = draft.Obstacle is null ? problem?.Message ?? message : message,
+            ObservedGeneration = draft.Branch.Metadata.Generation,
+            Conditions =
+            [
+                Condition(draft, ConditionTypes.Ready, draft.Obstacle is null, reason, message),
+                Condition(
+                    draft, ConditionTypes.Degraded, problem is not null, problem?.Reason ?? "Sound",
+                    problem?.Message ?? "Nothing is wrong"),
+            ],
+        };
+        return new BranchPlan(draft.Steps, status, draft.Call, draft.Events, draft.CheckAgainAfter) { NeedsScript = draft.NeedsScript };
+    }
+
+    private static V1Condition? Condition(BranchDraft draft, string type) => draft.Old.Conditions?.FirstOrDefault(c => c.Type == type);
+
+    private static V1Condition Condition(BranchDraft draft, string type, bool holds, string reason, string message)
+    {
+        string text = holds ? "True" : "False";
+        return new V1Condition
+        {
+            Type = type,
+            Status = text,
+            Reason = reason,
+            Message = message,
+            ObservedGeneration = draft.Branch.Metadata.Generation,
+            LastTransitionTime = Condition(draft, type) is { } old && old.Status == text ? old.LastTransitionTime : draft.View.Now,
+        };
+    }
+}

@@ -1,0 +1,198 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>
+/// A branch has a pod from when a client waits for it until it has slept for a while. No pod is replaced for its own sake: whatever ends
+/// one, the next starts when a client waits again, and its epoch fences the old.
+/// </summary>
+internal static class BranchPodPlan
+{
+    /// <summary>A pod that answers neither a gateway nor the operator for so long is given up.</summary>
+    private static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(30);
+
+    /// <summary>A pod that has ended is kept for its log.</summary>
+    private static readonly TimeSpan KeepEnded = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(1);
+
+    /// <summary>Notes what became of the scripts. A branch whose scripts have failed or are lost gets no pod until it is reset.</summary>
+    public static void Observe(BranchDraft draft)
+    {
+        if (draft.Status.VolumeId is not { } volume)
+        {
+            return;
+        }
+
+        draft.Status = Report(draft, Current(draft))?.Compute switch
+        {
+            { ScriptError: { Length: > 0 } error } => draft.Status with { ScriptError = error },
+            { State: ProcessStates.Ready or ProcessStates.Sleeping } when draft.Status.Scripts > 0 =>
+                draft.Status with { ScriptsDone = true },
+            _ => draft.Status,
+        };
+        if (draft.Status.ScriptError is { } failure)
+        {
+            draft.Refuse("its script has failed");
+            draft.Fail(
+                BranchPhases.Failed, "ScriptFailed", $"{PlannedEvent.Capital(failure).TrimEnd('.')}. Fix it, then: {draft.ResetAdvice}");
+        }
+        else if (BranchSecretsPlan.Scripts(draft, volume) is null)
+        {
+            draft.Refuse("its scripts are lost");
+            draft.Fail(
+                BranchPhases.Failed, "ScriptsLost",
+                $"The branch's scripts are gone with Secret {BranchNames.VolumeSecret(draft.Name, volume)}, so its data may be unmasked. "
+                + $"Restore the Secret, or make the branch again: {draft.ResetAdvice}");
+        }
+    }
+
+    public static void Plan(BranchDraft draft)
+    {
+        long newest = draft.Pods.Select(BranchBuilder.GenerationOf).Append(draft.Old.ComputeGeneration ?? 0).Max();
+        draft.Status = draft.Status with { ComputeGeneration = newest > 0 ? newest : null };
+        bool mayRun = draft.Status is { VolumeId: not null, Refusal: null };
+        var current = mayRun ? Current(draft) : null;
+        var ended = mayRun && current is null && draft.Pods is [.., var last] && last.IsTerminal() && !last.IsTerminating()
+            && IsOfVolume(draft, last) ? last : null;
+        foreach (var pod in draft.Pods.Where(p => p != current && p != ended))
+        {
+            draft.DeletePod(pod, "the branch has no use for it");
+        }
+
+        if (current is not null)
+        {
+            Keep(draft, current);
+        }
+        else if (mayRun)
+        {
+            Start(draft, newest + 1, ended);
+        }
+    }
+
+    private static bool IsOfVolume(BranchDraft draft, V1Pod pod) => pod.Metadata.Label(Names.VolumeLabel) == draft.Status.VolumeId;
+
+    private static V1Pod? Current(BranchDraft draft) => draft.Pods.LastOrDefault(p => p.IsLiving() && IsOfVolume(draft, p));
+
+    private static PodReport? Report(BranchDraft draft, V1Pod? pod) =>
+        pod is null ? null : draft.View.Reports.GetValueOrDefault(pod.Name());
+
+    /// <summary>With the images that last served the cluster, so that a branch follows an upgrade only when it has worked.</summary>
+    private static V1Pod Build(BranchDraft draft, DatabaseCluster cluster, long generation) => BranchBuilder.Pod(
+        draft.Branch, cluster, draft.View.Options.RunAsUser, generation, draft.Status.VolumeId!,
+        ComputeImages.From(draft.Cluster.Status?.LastGoodComputeImage, draft.Cluster.Status?.LastGoodAgentImage)
+            ?? ComputeImages.Wanted(cluster.Spec, draft.View.Options));
+
+    private static string HashOf(IReadOnlyDictionary<string, string> files) =>
+        PodParts.Hash(string.Join('\0', files.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => f.Value)));
+
+    private static void Start(BranchDraft draft, long generation, V1Pod? ended)
+    {
+        bool isWanted = draft.View.IsWanted || DetachPlan.AwaitsScripts(draft);
+        int attempt = 0;
+        if (ended is not null)
+        {
+            var since = ended.Ended()?.FinishedAt ?? ended.Metadata.CreationTimestamp;
+            draft.Problems.Add(
+                new Problem("ComputeEnded", $"{PlannedEvent.Capital(Endings.Of(ended, null))}: see kubectl logs {ended.Name()}"));
+            if (draft.Waits(isWanted ? ComputePlan.PauseAfter(draft.View.Now, ended, out attempt) : since + KeepEnded - draft.View.Now))
+            {
+                return;
+            }
+
+            draft.DeletePod(ended, "it has terminated");
+        }
+
+        if (!isWanted)
+        {
+            return;
+        }
+
+        var cluster = BranchBuilder.AsCluster(draft.Branch, draft.Cluster);
+        if (BranchSecretsPlan.PutFiles(draft, draft.Status.VolumeId!, cluster) is not { } files)
+        {
+            return;
+        }
+
+        var pod = Build(draft, cluster, generation);
+        pod.Metadata.Annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
+        pod.Metadata.Annotations[Names.ConfigHashAnnotation] = HashOf(files);
+        pod.Metadata.Annotations[Names.StartConfigAnnotation] = PodParts.Hash(files[PostgresConfigBuilder.ParametersKey]);
+        UnhashedParts.AddTo(pod, cluster, draft.View.Options, draft.View.Refusals);
+        draft.Steps.Add(new PlanStep.Create(pod, "a client waits for the branch") { IfPreviousDone = true });
+    }
+
+    private static void Keep(BranchDraft draft, V1Pod pod)
+    {
+        var (report, cluster) = (Report(draft, pod), BranchBuilder.AsCluster(draft.Branch, draft.Cluster));
+        var files = BranchSecretsPlan.PutFiles(draft, draft.Status.VolumeId!, cluster);
+        if (ReasonToEnd(draft, pod, Build(draft, cluster, 0), files) is { } why)
+        {
+            draft.DeletePod(pod, why);
+        }
+        else if (files is not null && pod.Metadata.Annotation(Names.ConfigHashAnnotation) != HashOf(files))
+        {
+            // The kubelet renews the mounts of a pod that changes at once.
+            var hash = new Dictionary<string, string> { [Names.ConfigHashAnnotation] = HashOf(files) };
+            draft.Steps.Add(new PlanStep.AnnotatePod(ObjectKey.Of(pod), hash, "its files have changed") { IfPreviousDone = true });
+        }
+
+        draft.Activity = report?.Compute?.State switch
+        {
+            // An operator that has just started repeats what was known.
+            null when draft.Old is { Phase: BranchPhases.Ready or BranchPhases.Sleeping } old && old.Pod == pod.Name() => old.Phase,
+            ProcessStates.Ready => BranchPhases.Ready,
+            ProcessStates.Sleeping => BranchPhases.Sleeping,
+            _ => BranchPhases.Waking,
+        };
+        draft.Status = draft.Status with { Pod = pod.Name() };
+        if (pod.Trouble() is var (reason, message))
+        {
+            draft.Fail(BranchPhases.Waiting, reason, message);
+        }
+        else if (report?.Compute is { State: ProcessStates.Failed, Message: { Length: > 0 } failure })
+        {
+            draft.Problems.Add(new Problem("ComputeFails", $"{PlannedEvent.Capital(failure).TrimEnd('.')}: see kubectl logs {pod.Name()}"));
+        }
+        else if (report is { IsReachable: true, Compute: { State: ProcessStates.Sleeping, SleepingMs: { } ms } })
+        {
+            Release(draft, pod, TimeSpan.FromMilliseconds(ms));
+        }
+    }
+
+    /// <summary>A pod that stops hands its idle sessions to the gateways.</summary>
+    private static string? ReasonToEnd(BranchDraft draft, V1Pod pod, V1Pod wanted, IReadOnlyDictionary<string, string>? files) =>
+        Report(draft, pod) switch
+        {
+            _ when !PlanDraft.IsCurrent(pod, wanted) => "its image, resources or placement have changed",
+            { UnreachableSince: { } since } when draft.View.IsWanted && !draft.Waits(since + LongSilence - draft.View.Now) =>
+                "it does not answer, and a client waits",
+            { Compute: { PendingRestart.Count: > 0, ParametersRejected: null or [] } } when files is not null
+                && pod.Metadata.Annotation(Names.StartConfigAnnotation) != PodParts.Hash(files[PostgresConfigBuilder.ParametersKey]) =>
+                "a changed parameter needs a restart",
+            _ => null,
+        };
+
+    private static void Release(BranchDraft draft, V1Pod pod, TimeSpan slept)
+    {
+        if (BranchBuilder.Delay(draft.Spec.Compute.ReleasePodAfter) is not { } delay)
+        {
+            return;
+        }
+
+        // The report may be seconds old, and no event tells that it has grown.
+        draft.Waits(Durations.Max(delay - slept, AskAgain));
+        if (slept >= delay && !draft.View.IsWanted)
+        {
+            draft.Steps.Add(new PlanStep.ConfirmAsleep(pod));
+            draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, null, "the branch sleeps")
+            {
+                IfPreviousDone = true,
+            });
+        }
+    }
+}

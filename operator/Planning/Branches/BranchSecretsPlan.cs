@@ -1,0 +1,114 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Branches;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>
+/// The two Secrets for clients, which outlast resets, and the Secret of the volume. That one is kept up to date only for a pod, so an
+/// idle branch costs nothing when the cluster's parameters change or a certificate ages.
+/// </summary>
+internal static class BranchSecretsPlan
+{
+    private static readonly TimeSpan RenewAfter = CertificateAuthority.Lifetime * 2 / 3;
+
+    private static readonly string[] CertificateKeys =
+        [BranchBuilder.CertificateKey, BranchBuilder.PrivateKey, BranchBuilder.ServerCertificateKey, BranchBuilder.ServerPrivateKey];
+
+    public static void Plan(BranchDraft draft)
+    {
+        // The gateway shows the cluster's certificate.
+        string authorities = BranchDraft.Text(draft.ClusterSecret(Names.AppSecret(draft.Spec.Cluster)), TlsIdentity.AuthoritiesFile) ?? "";
+        Keep(draft, Names.SuperuserSecret(draft.Name), password => SecretBuilder.Superuser(draft.Cluster, password, authorities));
+        Keep(draft, Names.AppSecret(draft.Name), password => SecretBuilder.App(draft.Cluster, password, authorities));
+        draft.Status = draft.Status with { SecretName = draft.Secret(Names.AppSecret(draft.Name))?.Metadata.Name };
+    }
+
+    /// <summary>The scripts of the volume; null when they are lost.</summary>
+    public static BranchScripts? Scripts(BranchDraft draft, string volume) => draft.Status.Scripts > 0
+        ? NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)))
+        : new BranchScripts([]);
+
+    /// <summary>Brings the Secret that a pod mounts up to date.</summary>
+    /// <param name="draft">The plan.</param>
+    /// <param name="volume">The branch's volume.</param>
+    /// <param name="cluster">From <see cref="BranchBuilder.AsCluster"/>.</param>
+    /// <returns>Its files; null when something is missing, and no step was added.</returns>
+    public static IReadOnlyDictionary<string, string>? PutFiles(BranchDraft draft, string volume, DatabaseCluster cluster)
+    {
+        var tls = draft.ClusterSecret(Names.TlsSecret(draft.Spec.Cluster, Names.StorageGeneration(cluster)));
+        if (Password(draft, Names.SuperuserSecret(draft.Name)) is not { } superuser
+            || Password(draft, Names.AppSecret(draft.Name)) is not { } app
+            || BranchDraft.Text(tls, TlsIdentity.AuthoritiesFile) is not { } trusted || Scripts(draft, volume) is not { } scripts)
+        {
+            return null;
+        }
+
+        var files = BranchBuilder.Config(draft.Branch, cluster);
+        (files[BranchBuilder.SuperuserKey], files[BranchBuilder.AppKey]) = (superuser, app);
+        (files[TlsIdentity.AuthoritiesFile], files[BranchBuilder.ScriptsKey]) = (trusted, scripts.ToJson());
+
+        // The cluster's own certificates tell when a new CA is trusted everywhere, and may sign.
+        string signer = tls!.Metadata.Annotation(Names.SignerAnnotation) ?? "";
+        var existing = draft.Secret(BranchNames.VolumeSecret(draft.Name, volume));
+        var due = RenewalOf(existing, signer);
+        if (due > draft.View.Now)
+        {
+            Array.ForEach(CertificateKeys, key => files[key] = BranchDraft.Text(existing, key)!);
+        }
+        else if (TryIssue(draft, volume, files))
+        {
+            due = draft.View.Now + RenewAfter;
+        }
+        else
+        {
+            return null;
+        }
+
+        draft.Waits(due - draft.View.Now);
+        var secret = BranchBuilder.Files(draft.Branch, volume, files);
+        secret.Metadata.Annotations = new Dictionary<string, string>
+        {
+            [Names.SignerAnnotation] = signer,
+            [Names.RenewAnnotation] = due.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+        };
+        draft.Put(secret);
+        return files;
+    }
+
+    private static string? Password(BranchDraft draft, string secret) => SecretsPlan.PasswordIn(draft.Secret(secret));
+
+    private static void Keep(BranchDraft draft, string name, Func<string, V1Secret> build) =>
+        draft.Put(BranchBuilder.Credentials(draft.Branch, name, build(Password(draft, name) ?? draft.View.NewPassword())));
+
+    /// <summary>When the certificates in a Secret are due; long ago if they are missing or of another CA.</summary>
+    private static DateTime RenewalOf(V1Secret? secret, string signer) =>
+        Array.TrueForAll(CertificateKeys, key => BranchDraft.Text(secret, key) is not null)
+        && secret!.Metadata.Annotation(Names.SignerAnnotation) == signer
+        && DateTimeOffset.TryParse(secret.Metadata.Annotation(Names.RenewAnnotation), CultureInfo.InvariantCulture, out var due)
+            ? due.UtcDateTime
+            : DateTime.MinValue;
+
+    private static bool TryIssue(BranchDraft draft, string volume, Dictionary<string, string> files)
+    {
+        string name = Names.AuthoritySecret(draft.Spec.Cluster);
+        var secret = draft.ClusterSecret(name);
+        try
+        {
+            var authority = new IssuedCertificate(
+                BranchDraft.Text(secret, TlsIdentity.CertificateFile) ?? "", BranchDraft.Text(secret, TlsIdentity.KeyFile) ?? "");
+            (files[BranchBuilder.CertificateKey], files[BranchBuilder.PrivateKey]) =
+                draft.View.NewCertificate(authority, volume, draft.Status.RootVolumeId!);
+            (files[BranchBuilder.ServerCertificateKey], files[BranchBuilder.ServerPrivateKey]) = draft.View.NewServerCertificate();
+            return true;
+        }
+        catch (TlsFilesException e)
+        {
+            draft.Problems.Add(new Problem("AuthorityDamaged", $"Secret {name} is invalid ({e.Message}); delete it to get a new one"));
+            return false;
+        }
+    }
+}

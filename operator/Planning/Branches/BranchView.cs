@@ -1,0 +1,70 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>All that the plan of one branch depends on.</summary>
+public sealed record BranchView
+{
+    public required DatabaseBranch Branch { get; init; }
+
+    /// <summary>Null: there is none of that name.</summary>
+    public required DatabaseCluster? Cluster { get; init; }
+
+    public required OperatorOptions Options { get; init; }
+
+    /// <summary>UTC, in whole seconds.</summary>
+    public required DateTime Now { get; init; }
+
+    /// <summary>Makes a UUID.</summary>
+    public required Func<string> NewId { get; init; }
+
+    public required Func<string> NewPassword { get; init; }
+
+    /// <summary>Makes, with the cluster's CA, the certificate of a branch's volume in a root.</summary>
+    public required Func<IssuedCertificate, string, string, IssuedCertificate> NewCertificate { get; init; }
+
+    /// <summary>Makes what PostgreSQL shows the gateways. It is not of the cluster's CA, so no client trusts it.</summary>
+    public required Func<IssuedCertificate> NewServerCertificate { get; init; }
+
+    /// <summary>What <c>spec.parent</c> names; null: it is not there.</summary>
+    public DatabaseBranch? Parent { get; init; }
+
+    /// <summary>What <c>spec.snapshot</c> names; null: it is not there.</summary>
+    public DatabaseSnapshot? Snapshot { get; init; }
+
+    /// <summary>The clusters whose <c>spec.bootstrap.branch</c> names it.</summary>
+    public IReadOnlyList<DatabaseCluster> Copies { get; init; } = [];
+
+    /// <summary>Those with its label, which an earlier branch of its name may have left.</summary>
+    public IReadOnlyList<V1Pod> Pods { get; init; } = [];
+
+    /// <inheritdoc cref="Pods"/>
+    public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
+
+    public IReadOnlyList<V1Secret> ParentSecrets { get; init; } = [];
+
+    public IReadOnlyList<V1Secret> ClusterSecrets { get; init; } = [];
+
+    /// <summary>The branches in storage that it owns; null until storage has answered.</summary>
+    public IReadOnlyList<Branch>? Stored { get; init; }
+
+    /// <summary>How its last call to storage ended.</summary>
+    public CallResult? Result { get; init; }
+
+    /// <summary>The text that <c>spec.script</c> refers to, or why there is none. Read when <see cref="BranchPlan.NeedsScript"/>.</summary>
+    public (string? Text, string? Problem) Script { get; init; }
+
+    /// <summary>By name of the pod.</summary>
+    public IReadOnlyDictionary<string, PodReport> Reports { get; init; } = new Dictionary<string, PodReport>();
+
+    /// <summary>Whether a client waits at a gateway to which no agent of the branch is linked.</summary>
+    public bool IsWanted { get; init; }
+
+    /// <summary>The volume to which all gateways lead its clients; null: there is none, or they differ.</summary>
+    public string? RoutedVolume { get; init; }
+
+    public IReadOnlyList<Refusal> Refusals { get; init; } = [];
+}

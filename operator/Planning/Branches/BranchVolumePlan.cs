@@ -1,0 +1,145 @@
+using System.Globalization;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>
+/// Keeps the volume of a branch and its status the same: limits, expiry, loss. A volume that is gone is made again only by a reset.
+/// </summary>
+internal static class BranchVolumePlan
+{
+    private const long Mebibyte = 1024 * 1024;
+
+    public static void Plan(BranchDraft draft)
+    {
+        if (draft.Old.Next is { } next && Find(draft, next.VolumeId) is { } made)
+        {
+            Adopt(draft, next, made);
+        }
+
+        NextVolumePlan.Plan(draft);
+        if (draft.Status.VolumeId is { } volume)
+        {
+            Keep(draft, Find(draft, volume));
+        }
+
+        if (draft.Status is { VolumeId: null, CreatedAt: not null, Next: null } && !NextVolumePlan.IsCalledFor(draft))
+        {
+            StayExpired(draft);
+        }
+    }
+
+    public static long UnixMs(DateTime? time) => time is { } utc ? (long)(utc - DateTime.UnixEpoch).TotalMilliseconds : 0;
+
+    public static ulong MaxBytes(BranchDraft draft) => (ulong)new ResourceQuantity(draft.Spec.MaxSize).ToDecimal();
+
+    private static Branch? Find(BranchDraft draft, string volume) => draft.View.Stored?.FirstOrDefault(b => b.Volume == volume);
+
+    private static DateTime Time(long unixMs) => DateTime.UnixEpoch.AddSeconds(unixMs / 1000);
+
+    private static void Adopt(BranchDraft draft, NextVolumeStatus next, Branch made)
+    {
+        string at = new Lsn(made.Lsn).ToString(), parent = draft.Spec.Parent ?? draft.Spec.Cluster;
+        draft.Events.Add(draft.Old.CreatedAt is null
+            ? new PlannedEvent(false, "Created", $"The branch starts from {parent} at {at}")
+            : new PlannedEvent(false, "Reset", $"The branch is reset to {parent} at {at}"));
+        draft.Status = new DatabaseBranchStatus
+        {
+            SecretName = draft.Status.SecretName,
+            Refusal = draft.Status.Refusal,
+            ComputeGeneration = draft.Status.ComputeGeneration,
+            VolumeId = made.Volume,
+            RootVolumeId = draft.Cluster.Status?.VolumeId,
+            Lsn = at,
+            CreatedAt = Time(made.CreatedUnixMs),
+            Reset = next.Reset ?? draft.Old.Reset,
+            Scripts = next.Scripts,
+        };
+    }
+
+    private static void Keep(BranchDraft draft, Branch? stored)
+    {
+        var (status, now) = (draft.Status, draft.View.Now);
+        bool isGone = draft.View.Stored is null ? draft.Old.Phase == BranchPhases.Lost : stored is null;
+        var end = DetachPlan.Reader(draft) is null ? status.CreatedAt + draft.Spec.Lifetime() : null;
+        if (end <= now || (isGone && status.ExpiresAt <= now))
+        {
+            draft.Events.Add(new PlannedEvent(false, "Expired", "The branch has expired, and its data is deleted"));
+            draft.Status = status with { VolumeId = null, ExpiresAt = end <= now ? end : status.ExpiresAt, Size = null, Detach = null };
+            return;
+        }
+
+        draft.Waits(end - now);
+        if (isGone || (draft.Cluster.Status?.VolumeId is { } root && root != status.RootVolumeId))
+        {
+            draft.Refuse("storage does not have its data");
+            draft.Fail(
+                BranchPhases.Lost, "VolumeLost",
+                $"Storage of {draft.Spec.Cluster} does not have the branch's volume {status.VolumeId}. Delete the branch, or make it "
+                + $"again without its changes: {draft.ResetAdvice}");
+        }
+        else if (stored is not null)
+        {
+            Compare(draft, stored, end);
+        }
+    }
+
+    private static void Compare(BranchDraft draft, Branch stored, DateTime? end)
+    {
+        draft.Status = draft.Status with
+        {
+            ExpiresAt = stored.ExpiresUnixMs == 0 ? null : Time(stored.ExpiresUnixMs),
+            Size = string.Create(CultureInfo.InvariantCulture, $"{(stored.Bytes + Mebibyte - 1) / Mebibyte}Mi"),
+        };
+        var wanted = new UpdateBranchRequest
+        {
+            Root = draft.Status.RootVolumeId,
+            Volume = stored.Volume,
+            ExpiresUnixMs = UnixMs(end),
+            MaxBytes = MaxBytes(draft),
+        };
+        if ((wanted.ExpiresUnixMs, wanted.MaxBytes) != (stored.ExpiresUnixMs, stored.MaxBytes))
+        {
+            if (draft.Ask(new StorageCall.Update(wanted))?.Error is { } why)
+            {
+                draft.Problems.Add(new Problem("UpdateFailed", $"Storage has not taken spec.expiresAfter and spec.maxSize yet: {why}"));
+            }
+        }
+        else if (stored.Bytes >= stored.MaxBytes)
+        {
+            draft.Problems.Add(
+                new Problem("SizeLimit", $"The branch has reached its size limit of {draft.Spec.MaxSize}: raise spec.maxSize"));
+        }
+
+        if (stored.Message.Length > 0)
+        {
+            draft.Problems.Add(new Problem("StorageDegraded", PlannedEvent.Capital(stored.Message)));
+        }
+    }
+
+    /// <summary>The object stays, so that Argo CD or Flux does not make the branch again.</summary>
+    private static void StayExpired(BranchDraft draft)
+    {
+        draft.NotReady(
+            BranchPhases.Expired, "Expired",
+            $"The branch has expired, and its data is deleted. Delete it, or make it again: {draft.ResetAdvice}");
+        if (draft.Old.VolumeId is not null)
+        {
+            return;
+        }
+
+        if (draft.Spec.DeleteOnExpiry)
+        {
+            draft.Steps.Add(new PlanStep.Delete(
+                ResourceType.DatabaseBranches, ObjectKey.Of(draft.Branch), draft.Branch.Metadata.Uid, null, "it has expired"));
+        }
+        else if (draft.View.Stored is [var stored, ..])
+        {
+            draft.Ask(new StorageCall.Delete(stored.Volume));
+        }
+    }
+}

@@ -1,0 +1,20 @@
+using Grpc.Core;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>How a <see cref="StorageCall"/> ended.</summary>
+/// <param name="Subject">The call's.</param>
+/// <param name="Code">Storage's answer.</param>
+/// <param name="Error">Its sentence; null after a success.</param>
+public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK, string? Error = null)
+{
+    /// <summary>The branch that was made or changed.</summary>
+    public Branch? Branch { get; init; }
+
+    /// <summary>The snapshot that was taken.</summary>
+    public Snapshot? Snapshot { get; init; }
+
+    /// <summary>Whether it may succeed without anybody's help.</summary>
+    public bool IsTransient => Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.AlreadyExists;
+}

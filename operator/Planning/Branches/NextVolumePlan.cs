@@ -1,0 +1,232 @@
+using System.Globalization;
+using System.Text.Json;
+using Grpc.Core;
+using k8s.Models;
+using Redoubt.Control.Branches;
+using Redoubt.Control.Resources;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>
+/// Creates or resets a branch in three plans: the new volume's id goes into the status, its scripts into a Secret, and then storage is
+/// asked. So a volume is never made twice, and never without its scripts.
+/// </summary>
+internal static class NextVolumePlan
+{
+    /// <summary>For what the caches have.</summary>
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+
+    /// <summary>For a script, which is read from the API server.</summary>
+    private static readonly TimeSpan ReadAgain = TimeSpan.FromSeconds(10);
+
+    public static bool IsCalledFor(BranchDraft draft) =>
+        draft.Status.CreatedAt is null || (draft.Spec.Reset is { } reset && reset != draft.Status.Reset);
+
+    public static void Plan(BranchDraft draft)
+    {
+        if (draft.View.Stored is null)
+        {
+            // The volume of the last attempt may exist.
+            if (IsCalledFor(draft) || draft.Status.Next is not null)
+            {
+                draft.NotReady(BranchPhases.Waiting, "NoStorage", PlanDraft.HadDatabase(draft.Cluster.Status)
+                    ? $"Waiting for storage of {draft.Spec.Cluster}; see kubectl redoubt status {draft.Spec.Cluster}"
+                    : $"{draft.Spec.Cluster} has no database yet");
+            }
+
+            return;
+        }
+
+        var recorded = draft.Status.Next;
+        draft.Status = draft.Status with { Next = null };
+        if (!IsCalledFor(draft) || draft.Cluster.Spec.GatewayInForce() is null)
+        {
+            return;
+        }
+
+        if (Hindrance(draft) is var (reason, message))
+        {
+            draft.NotReady(BranchPhases.Waiting, reason, message);
+            draft.Waits(LookAgain);
+            return;
+        }
+
+        var parent = draft.View.Parent?.Status;
+        var next = new NextVolumeStatus
+        {
+            VolumeId = recorded?.VolumeId ?? "",
+            ParentVolumeId = parent?.VolumeId ?? draft.Cluster.Status!.VolumeId!,
+            Reset = draft.Spec.Reset,
+            Scripts = (parent?.Scripts ?? 0) + (draft.Spec.Script is null ? 0 : 1),
+        };
+        bool isSpent = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }))?.Code
+            == StatusCode.Aborted;
+        bool isRecorded = next == recorded && !isSpent;
+        draft.Status = draft.Status with { Next = isRecorded ? next : next with { VolumeId = draft.View.NewId() } };
+        if (isRecorded && HasScripts(draft, next))
+        {
+            Create(draft, next);
+        }
+
+        draft.NotReady(Phase(draft), Phase(draft), $"{Phase(draft)} the branch");
+    }
+
+    /// <summary>The scripts in the Secret of a volume; null when they are missing or damaged.</summary>
+    public static BranchScripts? ScriptsIn(V1Secret? secret)
+    {
+        try
+        {
+            return BranchDraft.Text(secret, BranchBuilder.ScriptsKey) is { } text ? BranchScripts.Parse(text) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static string Phase(BranchDraft draft) => draft.Status.CreatedAt is null ? BranchPhases.Creating : BranchPhases.Resetting;
+
+    private static (string Reason, string Message)? Hindrance(BranchDraft draft)
+    {
+        var (cluster, view) = (draft.Spec.Cluster, draft.View);
+        if (draft.Secret(Names.AppSecret(draft.Name)) is null || draft.Secret(Names.SuperuserSecret(draft.Name)) is null)
+        {
+            return ("NoSecrets", "Creating the branch's Secrets");
+        }
+
+        if (draft.Cluster.Status?.Restoring is not null)
+        {
+            return ("Restoring", $"{cluster} is being restored in place");
+        }
+
+        if (DetachPlan.Reader(draft) is { } reader)
+        {
+            return ("StillCopied", $"The branch is reset when DatabaseCluster {reader} has copied all pages");
+        }
+
+        if (draft.Spec.Parent is { } name && AgainstParent(draft) is { } unusable)
+        {
+            return ("NoParent", $"The parent, DatabaseBranch {name}, {unusable}");
+        }
+
+        string? why = draft.Spec.Snapshot is null ? null : view.Snapshot switch
+        {
+            null => "does not exist in this namespace",
+            { Spec.Cluster: var other } when other != cluster => $"is of {other}, not of {cluster}",
+            { Status.Phase: not SnapshotPhases.Ready } or { Status: null } =>
+                $"is not ready: {view.Snapshot.Status?.Message ?? "it is new"}",
+            { Status.VolumeId: var volume } when volume != draft.Cluster.Status?.VolumeId =>
+                $"is of an earlier volume of {cluster}; restore it as a cluster instead",
+            _ => null,
+        };
+        return why is null ? null : ("NoSnapshot", $"DatabaseSnapshot {draft.Spec.Snapshot} {why}");
+    }
+
+    private static string? AgainstParent(BranchDraft draft) => draft.View.Parent switch
+    {
+        null or { Metadata.DeletionTimestamp: not null } => "does not exist in this namespace",
+        { Spec.Cluster: var other } when other != draft.Spec.Cluster => $"is of {other}, not of {draft.Spec.Cluster}",
+        { Status.Phase: BranchPhases.Expired } => "has expired",
+        { Status.Phase: BranchPhases.Lost } => "is lost",
+        { Status.VolumeId: null } or { Status: null } => "is not created yet",
+        { Spec.Reset: { } reset } parent when reset != parent.Status.Reset => "is being reset",
+        _ => null,
+    };
+
+    /// <summary>Puts the scripts into the volume's Secret.</summary>
+    /// <returns>Whether they were there already.</returns>
+    private static bool HasScripts(BranchDraft draft, NextVolumeStatus next)
+    {
+        if (ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId))) is not null)
+        {
+            return true;
+        }
+
+        List<BranchScript> scripts = [];
+        if (draft.View.Parent is { Status.Scripts: > 0 } parent)
+        {
+            string name = BranchNames.VolumeSecret(parent.Metadata.Name, next.ParentVolumeId);
+            if (ScriptsIn(draft.View.ParentSecrets.FirstOrDefault(s => s.Metadata.Name == name)) is not { } inherited)
+            {
+                draft.Fail(BranchPhases.Waiting, "ScriptsLost", $"The scripts of the parent are gone with Secret {name}: reset the parent");
+                draft.Waits(LookAgain);
+                return false;
+            }
+
+            scripts.AddRange(inherited.Scripts);
+        }
+
+        if (draft.Spec.Script is { } own)
+        {
+            string? text = own.Sql ?? draft.View.Script.Text;
+            draft.NeedsScript = text is null && draft.View.Script.Problem is null;
+            if ((text is null ? draft.View.Script.Problem : ScriptText.Problem(text)) is { } problem)
+            {
+                draft.Fail(BranchPhases.Failed, "ScriptInvalid", $"spec.script cannot be used for the branch{Outcome(draft)}: {problem}");
+                draft.Waits(own.Sql is null ? ReadAgain : null);
+                return false;
+            }
+
+            if (text is null)
+            {
+                return false;
+            }
+
+            scripts.Add(new BranchScript(next.VolumeId, own.Database ?? draft.Cluster.Spec.Database.Name, text));
+        }
+
+        var files = new Dictionary<string, string> { [BranchBuilder.ScriptsKey] = new BranchScripts(scripts).ToJson() };
+        draft.Put(BranchBuilder.Files(draft.Branch, next.VolumeId, files));
+        return false;
+    }
+
+    private static void Create(BranchDraft draft, NextVolumeStatus next)
+    {
+        var request = new CreateBranchRequest
+        {
+            Root = draft.Cluster.Status!.VolumeId,
+            Name = draft.Name,
+            Volume = next.VolumeId,
+            ParentVolume = next.ParentVolumeId,
+            ExpiresUnixMs = BranchVolumePlan.UnixMs(draft.View.Now + draft.Spec.Lifetime()),
+            MaxBytes = BranchVolumePlan.MaxBytes(draft),
+            Owner = BranchNames.Owner(draft.Branch),
+            Replaces = draft.View.Stored is [var current, ..] ? current.Volume : "",
+        };
+        if (draft.View.Snapshot is { } snapshot)
+        {
+            request.Snapshot = Names.StoredSnapshot(snapshot);
+        }
+        else if (draft.Spec.Lsn is { } lsn)
+        {
+            request.Lsn = Lsn.Parse(lsn).Value;
+        }
+        else if (draft.Spec.Time is { } text)
+        {
+            if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time))
+            {
+                draft.Fail(
+                    BranchPhases.Failed, "CreateFailed", $"spec.time is {text}, which does not exist: delete the branch, and make another");
+                return;
+            }
+
+            request.UnixUs = (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        }
+
+        switch (draft.Ask(new StorageCall.Create(request)))
+        {
+            case { IsTransient: true } result:
+                draft.NotReady(Phase(draft), "NoStorage", $"{Phase(draft)} the branch, which storage cannot do yet: {result.Error}");
+                break;
+            case { Error: { } error }:
+                string reason = draft.Status.CreatedAt is null ? "CreateFailed" : "ResetFailed";
+                draft.Fail(BranchPhases.Failed, reason, $"Storage refuses the branch{Outcome(draft)}: {error}");
+                break;
+        }
+    }
+
+    private static string Outcome(BranchDraft draft) =>
+        draft.Status.VolumeId is null ? "" : ", which keeps its data until the reset succeeds or spec.reset is removed";
+}

@@ -1,0 +1,18 @@
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Operator.Planning.Branches;
+
+/// <summary>A request about a branch to a cluster's storage. Each may be repeated without harm.</summary>
+/// <param name="Subject">The same for every repetition.</param>
+public abstract record StorageCall(string Subject)
+{
+    public sealed record Create(CreateBranchRequest Request) : StorageCall($"create {Request.Volume}");
+
+    public sealed record Update(UpdateBranchRequest Request) : StorageCall($"update {Request.Volume}");
+
+    public sealed record Delete(string Volume) : StorageCall($"delete {Volume}");
+
+    public sealed record TakeSnapshot(string Volume, string Name) : StorageCall($"take {Name}");
+
+    public sealed record DropSnapshot(string Volume, string Name) : StorageCall($"drop {Name}");
+}

@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.V1;
+
+#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
+namespace Redoubt.Operator.Reconcile.Branches;
+#pragma warning restore CA1716
+
+/// <summary>
+/// What each cluster's storage last said of its branches. The answer to a call wins over a list that was asked for before it came, so a
+/// new branch never looks lost.
+/// </summary>
+public sealed class BranchCatalogs
+{
+    private readonly ConcurrentDictionary<ObjectKey, Catalog> _clusters = new();
+    private long _clock;
+
+    /// <summary>Take it before asking for a list.</summary>
+    public long Stamp() => Interlocked.Increment(ref _clock);
+
+    /// <summary>The branches of an owner; null until the storage of that root has been listed.</summary>
+    public IReadOnlyList<Branch>? Of(ObjectKey cluster, string? root, string owner)
+    {
+        if (_clusters.GetValueOrDefault(cluster) is not { } catalog || catalog.Root != root)
+        {
+            return null;
+        }
+
+        lock (catalog.Gate)
+        {
+            return catalog.Owners.GetValueOrDefault(owner).Branches ?? [];
+        }
+    }
+
+    /// <summary>Notes the answer to a call.</summary>
+    public void Set(ObjectKey cluster, string owner, Branch[] branches)
+    {
+        if (_clusters.GetValueOrDefault(cluster) is { } catalog)
+        {
+            lock (catalog.Gate)
+            {
+                catalog.Owners[owner] = (branches, Stamp());
+            }
+        }
+    }
+
+    /// <summary>Takes a list. One thread at a time for a cluster.</summary>
+    /// <returns>The owners whose branches have changed; null after the first list.</returns>
+    public IReadOnlySet<string>? Replace(ObjectKey cluster, string root, IEnumerable<Branch> branches, long asked)
+    {
+        var listed = branches.ToLookup(b => b.Owner);
+        var known = _clusters.GetValueOrDefault(cluster);
+        var catalog = known?.Root == root ? known : new Catalog(root);
+        HashSet<string> changed = [];
+        lock (catalog.Gate)
+        {
+            foreach (string owner in catalog.Owners.Keys.Union(listed.Select(g => g.Key)).ToList())
+            {
+                var (before, stamp) = catalog.Owners.GetValueOrDefault(owner);
+                if (stamp > asked)
+                {
+                    continue;
+                }
+
+                catalog.Owners.Remove(owner);
+                if (listed.Contains(owner))
+                {
+                    catalog.Owners[owner] = ([.. listed[owner]], asked);
+                }
+
+                if (!listed[owner].SequenceEqual(before ?? []))
+                {
+                    changed.Add(owner);
+                }
+            }
+        }
+
+        _clusters[cluster] = catalog;
+        return catalog == known ? changed : null;
+    }
+
+    public void Forget(ObjectKey cluster) => _clusters.TryRemove(cluster, out _);
+
+    private sealed class Catalog(string root)
+    {
+        public string Root => root;
+
+        public Lock Gate { get; } = new();
+
+        public Dictionary<string, (Branch[]? Branches, long Stamp)> Owners { get; } = [];
+    }
+}

@@ -1,0 +1,102 @@
+using System.Security.Cryptography;
+using System.Text;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol.Tls;
+
+namespace Redoubt.Operator.Reconcile.Branches;
+
+/// <summary>Gathers what the plan of a branch depends on.</summary>
+internal sealed class BranchObserver(
+    BranchServices services, DataPlaneMonitor monitor, RouteKeeper routes, BranchCatalogs catalogs, StorageCalls calls)
+{
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>From memory; nobody is asked.</summary>
+    public BranchView Observe(DatabaseBranch branch, DatabaseCluster? cluster)
+    {
+        var (caches, now) = (services.Caches, services.Time.GetUtcNow());
+        var (key, host) = (ObjectKey.Of(branch), ObjectCaches.ClusterOf(branch));
+        ObjectKey? parent = branch.Spec.Parent is { } name ? key with { Name = name } : null;
+        var copies = caches.Clusters.All.Where(c => ObjectCaches.DetachedFrom(c) == key);
+        return new BranchView
+        {
+            Branch = branch,
+
+            // With the protection groups that its volume has, whatever the spec asks for.
+            Cluster = cluster is null ? null : InPlacePlan.WithVolume(cluster, cluster.Status?.VolumeId, caches.Claims.OwnedBy(host)),
+            Options = services.Options,
+            Now = DateTime.UnixEpoch.AddSeconds(now.ToUnixTimeSeconds()),
+            NewId = () => Guid.NewGuid().ToString("D"),
+            NewPassword = () => RandomNumberGenerator.GetString("abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789", 32),
+            NewCertificate = (authority, volume, root) =>
+            {
+                using var signer = CertificateAuthority.Load(authority.Certificate, authority.Key);
+                return signer.IssueForBranch(Names.Branch, volume, root, now, CertificateAuthority.Lifetime);
+            },
+            NewServerCertificate = () =>
+            {
+                var own = CertificateAuthority.Create(key.Name, now, CertificateAuthority.Lifetime);
+                using var signer = CertificateAuthority.Load(own.Certificate, own.Key);
+                return signer.IssueForHosts([$"{key.Name}.invalid"], now, CertificateAuthority.Lifetime);
+            },
+            Parent = parent is null ? null : caches.Branches.Get(parent.Value),
+            ParentSecrets = parent is null ? [] : caches.Secrets.OwnedBy(ObjectCaches.PartsKey(parent.Value)),
+            Snapshot = branch.Spec.Snapshot is { } snapshot ? caches.Snapshots.Get(key with { Name = snapshot }) : null,
+            Copies = [.. copies.OrderBy(c => c.Name(), StringComparer.Ordinal)],
+            Pods = caches.Pods.OwnedBy(ObjectCaches.PartsKey(key)),
+            Secrets = caches.Secrets.OwnedBy(ObjectCaches.PartsKey(key)),
+            ClusterSecrets = caches.Secrets.OwnedBy(host),
+            Stored = catalogs.Of(host, cluster?.Status?.VolumeId, BranchNames.Owner(branch)),
+            Result = calls.ResultOf(branch),
+            Reports = monitor.Reports(key),
+            IsWanted = routes.IsWanted(host, key.Name),
+            RoutedVolume = routes.RoutedVolume(host, key.Name),
+        };
+    }
+
+    /// <summary>Reads the entry that <c>spec.script</c> refers to.</summary>
+    public async Task<(string? Text, string? Problem)> ReadScriptAsync(DatabaseBranch branch, CancellationToken cancel)
+    {
+        var script = branch.Spec.Script!;
+        var reference = (script.SecretKeyRef ?? script.ConfigMapKeyRef)!;
+        var key = ObjectKey.Of(branch) with { Name = reference.Name };
+        string where = $"{(script.SecretKeyRef is null ? "ConfigMap" : "Secret")} {key.Name}";
+        IDictionary<string, byte[]>? entries;
+        if (script.SecretKeyRef is null)
+        {
+            if (await services.Api.GetAsync<V1ConfigMap>(key, cancel) is not { } map)
+            {
+                return (null, $"there is no {where} in this namespace");
+            }
+
+            entries = map.Data?.ContainsKey(reference.Key) == true
+                ? map.Data.ToDictionary(d => d.Key, d => Encoding.UTF8.GetBytes(d.Value))
+                : map.BinaryData;
+        }
+        else if (await services.Api.GetAsync<V1Secret>(key, cancel) is { } secret
+            && secret.Metadata.Label(BranchScriptSpec.SecretLabel) == "true")
+        {
+            entries = secret.Data;
+        }
+        else
+        {
+            return (null, $"there is no {where} with the label {BranchScriptSpec.SecretLabel}=true in this namespace");
+        }
+
+        try
+        {
+            return entries is not null && entries.TryGetValue(reference.Key, out byte[]? bytes) && bytes.Length > 0
+                ? (StrictUtf8.GetString(bytes), null)
+                : (null, $"{where} has no text under the key {UserText.Quote(reference.Key)}");
+        }
+        catch (DecoderFallbackException)
+        {
+            return (null, $"the script in {where} is not UTF-8");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Runtime;
+using Redoubt.Protocol;
+
+namespace Redoubt.Operator.Reconcile.Branches;
+
+/// <summary>Makes the calls that plans ask for, and keeps each branch's last result. A repeated call backs off.</summary>
+/// <param name="storage">Takes the calls.</param>
+/// <param name="catalogs">Gets their results.</param>
+/// <param name="refresh">Has a cluster's branches listed again.</param>
+/// <param name="time">The clock.</param>
+internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalogs, Action<ObjectKey> refresh, TimeProvider time)
+{
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<ObjectKey, Attempt> _last = new();
+
+    public CallResult? ResultOf(DatabaseBranch branch) => _last.GetValueOrDefault(ObjectKey.Of(branch))?.Result;
+
+    public void Forget(ObjectKey branch) => _last.TryRemove(branch, out _);
+
+    /// <returns>When to plan again.</returns>
+    public async Task<TimeSpan> MakeAsync(DatabaseBranch branch, DatabaseCluster cluster, StorageCall call, CancellationToken cancel)
+    {
+        var (key, host) = (ObjectKey.Of(branch), ObjectKey.Of(cluster));
+        var last = _last.GetValueOrDefault(key) is { } known && known.Generation == branch.Metadata.Generation
+            && known.Result.Subject == call.Subject ? known : null;
+        if (last?.NotBefore - time.GetUtcNow() is { Ticks: > 0 } left)
+        {
+            return left;
+        }
+
+        CallResult result;
+        try
+        {
+            result = await storage.CallAsync(cluster, call, cancel);
+            if (call is StorageCall.Create or StorageCall.Update or StorageCall.Delete)
+            {
+                catalogs.Set(host, BranchNames.Owner(branch), result.Branch is { Hidden: false } stored ? [stored] : []);
+            }
+        }
+        catch (RpcException e) when (!cancel.IsCancellationRequested)
+        {
+            // It may have been carried out, or have failed for an outdated list.
+            result = new CallResult(call.Subject, e.StatusCode, e.Reason());
+            refresh(host);
+        }
+
+        // A success that is asked for again had no effect, and pauses too.
+        int times = (last?.Times ?? 0) + 1;
+        var pause = Durations.Min(TimeSpan.FromSeconds(Math.Pow(2, Math.Min(times, 10) - 2)), LongestPause);
+        _last[key] = new Attempt(result, branch.Metadata.Generation, times, time.GetUtcNow() + pause);
+        if (result.Code == StatusCode.Aborted)
+        {
+            // The next plan takes another id, whose call would not wait.
+            await Task.Delay(TimeSpan.FromSeconds(1), time, cancel);
+        }
+
+        return TimeSpan.Zero;
+    }
+
+    private sealed record Attempt(CallResult Result, long? Generation, int Times, DateTimeOffset NotBefore);
+}
