@@ -32,13 +32,45 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public Task<DatabaseSnapshot?> FindSnapshotAsync(string name) => FindAsync<DatabaseSnapshot>(DatabaseSnapshot.Plural, name);
 
-    public async Task<IReadOnlyList<string>> NamesAsync(string plural)
+    public async Task<DatabaseBranch> BranchAsync(string name) => await FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name)
+        ?? throw new PluginException($"There is no DatabaseBranch {name} in namespace {ns}; kubectl redoubt branch list shows all.");
+
+    public async Task<IReadOnlyList<DatabaseBranch>> BranchesAsync() =>
+        [.. (await ListAsync(DatabaseBranch.Plural)).Select(item => KubernetesJson.Deserialize<DatabaseBranch>(item!.ToJsonString()))];
+
+    /// <summary>The branches of a cluster; none where the kind is not installed, or the user may not list it.</summary>
+    public async Task<IReadOnlyList<DatabaseBranch>> VisibleBranchesAsync(string cluster)
+    {
+        try
+        {
+            return [.. (await BranchesAsync()).Where(b => b.Spec.Cluster == cluster)];
+        }
+        catch (PluginException e) when (e is not ApiException { Status: not HttpStatusCode.Forbidden })
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Applies a JSON merge patch, in which null removes a field.</summary>
+    public Task PatchBranchAsync(string name, JsonObject patch) => SendAsync(t => client.CustomObjects.PatchNamespacedCustomObjectAsync(
+        new V1Patch(patch.ToJsonString(), V1Patch.PatchType.MergePatch), Group, Version, ns, DatabaseBranch.Plural, name,
+        fieldManager: FieldManager, cancellationToken: t));
+
+    /// <summary>Deletes this very branch, and no later one of its name.</summary>
+    public Task DeleteBranchAsync(DatabaseBranch branch) => SendAsync(t => client.CustomObjects.DeleteNamespacedCustomObjectAsync(
+        Group, Version, ns, DatabaseBranch.Plural, branch.Name(), new V1DeleteOptions { Preconditions = new() { Uid = branch.Uid() } },
+        cancellationToken: t));
+
+    public async Task<IReadOnlyList<string>> NamesAsync(string plural) =>
+        [.. (await ListAsync(plural)).Select(item => (string)item!["metadata"]!["name"]!)];
+
+    private async Task<JsonArray> ListAsync(string plural)
     {
         try
         {
             var list = await SendAsync(
                 t => client.CustomObjects.ListNamespacedCustomObjectAsync<JsonObject>(Group, Version, ns, plural, cancellationToken: t));
-            return [.. (list["items"]?.AsArray() ?? []).Select(item => (string)item!["metadata"]!["name"]!)];
+            return list["items"]?.AsArray() ?? [];
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {

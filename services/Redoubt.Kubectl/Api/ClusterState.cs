@@ -34,6 +34,16 @@ internal static class ClusterState
         }
     }
 
+    /// <exception cref="PluginException">It has none.</exception>
+    public static void RequireGateway(this DatabaseCluster cluster)
+    {
+        if (cluster.Spec.GatewayInForce() is null)
+        {
+            throw new PluginException(
+                $"{cluster.Name()} has no gateway; add one: kubectl patch dbc {cluster.Name()} --type merge -p 'spec: {{gateway: {{}}}}'");
+        }
+    }
+
     /// <exception cref="PluginException">The operator would ignore a request.</exception>
     public static void RequireNotPaused(this DatabaseCluster cluster)
     {

@@ -33,6 +33,12 @@ internal sealed class Completion(Grammar grammar, Signals signals)
                 : awaiting is not null ? await ValuesAsync(awaiting, invocation)
                 : unfinished.StartsWith('-') ? OptionNames(verb)
                 : verb is null ? grammar.Verbs.Select(v => v.Name)
+                : verb.Actions.Count > 0 ? words switch
+                {
+                    [] => verb.Actions,
+                    [not ("create" or "list")] => await (await invocation.ApiAsync()).NamesAsync(DatabaseBranch.Plural),
+                    _ => [],
+                }
                 : words.Length == 0 ? await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural)
                 : [];
             foreach (string candidate in candidates)
@@ -45,7 +51,7 @@ internal sealed class Completion(Grammar grammar, Signals signals)
             // An error would be printed into the middle of the user's command line.
         }
 
-        Console.WriteLine(awaiting == Options.Kubeconfig || awaiting == Options.CacheDir ? FileNames : NoFileNames);
+        Console.WriteLine(awaiting == Options.CacheDir || awaiting?.HelpName == "FILE" ? FileNames : NoFileNames);
         return 0;
     }
 
@@ -58,6 +64,8 @@ internal sealed class Completion(Grammar grammar, Signals signals)
         "--context" => (await invocation.Kubectl.CaptureAsync(["config", "get-contexts", "--output=name"], invocation.Deadline)).Output
             .Split('\n', StringSplitOptions.RemoveEmptyEntries),
         "--snapshot" => await (await invocation.ApiAsync()).NamesAsync(DatabaseSnapshot.Plural),
+        "--branch" or "--from" => await (await invocation.ApiAsync()).NamesAsync(DatabaseBranch.Plural),
+        "--cluster" => await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural),
         "--to" => (await invocation.ClusterAsync()).Status?.ReplicaPods?.Select(r => r.Name) ?? [],
         _ => [],
     };

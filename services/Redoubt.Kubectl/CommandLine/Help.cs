@@ -44,7 +44,8 @@ internal static class Help
 
     public static string Usage(Verb verb)
     {
-        string syntax = $"[NAME]{(verb.SecondWord is { } word ? $" [{word}]" : "")} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
+        string first = verb.Actions.Count > 0 ? string.Join('|', verb.Actions) : "[NAME]";
+        string syntax = $"{first}{(verb.SecondWord is { } word ? $" [{word}]" : "")} [options]{(verb.PassesArguments ? " [-- ARGS]" : "")}";
         return $"kubectl redoubt {verb.Name} {syntax}";
     }
 

@@ -42,14 +42,18 @@ internal sealed class Invocation(ParseResult parsed, TimeSpan timeout, Signals s
     }
 
     /// <summary>The cluster that NAME names, or the only one of the namespace.</summary>
-    public async Task<DatabaseCluster> ClusterAsync()
+    public Task<DatabaseCluster> ClusterAsync() => ClusterAsync(Name, "Which cluster?");
+
+    /// <param name="name">Null: the only one of the namespace.</param>
+    /// <param name="question">Stands before their names when there are several.</param>
+    public async Task<DatabaseCluster> ClusterAsync(string? name, string question)
     {
         var api = await ApiAsync();
-        return await api.ClusterAsync(Name ?? await api.NamesAsync(DatabaseCluster.Plural) switch
+        return await api.ClusterAsync(name ?? await api.NamesAsync(DatabaseCluster.Plural) switch
         {
             [] => throw new PluginException($"There is no cluster in namespace {api.Namespace}; write -n with another."),
             [var only] => only,
-            var names => throw PluginException.Usage($"Which cluster? {string.Join(' ', names)}"),
+            var names => throw PluginException.Usage($"{question} {string.Join(' ', names)}"),
         });
     }
 

@@ -18,6 +18,9 @@ internal abstract class Verb
 
     public virtual IReadOnlyList<Option> OwnOptions => [];
 
+    /// <summary>The words of which one stands in the place of NAME; none: it is a cluster's name.</summary>
+    public virtual IReadOnlyList<string> Actions => [];
+
     /// <summary>Placeholder of the word after NAME; null: there is none.</summary>
     public virtual string? SecondWord => null;
 

@@ -66,6 +66,12 @@ internal sealed partial class DatabaseTunnel(KubectlProgram kubectl, string serv
                 : throw new PluginException($"Secret {secret} has no {key} yet; wait until the cluster is ready.");
         }
 
+        // Of a branch: the gateway takes it out again.
+        if (data.TryGetValue("options", out byte[]? options))
+        {
+            _environment["PGOPTIONS"] = $"{Encoding.UTF8.GetString(options)} {Environment.GetEnvironmentVariable("PGOPTIONS")}".TrimEnd();
+        }
+
         // A user's own certificate may come without its CA; the API server still leads to the right pod.
         _environment["PGSSLMODE"] = "require";
         if (data.TryGetValue("ca.crt", out byte[]? authorities) && authorities.Length > 0)

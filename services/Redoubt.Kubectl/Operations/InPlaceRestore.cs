@@ -69,6 +69,11 @@ internal static class InPlaceRestore
         }
 
         await target.CheckSnapshotAsync(api, cluster);
+        if ((await api.VisibleBranchesAsync(name)).Where(b => b.TakesStorage()).Select(b => b.Name()).ToList() is [_, ..] branches)
+        {
+            string named = string.Join(", ", branches.Take(5)) + (branches.Count > 5 ? $" and {branches.Count - 5} more" : "");
+            throw new PluginException($"{name} would lose its branches ({named}); delete or detach them first, or write --as NEW.");
+        }
     }
 
     private static JsonObject Request(JsonObject? restoreTo) => new() { ["spec"] = new JsonObject { ["restoreTo"] = restoreTo } };

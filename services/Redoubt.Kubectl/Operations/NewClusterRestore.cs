@@ -14,7 +14,11 @@ internal static class NewClusterRestore
 
     public static async Task RunAsync(ClusterApi api, DatabaseCluster source, RestoreTarget target, string name, Deadline deadline)
     {
-        var spec = SpecOf(source, target);
+        var spec = SpecOf(source, new BootstrapSpec
+        {
+            Snapshot = target.Snapshot is { } snapshot ? new SnapshotSourceSpec { Name = snapshot } : null,
+            Restore = target.Snapshot is null ? InArchive(source, target) : null,
+        });
         await target.CheckSnapshotAsync(api, source);
         await RequireUnusedAsync(api, name);
         if (target.Time is { } time && !source.IsStandby())
@@ -22,6 +26,24 @@ internal static class NewClusterRestore
             await AwaitArchiveAsync(api, source.Name(), time, deadline);
         }
 
+        await CreateAsync(api, source, name, spec);
+        var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see kubectl redoubt status {name}");
+        var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
+        var restore = ready.Status!.Restore;
+        Console.WriteLine($"{name} is ready, as {source.Name()} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
+        Console.WriteLine($"Its passwords are in its own Secrets. Connect: kubectl redoubt psql {name}");
+        ready.PrintHeld();
+    }
+
+    /// <summary>Creates the cluster that one of the source's branches is detached into.</summary>
+    public static async Task CreateAsync(ClusterApi api, DatabaseCluster source, string name, BranchSourceSpec branch)
+    {
+        await RequireUnusedAsync(api, name);
+        await CreateAsync(api, source, name, SpecOf(source, new BootstrapSpec { Branch = branch }));
+    }
+
+    private static async Task CreateAsync(ClusterApi api, DatabaseCluster source, string name, DatabaseClusterSpec spec)
+    {
         await api.CreateAsync(DatabaseCluster.Plural, new DatabaseCluster { Metadata = new V1ObjectMeta { Name = name }, Spec = spec });
         Console.WriteLine($"Created DatabaseCluster {name} with the settings of {source.Name()}");
         if (source.Spec.ObjectStore is not null)
@@ -38,25 +60,13 @@ internal static class NewClusterRestore
         {
             Console.WriteLine($"{name} has no gateway and does not sleep; for that, give it spec.gateway or spec.sleepAfter");
         }
-
-        var wait = new Wait(deadline, $"{name} to be ready", $"The operator continues; see kubectl redoubt status {name}");
-        var ready = await wait.ForClusterAsync(api, name, c => c.Is(ConditionTypes.Ready));
-        var restore = ready.Status!.Restore;
-        Console.WriteLine($"{name} is ready, as {source.Name()} was at {restore?.Lsn}{(restore?.Time is { } last ? $" ({last})" : "")}");
-        Console.WriteLine($"Its passwords are in its own Secrets. Connect: kubectl redoubt psql {name}");
-        ready.PrintHeld();
     }
 
     /// <summary>The source's spec without its archive, its host names, its gateways and its one-time requests.</summary>
-    private static DatabaseClusterSpec SpecOf(DatabaseCluster source, RestoreTarget target)
+    private static DatabaseClusterSpec SpecOf(DatabaseCluster source, BootstrapSpec bootstrap)
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
-        spec.Bootstrap = new BootstrapSpec
-        {
-            InitDb = spec.Bootstrap.InitDb,
-            Snapshot = target.Snapshot is { } snapshot ? new SnapshotSourceSpec { Name = snapshot } : null,
-            Restore = target.Snapshot is null ? InArchive(source, target) : null,
-        };
+        (bootstrap.InitDb, spec.Bootstrap) = (spec.Bootstrap.InitDb, bootstrap);
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
         (spec.Gateway, spec.SleepAfter) = (null, null);

@@ -13,12 +13,7 @@ internal static class OneTimeRequest
     /// <exception cref="PluginException">The operator would not act on it.</exception>
     public static async Task<string> SendAsync(ClusterApi api, DatabaseCluster cluster, string annotation)
     {
-        if (cluster.Spec.GatewayInForce() is null)
-        {
-            throw new PluginException(
-                $"{cluster.Name()} has no gateway; add one: kubectl patch dbc {cluster.Name()} --type merge -p 'spec: {{gateway: {{}}}}'");
-        }
-
+        cluster.RequireGateway();
         cluster.RequireNotPaused();
         string value = DateTime.UtcNow.ToString("O", CultureInfo.InvariantCulture);
         await api.PatchAsync(cluster.Name(), Patch(annotation, value));

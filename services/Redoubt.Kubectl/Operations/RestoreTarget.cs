@@ -27,6 +27,8 @@ internal sealed partial record RestoreTarget(string? Snapshot, DateTimeOffset? T
         return new(snapshot is null ? null : ObjectName.Checked(snapshot, "snapshot"), time is null ? null : ParseTime(time, now), lsn);
     }
 
+    public static bool IsLsn(string text) => LsnSyntax().IsMatch(text);
+
     /// <summary>Refuses a snapshot that is missing, lost or of another cluster.</summary>
     public async Task CheckSnapshotAsync(ClusterApi api, DatabaseCluster cluster)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using k8s.Models;
+using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
@@ -10,6 +11,8 @@ namespace Redoubt.Kubectl.Verbs;
 /// <summary><c>kubectl redoubt psql</c>.</summary>
 internal sealed class PsqlVerb : Verb
 {
+    private static readonly Option<string> Branch = Options.Value("--branch", "BRANCH", "Connect to this branch, and wake it.");
+
     public override string Name => "psql";
 
     public override string Summary => "Open psql on this machine, connected to the cluster.";
@@ -21,14 +24,15 @@ internal sealed class PsqlVerb : Verb
 
     public override IReadOnlyList<string> Examples => ["psql shop -- -c 'SELECT version()'"];
 
-    public override IReadOnlyList<Option> OwnOptions => [Options.Superuser, Options.Replica];
+    public override IReadOnlyList<Option> OwnOptions => [Options.Superuser, Options.Replica, Branch];
 
     public override bool PassesArguments => true;
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
-        var cluster = await invocation.ClusterAsync();
-        string name = cluster.Name();
+        var branch = await BranchAsync(invocation);
+        var cluster = await invocation.ClusterAsync(branch?.Spec.Cluster ?? invocation.Name, "Which cluster?");
+        string name = branch?.Name() ?? cluster.Name();
         string psql = ChildProcess.Locate("psql", "install it: apt-get install postgresql-client, or brew install libpq");
         if (invocation.Has(Options.Replica) && cluster.Spec.Replicas == 0 && cluster.Status?.Restore?.Follows != true)
         {
@@ -36,9 +40,32 @@ internal sealed class PsqlVerb : Verb
         }
 
         string secret = invocation.Has(Options.Superuser) ? $"{name}-superuser" : $"{name}-app";
-        string service = invocation.Has(Options.Replica) ? $"{name}-ro" : cluster.WriteService();
+        string service = invocation.Has(Options.Replica) ? $"{name}-ro"
+            : branch is null ? cluster.WriteService() : $"{cluster.Name()}-gateway";
         var api = await invocation.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, secret, service, invocation.Deadline);
         return await ChildProcess.RunAsync(tunnel.Client(psql, invocation.Passed), invocation.Signals);
+    }
+
+    private static async Task<DatabaseBranch?> BranchAsync(Invocation invocation)
+    {
+        if (invocation.Value(Branch) is not { } name)
+        {
+            return null;
+        }
+
+        if (invocation.Has(Options.Replica))
+        {
+            throw PluginException.Usage("A branch has no replica; write --branch or --replica, not both.");
+        }
+
+        var branch = await (await invocation.ApiAsync()).BranchAsync(name);
+        return invocation.Name is { } cluster && cluster != branch.Spec.Cluster
+                ? throw new PluginException($"{name} is a branch of {branch.Spec.Cluster}, not of {cluster}; leave the cluster's name out.")
+
+            // A Secret of its name may be another's.
+            : branch.Status is { SecretName: not null, VolumeId: not null, Refusal: null } ? branch
+            : throw new PluginException(
+                $"{name} takes no connections: {branch.Status?.Message ?? "the operator has not reported on it yet"}");
     }
 }

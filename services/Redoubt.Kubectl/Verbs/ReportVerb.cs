@@ -69,6 +69,7 @@ internal sealed class ReportVerb : Verb
         ("cluster.yaml", null, ["get", "dbc", name, "-o", "yaml"]),
         .. Kinds.Select(k => ($"{k}.yaml", (string?)null, new[] { "get", k, "--selector", ClusterApi.Selector(name), "-o", "yaml" })),
         ("snapshots.yaml", null, ["get", "dbsnap,dbsched", "-o", "yaml"]),
+        ("branches.txt", null, ["get", "dbb", "-o", "wide"]),
         ("events.txt", null, ["get", "events", "--sort-by=.lastTimestamp"]),
         ("nodes.txt", null, ["get", "nodes", "-o", "wide"]),
         .. await LogsAsync(api.PodsAsync(name), ""),

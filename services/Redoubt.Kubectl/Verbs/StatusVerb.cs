@@ -11,12 +11,13 @@ namespace Redoubt.Kubectl.Verbs;
 internal sealed class StatusVerb : Verb
 {
     private const int EventCount = 10;
+    private const int BranchCount = 20;
 
     public override string Name => "status";
 
     public override string Summary => "List the clusters, or show one in detail.";
 
-    public override string Details => "With NAME: the storage copies, the primary, replicas and gateways, the archive and the last events.";
+    public override string Details => "With NAME: the storage copies, the primary, replicas, gateways, branches, archive and events.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 
@@ -48,6 +49,12 @@ internal sealed class StatusVerb : Verb
         if (cluster.Condition(ConditionTypes.GatewayReady) is { } gateways)
         {
             Section(string.Join('\n', [gateways.Message, .. Sleep(status.Sleep)]));
+        }
+
+        if (await api.VisibleBranchesAsync(name) is [_, ..] branches)
+        {
+            string more = branches.Count > BranchCount ? $"\nand {branches.Count - BranchCount} more: kubectl redoubt branch list" : "";
+            Section(BranchVerb.Format(branches.Take(BranchCount)) + more);
         }
 
         if (status.Archive?.Time is { } archived)

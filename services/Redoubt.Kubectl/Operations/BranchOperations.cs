@@ -1,0 +1,162 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json.Nodes;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Kubectl.Api;
+
+namespace Redoubt.Kubectl.Operations;
+
+/// <summary>Writes a DatabaseBranch, and waits until the operator has done what it says.</summary>
+internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
+{
+    private static readonly TimeSpan WithdrawalLimit = TimeSpan.FromSeconds(10);
+
+    public async Task CreateAsync(string name, DatabaseCluster cluster, DatabaseBranchSpec spec)
+    {
+        cluster.RequireGateway();
+        await new RestoreTarget(spec.Snapshot, null, null).CheckSnapshotAsync(api, cluster);
+        try
+        {
+            await api.CreateAsync(DatabaseBranch.Plural, new DatabaseBranch { Metadata = new V1ObjectMeta { Name = name }, Spec = spec });
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
+        {
+            throw new PluginException($"There is a branch {name} already; choose another name, or: kubectl redoubt branch reset {name}");
+        }
+
+        var wait = new Wait(deadline, $"branch {name}", $"The operator continues; to cancel: kubectl redoubt branch delete {name}");
+        var branch = await ForAsync(wait, name, b => IsReady(b) || (b.Status?.VolumeId is null && IsRefused(b)));
+        if (!IsReady(branch))
+        {
+            await api.DeleteBranchAsync(branch);
+            throw new PluginException($"{name} is not created: {branch.Status!.Message!.TrimEnd('.')}.");
+        }
+
+        Console.WriteLine($"{name} is ready, as {spec.Parent ?? spec.Cluster} was at {branch.Status!.Lsn}");
+        Console.WriteLine($"Its credentials are in Secret {branch.Status.SecretName}. Connect: kubectl redoubt psql --branch {name}");
+    }
+
+    /// <param name="name">The branch.</param>
+    /// <param name="script">Takes the place of its script; null: that stays.</param>
+    public async Task ResetAsync(string name, BranchScriptSpec? script)
+    {
+        if ((await api.BranchAsync(name)).Spec.Parent is { } parent
+            && await api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, parent) is null)
+        {
+            throw new PluginException($"{name} cannot be reset, because its parent {parent} was deleted; create another branch.");
+        }
+
+        string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Guid.NewGuid():N}");
+        var change = new JsonObject { ["reset"] = id };
+        if (script is not null)
+        {
+            // The nulls remove another source.
+            change["script"] = new JsonObject
+            {
+                ["sql"] = script.Sql, ["database"] = script.Database, ["configMapKeyRef"] = null, ["secretKeyRef"] = null,
+            };
+        }
+
+        await api.PatchBranchAsync(name, new JsonObject { ["spec"] = change });
+        var wait = new Wait(deadline, $"branch {name} to be reset", () => WithdrawAsync(name, id));
+        var branch = await ForAsync(
+            wait, name, b => b.Status?.Reset == id ? IsReady(b) || IsRefused(b) : b.Spec.Reset != id || IsRefused(b));
+        if (branch.Status?.Reset != id)
+        {
+            throw new PluginException(branch.Spec.Reset == id
+                ? $"{name} is not reset: {branch.Status!.Message!.TrimEnd('.')}. {await wait.Aftermath()}"
+                : $"Somebody else has changed spec.reset of {name}; see kubectl get dbb {name} -o wide");
+        }
+
+        Console.WriteLine(IsReady(branch)
+            ? $"{name} is reset, as {branch.Spec.Parent ?? branch.Spec.Cluster} was at {branch.Status.Lsn}"
+            : throw new PluginException($"{name} is reset, and not ready: {branch.Status.Message}"));
+    }
+
+    public async Task DeleteAsync(DatabaseBranch branch)
+    {
+        string name = branch.Name();
+        await api.DeleteBranchAsync(branch);
+        await new Wait(deadline, $"branch {name} to be deleted", "The operator continues.").ForAsync(
+            () => api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, name),
+            b => b?.Uid() != branch.Uid(),
+            b => b!.Status is { Phase: BranchPhases.Deleting, Message: { } message } ? message : "Waiting for the operator");
+        Console.WriteLine($"{name} is deleted");
+    }
+
+    public async Task DetachAsync(string name, string newName)
+    {
+        var branch = await api.BranchAsync(name);
+        if ((await api.FindAsync<DatabaseCluster>(DatabaseCluster.Plural, newName))?.Spec.Bootstrap.Branch?.Name != name)
+        {
+            if (branch.Status is not { VolumeId: not null, Phase: not (BranchPhases.Failed or BranchPhases.Lost) })
+            {
+                throw new PluginException($"{name} cannot be detached: {Progress(branch)}");
+            }
+
+            await NewClusterRestore.CreateAsync(
+                api, await api.ClusterAsync(branch.Spec.Cluster), newName, new BranchSourceSpec { Name = name });
+        }
+
+        string undo = $"to open the branch again: kubectl delete dbc {newName}";
+        var wait = new Wait(deadline, $"{newName} to have all pages", $"The operator continues; run this command again, or {undo}");
+        var cluster = await wait.ForClusterAsync(
+            api, newName,
+            c => c.Status?.Restore is { } restore ? restore.Copied && c.Is(ConditionTypes.Ready)
+                : c.Condition(ConditionTypes.Degraded)?.Reason is "RestoreFailed" or "RestoreDiffers");
+        if (cluster.Status!.Restore is null)
+        {
+            throw new PluginException($"{name} is not detached: {cluster.Progress().TrimEnd('.')}. Run this command again, or {undo}");
+        }
+
+        branch = await api.BranchAsync(name);
+        if (cluster.Status.Restore.VolumeId != branch.Status?.VolumeId)
+        {
+            throw new PluginException($"{newName} was made from an earlier {name}, so this one is kept; choose another name for --as.");
+        }
+
+        Console.WriteLine($"{newName} is ready, with all of {name}'s data");
+        await DeleteAsync(branch);
+        Console.WriteLine($"The passwords of {newName} are in its own Secrets. Connect: kubectl redoubt psql {newName}");
+        cluster.PrintHeld();
+    }
+
+    private static V1Condition? Ready(DatabaseBranch branch) =>
+        branch.Status?.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.Ready && c.ObservedGeneration == branch.Generation());
+
+    private static bool IsReady(DatabaseBranch branch) => Ready(branch)?.Status == "True";
+
+    /// <summary>Whether waiting would not help.</summary>
+    private static bool IsRefused(DatabaseBranch branch) =>
+        Ready(branch)?.Reason is "CreateFailed" or "ResetFailed" or "ScriptInvalid" or "ScriptsLost"
+            or "NameTaken" or "NoGateway" or "NoCluster";
+
+    private static string Progress(DatabaseBranch branch) => branch.Status?.Message ?? "The operator has not reported on it yet";
+
+    private Task<DatabaseBranch> ForAsync(Wait wait, string name, Func<DatabaseBranch, bool> isDone) =>
+        wait.ForAsync(() => api.BranchAsync(name), isDone, b => Ready(b)?.Message ?? "Waiting for the operator");
+
+    /// <summary>A reset that took effect later would discard data when nobody expects it any more.</summary>
+    private async Task<string> WithdrawAsync(string name, string id)
+    {
+        using var limit = new Deadline(WithdrawalLimit, CancellationToken.None);
+        var patient = api.Until(limit);
+        try
+        {
+            var branch = await patient.BranchAsync(name);
+            if (branch.Spec.Reset != id || branch.Status?.Reset == id)
+            {
+                return $"The operator continues; see kubectl get dbb {name} -o wide";
+            }
+
+            var version = new JsonObject { ["resourceVersion"] = branch.ResourceVersion() };
+            await patient.PatchBranchAsync(name, new JsonObject { ["metadata"] = version, ["spec"] = new JsonObject { ["reset"] = null } });
+            return "The request is withdrawn.";
+        }
+        catch (PluginException)
+        {
+            return $"The request could not be withdrawn and may still take effect; see kubectl get dbb {name} -o wide";
+        }
+    }
+}
