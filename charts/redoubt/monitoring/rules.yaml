@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.namespace }}/{{ $labels.pod }} repeatedly corrupts data, and its copy is quarantined"
           runbook_url: RUNBOOKS/RedoubtDiskLies.md
+      - alert: RedoubtBranchesIncomplete
+        expr: redoubt_storage_branches_incomplete > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.pod }} has lacked {{ $value }} branches for an hour"
+          runbook_url: RUNBOOKS/RedoubtBranchesIncomplete.md
       - alert: RedoubtCopySlow
         expr: |
           sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))

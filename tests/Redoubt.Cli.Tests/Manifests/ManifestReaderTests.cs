@@ -34,7 +34,8 @@ public sealed class ManifestReaderTests : IDisposable
             + "spec.compute.resources, spec.storage.size, spec.storage.resources, spec.deletionPolicy.",
             KubernetesOnly.In(standard));
         Assert.EndsWith(
-            "spec.storage.size, SnapshotSchedule shop-nightly.", KubernetesOnly.In(examples.Single(example => example.Others.Count > 0)));
+            "spec.storage.size, SnapshotSchedule shop-nightly.",
+            KubernetesOnly.In(examples.Single(example => example.Others.Contains("SnapshotSchedule shop-nightly"))));
     }
 
     [Theory]

@@ -11,7 +11,8 @@ internal static partial class CustomResourceReference
 
     public static void Write(MarkdownWriter page)
     {
-        foreach (string file in Directory.GetFiles(Repository.PathOf("crds"), "*.yaml").Order(StringComparer.Ordinal))
+        var files = Directory.GetFiles(Repository.PathOf("crds"), "*.yaml").Order(StringComparer.Ordinal);
+        foreach (string file in files.OrderBy(file => !file.Contains("databaseclusters.", StringComparison.Ordinal)))
         {
             var definition = Repository.ReadYaml(file)["spec"];
             string kind = definition["names"]["kind"].ToString();

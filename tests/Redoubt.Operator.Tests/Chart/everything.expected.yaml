@@ -83,7 +83,10 @@ data:
         {"id": 17, "title": "Dead rows by table", "description": "The ten tables with the most dead rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"})", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
         {"id": 18, "title": "Dead row ratio by table", "description": "Autovacuum starts at 20% by default. A ratio that stays higher suggests that a transaction or a replication slot retains old rows.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 44, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (datname, schemaname, relname) (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} / (pg_stat_user_tables_n_dead_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"} + pg_stat_user_tables_n_live_tup{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}))", "legendFormat": "{{datname}} {{schemaname}}.{{relname}}"}]},
         {"id": 19, "title": "Gateways", "description": "Zero for a cluster without spec.gateway.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 52, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_cluster_gateways_ready{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "ready"}, {"refId": "B", "expr": "max(redoubt_cluster_gateways_outdated{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "outdated"}]},
-        {"id": 20, "title": "Sleep", "description": "0: awake. 1: PostgreSQL is stopped. 2: its pod is deleted too.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 52, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_cluster_sleeping{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "depth"}]}
+        {"id": 20, "title": "Sleep", "description": "0: awake. 1: PostgreSQL is stopped. 2: its pod is deleted too.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 52, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_cluster_sleeping{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "depth"}]},
+        {"id": 21, "title": "Branches by phase", "description": "Zero for a cluster without DatabaseBranches.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "(max by (phase) (redoubt_cluster_branches{namespace=\"$namespace\",name=\"$cluster\"}) > 0) or on () vector(0)", "legendFormat": "{{phase}}"}]},
+        {"id": 22, "title": "Branches in storage", "description": "An open branch uses memory. A copy does not count in the quorum of an incomplete one.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_storage_branches_open{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "open"}, {"refId": "B", "expr": "max(redoubt_storage_branches_incomplete{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "incomplete"}]},
+        {"id": 23, "title": "Disk space of branches", "description": "What all branches add to the largest copy.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_storage_branch_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "size"}]}
       ]
     }
 ---
@@ -218,7 +221,7 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [databaseclusters.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev]
+    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev]
     verbs: [get, create, patch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -238,7 +241,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databaseclusters/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status]
+    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status]
     verbs: [get, list, watch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -256,7 +259,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databasesnapshots, snapshotschedules]
+    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules]
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # Source: redoubt/templates/rbac.yaml
@@ -304,14 +307,17 @@ rules:
     resources: [databasesnapshots]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [redoubt.dev]
+    resources: [databasebranches]
+    verbs: [get, list, watch, patch, delete]
+  - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
   - apiGroups: [redoubt.dev]
-    resources: [databasesnapshots/status, snapshotschedules/status]
+    resources: [databasebranches/status, databasesnapshots/status, snapshotschedules/status]
     verbs: [patch]
   # Owner references that block deletion need this where the API server enforces it.
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters/finalizers]
+    resources: [databaseclusters/finalizers, databasebranches/finalizers]
     verbs: [update]
   # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
   # a cluster adopts what an earlier one of its name has left.
@@ -646,6 +652,15 @@ spec:
         summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} repeatedly corrupts
           data, and its copy is quarantined
       expr: redoubt_storage_quarantined == 1
+      labels:
+        severity: warning
+    - alert: RedoubtBranchesIncomplete
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtBranchesIncomplete.md
+        summary: '{{ $labels.namespace }}/{{ $labels.pod }} has lacked {{ $value }}
+          branches for an hour'
+      expr: redoubt_storage_branches_incomplete > 0
+      for: 1h
       labels:
         severity: warning
     - alert: RedoubtCopySlow

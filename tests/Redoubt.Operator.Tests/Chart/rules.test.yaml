@@ -59,6 +59,8 @@ tests:
       - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", cluster="good", pod="b"}', values: '0+50x210'}
       - {series: 'redoubt_storage_ack_seconds_count{namespace="n", cluster="good", pod="a"}', values: '0+500x210'}
       - {series: 'redoubt_storage_ack_seconds_count{namespace="n", cluster="good", pod="b"}', values: '0+500x210'}
+      - {series: 'redoubt_storage_branches_incomplete{namespace="n", cluster="bad", pod="a"}', values: '0x20 3x190'}
+      - {series: 'redoubt_storage_branches_incomplete{namespace="n", cluster="good", pod="a"}', values: '0x210'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 9m, exp_samples: []}
       - expr: count by (alertname) (ALERTS{alertstate="firing", name!="good", cluster!="good"})
@@ -71,6 +73,7 @@ tests:
           - {labels: '{alertname="RedoubtSegmentsIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtVolumeNearlyFull"}', value: 1}
           - {labels: '{alertname="RedoubtDiskLies"}', value: 1}
+          - {labels: '{alertname="RedoubtBranchesIncomplete"}', value: 1}
           - {labels: '{alertname="RedoubtCopySlow"}', value: 1}
           - {labels: '{alertname="RedoubtReplicaLags"}', value: 1}
           - {labels: '{alertname="RedoubtConnectionsRunOut"}', value: 1}

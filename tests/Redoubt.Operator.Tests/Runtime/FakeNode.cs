@@ -69,6 +69,9 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>Once it is set, the gateways say that a client waits for the primary.</summary>
     public TaskCompletionSource ClientWaits { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Gateways that take routes; null: they are of a release without branches.</summary>
+    public Branches.FakeGateways? Gateways { get; set; }
+
     /// <summary>Questions that the gateways hold until a client waits.</summary>
     public int LongPolls => Volatile.Read(ref longPolls);
 
@@ -191,7 +194,11 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         }
 
         JsonObject status;
-        if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway)
+        if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway && Gateways is { } gateways)
+        {
+            return await gateways.AnswerAsync(pod, request, cancellationToken);
+        }
+        else if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway)
         {
             if (request.RequestUri.Query.StartsWith("?wait=", StringComparison.Ordinal))
             {
@@ -202,7 +209,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
             status = new JsonObject { ["name"] = pod, ["state"] = "ready", ["primary"] = "linked", ["wanted"] = ClientWaits.Task.IsCompleted ? new JsonArray("") : new JsonArray() };
         }
-        else if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica)
+        else if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica or Names.Branch)
         {
             // A replica's process needs a moment to become the primary.
             bool isReplica = value.Text("metadata", "labels", Names.RoleLabel) == Names.Replica;

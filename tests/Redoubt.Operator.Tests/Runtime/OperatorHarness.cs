@@ -32,6 +32,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
     public ApiProxy Server { get; }
     public Webhook Webhook { get; }
     public FakeNode Node { get; }
+    public Branches.FakeBranchStorage Branches { get; } = new();
     public Registry Registry => Plane.Registry;
     public OperatorMetrics Metrics { get; private set; } = new(Prometheus.Metrics.NewCustomRegistry());
 
@@ -78,7 +79,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
         Metrics = new OperatorMetrics(Prometheus.Metrics.NewCustomRegistry());
         var client = Client(handlers);
         controller = new ClusterController(
-            options, new KubeApi(client, Metrics), Metrics, Time, NullLoggerFactory.Instance, Node);
+            options, new KubeApi(client, Metrics), Metrics, Time, NullLoggerFactory.Instance, Node, Branches);
         running = Task.WhenAll(running, RunAsync(controller, client, stop.Token));
     }
 

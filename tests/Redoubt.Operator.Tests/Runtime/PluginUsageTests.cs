@@ -3,7 +3,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 /// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
 public sealed class PluginUsageTests
 {
-    private const string Verbs = "status psql switchover promote snapshot restore bench sleep wake restart-gateways logs report";
+    private const string Verbs = "status psql switchover promote snapshot restore branch bench sleep wake restart-gateways logs report";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()
@@ -39,6 +39,16 @@ public sealed class PluginUsageTests
     [InlineData("restore demo --to-lsn 12", 2, "is not an LSN")]
     [InlineData("restore demo --to-time 01.12.2026", 2, "--to-time: ")]
     [InlineData("restore demo --to-time 2999-01-01", 1, "is in the future")]
+    [InlineData("branch", 2, "Write one of create, list")]
+    [InlineData("branch create", 2, "Which branch?")]
+    [InlineData("branch create PR_1", 2, "is not a valid name")]
+    [InlineData("branch create a --expires soon", 2, "--expires: ")]
+    [InlineData("branch create a --max-size 10", 2, "is not a size")]
+    [InlineData("branch create a --at 2999-01-01", 1, "is in the future")]
+    [InlineData("branch create a --script missing.sql", 1, "cannot be read")]
+    [InlineData("branch reset a --at 0/1", 2, "There is no option --at for branch reset")]
+    [InlineData("branch detach a", 2, "Write --as NEW")]
+    [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]
     [InlineData("status --kubeconfig missing", 1, "--kubeconfig")]
     public async Task Wrong_input_gets_one_sentence(string typed, int exitCode, string said)
@@ -101,7 +111,7 @@ public sealed class PluginUsageTests
     [InlineData("psql demo |", "")]
     [InlineData("restore demo --snapshot |", "yesterday")]
     [InlineData("restore --snapshot yesterday |", "demo")]
-    [InlineData("psql demo --|", "--superuser --replica --namespace --context --timeout")]
+    [InlineData("psql demo --|", "--superuser --replica --branch --namespace --context --timeout")]
     public async Task Commands_names_and_options_are_completed(string typed, string offered)
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
