@@ -1,0 +1,121 @@
+using Redoubt.Protocol;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Tests.Branches.Catalog;
+
+public sealed class PinRulesTests
+{
+    private const long Now = 1_800_000_000_000;
+
+    [Fact]
+    public void An_older_program_strips_no_branch_and_deletes_none()
+    {
+        var branch = Entry("a", "dev", 1, BranchStage.Confirmed);
+        var stripped = branch with { Branch = null };
+        Assert.Equal(branch.Branch, Assert.Single(Merged([branch], stripped, stripped.Deleted(Now))).Branch);
+
+        // What it stored before its upgrade gives way to the data.
+        foreach (var stored in new[] { stripped, stripped.Deleted(Now) })
+        {
+            Assert.Equal(branch.Branch, Assert.Single(Merged([stored], branch), p => p.Holds()).Branch);
+        }
+
+        // Until the data comes, the versions are kept.
+        Assert.True(Assert.Single(Merged([], stripped)).Holds());
+    }
+
+    [Fact]
+    public void Copies_agree_in_whatever_order_they_hear()
+    {
+        var old = Entry("a", "dev", 1, BranchStage.Confirmed);
+        var other = Entry("d", "other", 4, BranchStage.Confirmed);
+        SnapshotPin[] news =
+        [
+            old,
+            old with { Branch = old.Branch! with { Version = 1, MaxBytes = 7 } },
+            old with { Branch = old.Branch! with { Version = 1, MaxBytes = 8 } },
+            Entry("b", "dev", 2, BranchStage.Proposed),
+            Entry("b", "dev", 2, BranchStage.Confirmed),
+            Entry("b", "dev", 9, BranchStage.Proposed) with { At = 16 },
+            Entry("c", "dev", 3, BranchStage.Proposed),
+            other,
+            other.Deleted(Now),
+        ];
+        var random = new Random(1);
+        var digests = new HashSet<ulong>();
+        for (int round = 0; round < 300; round++)
+        {
+            random.Shuffle(news);
+            var index = new PinIndex(news.Aggregate(new List<SnapshotPin>(), (pins, pin) => Merged(pins, pin)));
+            Assert.Equal(["b"], index.All.Where(p => p.Branch!.IsVisible).Select(p => p.Id));
+            Assert.Equal((8UL, 8L, false), (index.Find("b")!.At, index.Find("a")!.Branch!.MaxBytes, index.Find("d")!.IsInForce()));
+            digests.Add(index.Digest.Sum);
+        }
+
+        Assert.Single(digests);
+    }
+
+    [Fact]
+    public void A_copy_votes_for_one_point_of_a_volume_and_for_no_child_of_a_hidden_branch()
+    {
+        var proposed = Entry("a", "dev", 1, BranchStage.Proposed);
+        var hidden = Entry("p", "parent", 2, BranchStage.Confirmed);
+        var pins = new PinIndex([proposed, hidden with { Branch = hidden.Branch! with { IsHidden = true } }]);
+        BranchVotes.RequireProposable(pins, proposed);
+        Assert.Equal(Refusal.Contradiction, Against(pins, proposed with { Branch = proposed.Branch! with { At = 16 } }));
+        var child = Entry("c", "child", 3, BranchStage.Proposed);
+        Assert.Equal(Refusal.NoSnapshot, Against(pins, child with { Branch = child.Branch! with { Parent = "p" } }));
+    }
+
+    [Fact]
+    public void A_copy_confirms_a_proposal_or_abandons_it_or_votes_for_a_later_one_but_never_two_of_those()
+    {
+        var (proposed, confirmed) = (Entry("a", "dev", 1, BranchStage.Proposed), Entry("a", "dev", 1, BranchStage.Confirmed));
+        var abandon = proposed with { Branch = proposed.Branch! with { IsAbandoned = true } };
+        var later = Entry("b", "dev", 2, BranchStage.Proposed);
+        Assert.Equal(Refusal.Contradiction, Against(Voted([proposed], confirmed), abandon));
+        Assert.Equal(Refusal.Contradiction, Against(Voted([proposed], abandon), confirmed));
+        Assert.Equal(Refusal.Taken, Against(Voted([proposed], confirmed), later));
+        Assert.Equal(Refusal.Taken, Against(Voted([proposed], later), confirmed));
+        Assert.False(Merged([], Voted([proposed], abandon).All[0])[0].Branch!.IsAbandoned);
+    }
+
+    [Fact]
+    public void A_digest_leaves_out_the_buckets_that_are_equal()
+    {
+        List<SnapshotPin> pins = [.. Enumerable.Range(1, 1000).Select(i => Entry($"id{i}", $"b{i}", i, BranchStage.Confirmed))];
+        var (before, after) = (new PinIndex(pins), new PinIndex(Merged(pins, pins[500].Deleted(Now))));
+        Assert.Empty(new PinIndex([.. pins.Select(p => p with { IsHeld = false }).Reverse()]).Differing(before.Digest.Bytes));
+        var sent = after.Differing(before.Digest.Bytes).ToArray();
+        Assert.Contains(after.Find("id501"), sent);
+        Assert.InRange(sent.Length, 1, 40);
+        Assert.Equal(1000, after.Differing(Google.Protobuf.ByteString.Empty).Count());
+    }
+
+    internal static SnapshotPin Entry(string id, string name, long serial, BranchStage stage) => new()
+    {
+        Id = id,
+        Name = SnapshotPin.BranchPrefix + name,
+        At = 8,
+        GroupEnd = 8,
+        CreatedUnixMs = Now,
+        IsHeld = true,
+        Branch = new BranchData { Parent = "root", At = 8, PinnedAt = 8, Serial = serial, Stage = stage },
+    };
+
+    private static List<SnapshotPin> Merged(List<SnapshotPin> mine, params SnapshotPin[] theirs)
+    {
+        var merge = new PinMerge(new PinIndex(mine), horizon: 0, Now);
+        Array.ForEach(theirs, merge.Learn);
+        return merge.Finish() ?? mine;
+    }
+
+    private static PinIndex Voted(IReadOnlyList<SnapshotPin> mine, SnapshotPin request)
+    {
+        var merge = new PinMerge(new PinIndex(mine), horizon: 0, Now);
+        BranchVotes.Vote(new PinIndex(mine), request, merge);
+        return new PinIndex(merge.Finish() ?? mine);
+    }
+
+    private static Refusal Against(PinIndex pins, SnapshotPin request) => Assert.Throws<SnapshotException>(() => Voted(pins.All, request)).Refusal;
+}
