@@ -71,7 +71,7 @@ internal sealed partial class SegmentLedger
         lock (_gate)
         {
             RequireGeneration(generation);
-            if (pin.Id.Length == 0 || !IsUnwritten(epoch) || pin.GroupEnd != _core.Chain.Base)
+            if (!IsUnwritten(epoch) || pin.GroupEnd != _core.Chain.Base)
             {
                 _core.RequireReadable(epoch, pin.GroupEnd);
             }
@@ -120,7 +120,11 @@ internal sealed partial class SegmentLedger
 
         PersistPins(next);
         _kick();
-        _taken.Enqueue(taken);
+        if (!taken.IsOfBranch())
+        {
+            _taken.Enqueue(taken);
+        }
+
         return taken;
     }
 
@@ -313,8 +317,8 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    /// <summary>True when the volume was made from a pin, and neither the caller nor this copy knows of a writer since.</summary>
-    private bool IsUnwritten(ulong epoch) => epoch == 0 && _core.Epochs.Epoch == 0 && _core.Chain.Base != 0;
+    /// <summary>True when the volume is a branch, and neither the caller nor this copy knows of any writer of it.</summary>
+    private bool IsUnwritten(ulong epoch) => epoch == 0 && _core.Epochs.Epoch == 0 && _context.Seat is not null;
 
     private void PersistPins(List<SnapshotPin> pins)
     {

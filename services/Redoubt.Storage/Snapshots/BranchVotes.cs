@@ -94,7 +94,8 @@ internal static class BranchVotes
     private static void RequireNotOutranked(PinIndex pins, SnapshotPin pin)
     {
         bool isConfirmed = pins.Find(pin.Id)?.Branch is { Stage: BranchStage.Confirmed };
-        if (Rivals(pins, pin).Any(r => Outranks(r, pin) && !(isConfirmed && r.Branch is { IsHidden: true, Stage: < BranchStage.Confirmed })))
+        var later = Rivals(pins, pin).Where(r => Outranks(r, pin));
+        if (later.Any(r => !(isConfirmed && r.Branch is { IsHidden: true, Stage: < BranchStage.Confirmed })))
         {
             throw new SnapshotException(Refusal.Taken, "a later request wants the name");
         }

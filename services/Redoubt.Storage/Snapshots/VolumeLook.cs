@@ -68,7 +68,7 @@ internal sealed class VolumeLook
         return Math.Max(heard, ends.DefaultIfEmpty().Max());
     }
 
-    /// <summary>A volume that was made from a pin ends there until its first writer comes.</summary>
+    /// <summary>A branch ends where it begins until its first writer comes.</summary>
     private bool IsSettled(SegmentState state) => state.Truncations.Any(t => t.Epoch == Epoch) || (Epoch == 0 && state.LogStart != 0);
 
     private IEnumerable<Vote> Votes(int group, ulong completeTo) => _counted.Where(c => c.Group == group && c.State.Scl >= completeTo).Select(c => c.State.Vote);

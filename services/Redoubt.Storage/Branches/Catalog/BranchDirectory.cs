@@ -19,7 +19,8 @@ internal sealed class BranchDirectory(SegmentContext context, BranchCatalog cata
         var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
         await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
         var view = catalog.View;
-        SnapshotPin[] pins = [.. view.InForce.Where(p => p.Branch!.Stage == BranchStage.Confirmed && (request.Hidden || p.Branch.IsVisible))];
+        SnapshotPin[] pins =
+            [.. view.InForce.Where(p => p.Branch!.Stage == BranchStage.Confirmed && (request.Hidden || p.Branch.IsVisible))];
         return new ListBranchesReply { Branches = { await DescribeAsync(view, pins, cancellation).ConfigureAwait(false) } };
     }
 
@@ -67,7 +68,8 @@ internal sealed class BranchDirectory(SegmentContext context, BranchCatalog cata
     private static SnapshotException Unknown(string volume) =>
         new(Refusal.NoSnapshot, $"there is no branch with volume id {BranchLimits.Quote(volume)}");
 
-    private SnapshotPin Visible(string volume) => catalog.View.PinOf(volume) is { Branch.IsVisible: true } pin ? pin : throw Unknown(volume);
+    private SnapshotPin Visible(string volume) =>
+        catalog.View.PinOf(volume) is { Branch.IsVisible: true } pin ? pin : throw Unknown(volume);
 
     private async Task<Branch[]> DescribeAsync(CatalogView view, SnapshotPin[] pins, CancellationToken cancellation)
     {
@@ -84,7 +86,7 @@ internal sealed class BranchDirectory(SegmentContext context, BranchCatalog cata
             branch.Bytes = copies[pin.Id].Select(c => c.Bytes).DefaultIfEmpty().Max();
             branch.Copies = (uint)copies[pin.Id].Count(c => c.Counts);
             branch.Message = expiry.WhyKept(pin.Id) ?? copies[pin.Id].FirstOrDefault(c => c.Message.Length > 0)?.Message
-                ?? (branch.Copies < shape.WriteQuorum ? $"{branch.Copies} of {shape.Copies} copies count; it needs {shape.WriteQuorum}" : "");
+                ?? (branch.Copies < shape.WriteQuorum ? $"only {branch.Copies} of {shape.Copies} copies can serve it" : "");
             return branch;
         });
     }

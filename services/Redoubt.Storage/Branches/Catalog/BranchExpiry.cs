@@ -53,7 +53,8 @@ internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog
                 continue;
             }
 
-            string? why = !isQuorum ? "too few copies answer" : isOpened ? await ReaderAsync(pin, cancellation).ConfigureAwait(false) : null;
+            string? why = !isQuorum ? "too few copies answer"
+                : isOpened ? await ReaderAsync(pin, cancellation).ConfigureAwait(false) : null;
             if (why is null)
             {
                 expired.Add(pin);

@@ -50,7 +50,8 @@ internal static class BranchLimits
     /// <exception cref="SnapshotException">The expiry is no time, or is not in the future.</exception>
     public static void RequireFuture(long expiresUnixMs, long nowUnixMs)
     {
-        Require(expiresUnixMs >= 0 && expiresUnixMs <= LatestUnixMs, $"the expiry {expiresUnixMs} is not a time in milliseconds since 1970");
+        Require(
+            expiresUnixMs >= 0 && expiresUnixMs <= LatestUnixMs, $"the expiry {expiresUnixMs} is not a time in milliseconds since 1970");
         Require(
             expiresUnixMs == 0 || expiresUnixMs > nowUnixMs,
             $"the expiry {DateTimeOffset.FromUnixTimeMilliseconds(expiresUnixMs):u} is in the past; name a later one, or none");

@@ -139,11 +139,13 @@ internal sealed class BranchMaker(
         throw Spent(request, "was proposed at a point that storage no longer keeps");
     }
 
-    /// <summary>A branch of a branch is kept by its parent's pin. Its entry repeats the LSN of the parent's entry, and so keeps no more.</summary>
+    /// <summary>The entry of a branch of a branch repeats the LSN of its parent's entry, and so keeps no more versions.</summary>
     private SnapshotPin Propose(CreateBranchRequest request, CatalogView view, BranchPoint point)
     {
         long now = quorum.NowUnixMs;
-        var position = request.ParentVolume == Root ? SnapshotPin.Of(point.Pins[0]) : view.PinOf(request.ParentVolume)! with { Control = [] };
+        var position = request.ParentVolume == Root
+            ? SnapshotPin.Of(point.Pins[0])
+            : view.PinOf(request.ParentVolume)! with { Control = [] };
         return position with
         {
             Id = request.Volume,
@@ -166,7 +168,8 @@ internal sealed class BranchMaker(
     }
 
     /// <summary>A proposal of an earlier attempt that can no longer succeed is given up, so that it holds up no other request.</summary>
-    private async Task RequirePossibleAsync(CreateBranchRequest request, CatalogView view, SnapshotPin? known, CancellationToken cancellation)
+    private async Task RequirePossibleAsync(
+        CreateBranchRequest request, CatalogView view, SnapshotPin? known, CancellationToken cancellation)
     {
         if (known is { Branch: { IsHidden: false } data })
         {
@@ -226,7 +229,8 @@ internal sealed class BranchMaker(
 
     private void RequireRoom(CreateBranchRequest request, CatalogView view)
     {
-        BranchLimits.Require(view.Index.Find(request.Volume)?.IsOfBranch() != false, $"{request.Volume} is a snapshot's id; use a new UUID");
+        BranchLimits.Require(
+            view.Index.Find(request.Volume)?.IsOfBranch() != false, $"{request.Volume} is a snapshot's id; use a new UUID");
         BranchLimits.Require(
             view.DepthOf(request.ParentVolume) < BranchLimits.Depth,
             $"branches are at most {BranchLimits.Depth} deep; branch from one nearer to the cluster, or `detach` the parent first");

@@ -71,7 +71,8 @@ internal sealed class BranchReaper(
         // Those copies take no new child, and have told of every one that a write quorum took.
         await quorum.WriteAsync(hidden, "branches are deleted", cancellation).ConfigureAwait(false);
         view = catalog.View;
-        var childless = hidden.Select(p => view.PinOf(p.Id)).OfType<SnapshotPin>().Where(p => p.IsInForce() && !view.ChildrenOf(p.Id).Any());
+        var childless = hidden.Select(p => view.PinOf(p.Id)).OfType<SnapshotPin>()
+            .Where(p => p.IsInForce() && !view.ChildrenOf(p.Id).Any());
         SnapshotException? failure = null;
         foreach (var siblings in childless.GroupBy(p => p.Branch!.Parent))
         {
@@ -118,7 +119,8 @@ internal sealed class BranchReaper(
             var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
             await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
             bool isDone = reading.AgreedUnixMs != 0;
-            foreach (var pin in catalog.View.InForce.Where(p => p.Branch is { IsHidden: false, IsVisible: false } && Left(p) <= TimeSpan.Zero))
+            var unfinished = catalog.View.InForce.Where(p => p.Branch is { IsHidden: false, IsVisible: false });
+            foreach (var pin in unfinished.Where(p => Left(p) <= TimeSpan.Zero))
             {
                 isDone &= await quorum.TryAbandonAsync(pin, cancellation).ConfigureAwait(false);
             }
@@ -159,6 +161,7 @@ internal sealed class BranchReaper(
     {
         var branch = pin.Branch!;
         var timeout = branch.IsHidden ? TimeSpan.Zero : branch.Stage == BranchStage.Proposed ? ProposalTimeout : SeedingTimeout;
-        return timeout + _turn - (_since.TryGetValue((pin.Id, branch.IsHidden), out long since) ? context.Time.GetElapsedTime(since) : default);
+        var known = _since.TryGetValue((pin.Id, branch.IsHidden), out long since) ? context.Time.GetElapsedTime(since) : TimeSpan.Zero;
+        return timeout + _turn - known;
     }
 }

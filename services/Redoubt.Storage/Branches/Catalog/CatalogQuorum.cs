@@ -150,7 +150,7 @@ internal sealed class CatalogQuorum
     public async Task<(ILookup<string, BranchCopy> Copies, bool IsQuorum)> InspectAsync(CancellationToken cancellation)
     {
         var answers = await _poll.AskAsync(
-            (peer, id, _) => peer.Branches.InspectAsync(new InspectBranchesRequest { Root = id.Volume }, Options(cancellation)).ResponseAsync,
+            (peer, id, _) => peer.Branches.InspectAsync(new() { Root = id.Volume }, Options(cancellation)).ResponseAsync,
             reply => reply.Vote,
             QuorumKind.Write,
             cancellation,

@@ -57,7 +57,8 @@ internal sealed class CatalogView
     public SnapshotPin? PinOf(string volume) => Index.Find(volume) is { Branch.IsEntry: true } pin ? pin : null;
 
     /// <summary>The branch that users know by a name.</summary>
-    public SnapshotPin? Named(string name) => Index.Named(SnapshotPin.BranchPrefix + name).FirstOrDefault(p => p.Branch is { IsVisible: true });
+    public SnapshotPin? Named(string name) =>
+        Index.Named(SnapshotPin.BranchPrefix + name).FirstOrDefault(p => p.Branch is { IsVisible: true });
 
     /// <summary>The entries in force that read through a volume, or will.</summary>
     public IEnumerable<SnapshotPin> ChildrenOf(string volume) => _children[volume];

@@ -178,7 +178,8 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     /// <summary>Searches group 0, which has the ends of all transactions, on the first copy that has it whole.</summary>
     /// <returns>The search, and where it began: at the LSN, or where that copy's WAL does.</returns>
-    private async Task<(TimeSearch Search, ulong From)> SearchAsync(Reach reach, DateTimeOffset moment, ulong lsn, CancellationToken cancellation)
+    private async Task<(TimeSearch Search, ulong From)> SearchAsync(
+        Reach reach, DateTimeOffset moment, ulong lsn, CancellationToken cancellation)
     {
         var id = new SegmentId { Volume = volume };
         string? problem = null;
@@ -190,7 +191,8 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
                 ulong from = lsn <= end.LogStart ? end.LogStart
                     : (await SnapshotMaker.LocateAsync(peer, id, reach.Epoch, lsn, false, cancellation).ConfigureAwait(false)).RecordEnd;
                 var search = new TimeSearch(moment);
-                await foreach (var frame in PeerLog.ReadAsync(peer, id, from, reach.GroupEnd, LogTimeout, cancellation).ConfigureAwait(false))
+                var frames = PeerLog.ReadAsync(peer, id, from, reach.GroupEnd, LogTimeout, cancellation);
+                await foreach (var frame in frames.ConfigureAwait(false))
                 {
                     if (!Take(search, frame.Span, reach.GroupEnd))
                     {

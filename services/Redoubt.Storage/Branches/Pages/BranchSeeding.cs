@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
@@ -49,6 +50,7 @@ internal static class BranchSeeding
                 $"branch {options.Volume} begins at {new Lsn(at)}, and {options.Name} has no WAL from its pin at {new Lsn(end.At)} to there");
         }
 
+        bool appliesLog = at > end.At;
         disk.CreateFolder(folder);
         string path = StoreFolders.Of(folder, Seeding.FirstGeneration);
         try
@@ -69,8 +71,17 @@ internal static class BranchSeeding
             StoreFolders.Remove(path);
             throw;
         }
+        catch (WalGoneException)
+        {
+            // A write quorum has applied it. This copy begins at the pin, and is rebuilt like any that is far behind.
+            StoreFolders.Remove(path);
+            Seed(options, group, disk, folder, parent, empty => PageStore.Open(empty, cache, StorageOptions.WriteBufferBytes));
+            return;
+        }
 
-        Seeding.FileAt(end, options, group).Write(disk, folder);
+        // Copies catch up only within an epoch, and one that has begun at the pin must do so before any writer comes.
+        var epochs = appliesLog ? new EpochState(1, new TruncationHistory([new(1, end.At, end.GroupEnd)])) : EpochState.Blank;
+        (Seeding.FileAt(end, options, group).With(epochs) with { IsBranched = true }).Write(disk, folder);
     }
 
     /// <summary>As <see cref="SeedAsync"/> for a branch that begins at its pin, on any disk and without waiting.</summary>
@@ -90,7 +101,7 @@ internal static class BranchSeeding
             Finish(store, pin);
         }
 
-        Seeding.FileAt(pin, options, group).Write(disk, folder);
+        (Seeding.FileAt(pin, options, group) with { IsBranched = true }).Write(disk, folder);
     }
 
     /// <summary>Gives a store its parent and, unless an earlier attempt has, its first rows.</summary>

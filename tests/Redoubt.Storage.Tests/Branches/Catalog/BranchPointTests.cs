@@ -17,7 +17,8 @@ public sealed class BranchPointTests
         await using var cluster = await StartAsync(3, groups);
         int last = groups - 1;
         ulong two = await cluster.WriteAsync(2, last), three = await cluster.WriteAsync(3), four = await cluster.WriteAsync(4, last);
-        foreach (var (lsn, at, fill) in new[] { (two, two, 2), (three - 1, two, 2), (four - 8, three, groups == 1 ? 3 : 2), (four, four, 4) })
+        (ulong, ulong, int)[] cases = [(two, two, 2), (three - 1, two, 2), (four - 8, three, groups == 1 ? 3 : 2), (four, four, 4)];
+        foreach (var (lsn, at, fill) in cases)
         {
             var made = await cluster.CreateAsync($"at{lsn}", r => r.Lsn = lsn);
             Assert.Equal((at, (byte)fill), (made.Lsn, await cluster.ReadAsync(made.Volume, last)));

@@ -42,6 +42,8 @@ internal sealed class CatalogVolume : IAsyncDisposable
             await made._writers[group].OpenAsync(made.Up);
         }
 
+        byte[] counters = new ImportItemWriter().Control(ControlState.Blank(PgVersion.Pg17).Encode()).ToArray();
+        await made._writers[0].SendAsync(made.Up, made._writers[0].Frame(counters, length: 1, LogEntryKind.Import));
         for (int group = 0; group < groups; group++)
         {
             await made.WriteAsync(1, group);
@@ -60,7 +62,7 @@ internal sealed class CatalogVolume : IAsyncDisposable
 
     public static Task Until(Func<bool> condition, string what) => TestVolume.Until(() => Task.FromResult(condition()), what);
 
-    public RootBranches Branches(int copy) => Volume.Server(copy).Host.Catalog;
+    public RootBranches Branches(int copy) => Volume.Server(copy).Host.Branches.Service;
 
     public BranchService.BranchServiceClient Client(int copy) => new(Channel(copy));
 
@@ -98,7 +100,8 @@ internal sealed class CatalogVolume : IAsyncDisposable
 
     /// <summary>Overwrites the group's page.</summary>
     /// <returns>The record's end.</returns>
-    public Task<ulong> WriteAsync(byte fill, int group = 0) => AppendAsync(TestRecords.FullPage(KeyOf(group), TestRecords.Page(fill)), group);
+    public Task<ulong> WriteAsync(byte fill, int group = 0) =>
+        AppendAsync(TestRecords.FullPage(KeyOf(group), TestRecords.Page(fill)), group);
 
     /// <returns>The record's end.</returns>
     public Task<ulong> CommitAsync(DateTimeOffset time)
@@ -139,6 +142,25 @@ internal sealed class CatalogVolume : IAsyncDisposable
         }
     }
 
+    /// <summary>Writes the only group's page until no copy keeps the WAL up to an LSN any more.</summary>
+    public Task TrimAsync(ulong lsn) => TestVolume.Until(
+        async () =>
+        {
+            for (int i = 0; i < 16; i++)
+            {
+                await WriteAsync(99);
+            }
+
+            foreach (int i in Up)
+            {
+                Volume.Server(i).Host.Segments[0].FlushNow();
+                Volume.Server(i).Host.Segments[0].Upkeep();
+            }
+
+            return (await Task.WhenAll(Up.Select(i => Volume.StateAsync(i)))).All(state => state.LogStart > lsn);
+        },
+        "the WAL is removed");
+
     /// <summary>What a group's page is filled with at a pin of the root, or of a branch.</summary>
     public async Task<byte> ReadAsync(string pin, int group = 0, string? volume = null, int? copy = null)
     {
@@ -155,7 +177,8 @@ internal sealed class CatalogVolume : IAsyncDisposable
                     fill = (await Volume.Snapshots(copy ?? Up[0]).GetPinnedPagesAsync(request)).Pages[100];
                     return true;
                 }
-                catch (RpcException e) when (e.Refusal() is Refusal.NoSnapshot or Refusal.NotApplied or Refusal.Incomplete)
+                catch (RpcException e)
+                    when (e.Refusal() is Refusal.NoSnapshot or Refusal.NotApplied or Refusal.Incomplete or Refusal.Joining)
                 {
                     // This copy is not of the pin's quorum.
                     return false;
@@ -166,8 +189,8 @@ internal sealed class CatalogVolume : IAsyncDisposable
     }
 
     /// <summary>What a group's page is filled with in a branch.</summary>
-    public async Task<byte> ReadAsync(Branch branch, int group = 0) =>
-        await ReadAsync((await SnapshotAsync($"s{_xid++}", branch.Volume)).Id, group, branch.Volume);
+    public async Task<byte> ReadAsync(Branch branch, int group = 0, int? copy = null) =>
+        await ReadAsync((await SnapshotAsync($"s{_xid++}", branch.Volume)).Id, group, branch.Volume, copy);
 
     /// <summary>Starts a copy that is down; the writer does not reach it any more.</summary>
     public Task StartAsync(int copy)

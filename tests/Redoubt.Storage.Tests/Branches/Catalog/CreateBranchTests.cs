@@ -47,9 +47,11 @@ public sealed class CreateBranchTests
         var snapshots = cluster.Volume.Snapshots(0);
         Assert.Equal("same", Assert.Single((await snapshots.ListAsync(new() { Volume = cluster.Root })).Snapshots).Name);
         const string PinName = "branch:same";
-        await RefusedAsync(Refusal.NoSnapshot, "no snapshot", async () => await snapshots.DeleteAsync(new() { Volume = cluster.Root, Name = PinName }));
         await RefusedAsync(
-            Refusal.NoSnapshot, "no snapshot", async () => await snapshots.CreateAsync(new() { Volume = cluster.Root, Name = "x", Of = PinName }));
+            Refusal.NoSnapshot, "no snapshot", async () => await snapshots.DeleteAsync(new() { Volume = cluster.Root, Name = PinName }));
+        await RefusedAsync(
+            Refusal.NoSnapshot, "no snapshot",
+            async () => await snapshots.CreateAsync(new() { Volume = cluster.Root, Name = "x", Of = PinName }));
         await RefusedAsync(Refusal.NoSnapshot, "no snapshot", () => cluster.CreateAsync("x", r => r.Snapshot = PinName));
         await RefusedAsync(Refusal.Malformed, "not a valid snapshot name", () => cluster.SnapshotAsync(PinName));
 
@@ -187,7 +189,9 @@ public sealed class CreateBranchTests
     public async Task A_request_costs_as_little_traffic_with_a_thousand_branches()
     {
         await using var cluster = await StartAsync(3);
-        var model = cluster.Branches(0).Catalog.View.PinOf((await cluster.CreateAsync("model")).Volume) ?? throw new InvalidOperationException();
+        await cluster.CreateAsync("model");
+        await cluster.ListAsync();
+        var model = cluster.Branches(0).Catalog.View.Named("model")!;
         var many = Enumerable.Range(0, 1000).Select(i => model with
         {
             Id = Guid.NewGuid().ToString("D"),
@@ -195,7 +199,8 @@ public sealed class CreateBranchTests
             Control = new byte[600],
             Branch = model.Branch! with { Stage = BranchStage.Confirmed },
         });
-        await cluster.Volume.Snapshots(1).SyncPinsAsync(new() { Segment = cluster.Volume.Id(), Pins = { many.Select(p => p.ToMessage()) } });
+        await cluster.Volume.Snapshots(1).SyncPinsAsync(
+            new() { Segment = cluster.Volume.Id(), Pins = { many.Select(p => p.ToMessage()) } });
         await Until(() => cluster.Up.All(i => cluster.Branches(i).Catalog.Entries.Count == 1001), "gossip spreads them");
 
         long bytes = 0;

@@ -32,7 +32,8 @@ public sealed class DeleteBranchTests
         await using var cluster = await StartAsync(3);
         var old = await cluster.CreateAsync("dev");
         ulong end = await cluster.WriteAsync(2);
-        await RefusedAsync(Refusal.NoSnapshot, "no snapshot", () => cluster.CreateAsync("dev", r => (r.Replaces, r.Snapshot) = (old.Volume, "x")));
+        await RefusedAsync(
+            Refusal.NoSnapshot, "no snapshot", () => cluster.CreateAsync("dev", r => (r.Replaces, r.Snapshot) = (old.Volume, "x")));
         Assert.Equal(old.Volume, Assert.Single(await cluster.ListAsync(1)).Volume);
 
         var reset = cluster.Request("dev");
@@ -94,7 +95,8 @@ public sealed class DeleteBranchTests
         Assert.Equal("brief extended", await cluster.NamesAsync(0));
         Assert.True(brief.CreatedUnixMs < InDays(1));
 
-        var update = new UpdateBranchRequest { Root = cluster.Root, Volume = extended.Volume, ExpiresUnixMs = InDays(3), MaxBytes = 1 << 30 };
+        var update = new UpdateBranchRequest { Root = cluster.Root, Volume = extended.Volume, ExpiresUnixMs = InDays(3) };
+        update.MaxBytes = 1 << 30;
         var updated = await cluster.Client(2).UpdateAsync(update);
         Assert.Equal((update.ExpiresUnixMs, 1UL << 30), (updated.ExpiresUnixMs, updated.MaxBytes));
 

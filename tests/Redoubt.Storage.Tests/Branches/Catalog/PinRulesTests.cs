@@ -117,5 +117,6 @@ public sealed class PinRulesTests
         return new PinIndex(merge.Finish() ?? mine);
     }
 
-    private static Refusal Against(PinIndex pins, SnapshotPin request) => Assert.Throws<SnapshotException>(() => Voted(pins.All, request)).Refusal;
+    private static Refusal Against(PinIndex pins, SnapshotPin request) =>
+        Assert.Throws<SnapshotException>(() => Voted(pins.All, request)).Refusal;
 }

@@ -35,7 +35,8 @@ internal sealed class Tampering(Action<IMessage> see) : Interceptor
     });
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
-        TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+        TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
         return new(CallAsync(), Task.FromResult(new Metadata()), () => Status.DefaultSuccess, () => [], () => { });
 
