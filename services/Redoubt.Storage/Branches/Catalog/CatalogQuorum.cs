@@ -118,13 +118,24 @@ internal sealed class CatalogQuorum
     /// <param name="pin">The entry as it shall be.</param>
     /// <param name="epoch">Of the root, for a proposal that pins the root's own LSN.</param>
     /// <param name="cancellation">Ends it.</param>
-    public Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation) => _poll.WriteAsync(
-        (peer, id, generation) => peer.Snapshots.PutPinAsync(
-            new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
-            .ResponseAsync,
-        answer => answer.Branch is null ? null : answer.Vote,
-        null,
-        cancellation);
+    public async Task<Answers<Pin>> VoteAsync(SnapshotPin pin, ulong epoch, CancellationToken cancellation)
+    {
+        var votes = await _poll.WriteAsync(
+            (peer, id, generation) => peer.Snapshots.PutPinAsync(
+                new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
+                .ResponseAsync,
+            answer => answer.Branch is null ? null : answer.Vote,
+            null,
+            cancellation).ConfigureAwait(false);
+
+        // The next read may miss a minority that has voted for it, and the proposal must be continued or given up.
+        if (!votes.IsQuorum && votes.Values.Count > 0)
+        {
+            _ledger.Merge(votes.Values.Select(v => SnapshotPin.Of(v.Value)));
+        }
+
+        return votes;
+    }
 
     /// <summary>Gives up an entry that is not confirmed, unless it may have been acknowledged.</summary>
     /// <returns>False when too few copies promise never to confirm it.</returns>

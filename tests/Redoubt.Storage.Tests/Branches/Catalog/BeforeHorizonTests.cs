@@ -1,7 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Protocol;
-using Redoubt.Protocol.V1;
 using static Redoubt.Storage.Tests.Branches.Catalog.CatalogVolume;
 
 namespace Redoubt.Storage.Tests.Branches.Catalog;
@@ -64,12 +63,14 @@ public sealed class BeforeHorizonTests
             await TestVolume.Until(async () => (await planner.CompleteBasesAsync(default)).Count > 0, "there is a base backup");
             await cluster.SnapshotAsync("s");
             await cluster.WriteAsync(2);
-            ulong commit = await cluster.CommitAsync(Noon), three = await cluster.WriteAsync(3);
-            await cluster.TrimAsync(await cluster.CommitAsync(Noon.AddSeconds(10)));
+            var now = DateTimeOffset.UtcNow;
+            ulong commit = await cluster.CommitAsync(now), three = await cluster.WriteAsync(3);
+            await cluster.TrimAsync(await cluster.CommitAsync(now.AddSeconds(2)));
             await TestVolume.Until(async () => (await cluster.Volume.StateAsync(0)).Archived == cluster.End, "all is archived");
 
-            Branch byLsn = await cluster.CreateAsync("lsn", r => r.Lsn = three + 8);
-            Branch byTime = await cluster.CreateAsync("time", BranchPointTests.At(Noon.AddSeconds(5)));
+            cluster.Clocks[0].Skip(TimeSpan.FromSeconds(2));
+            var byLsn = await cluster.CreateAsync("lsn", r => r.Lsn = three + 8);
+            var byTime = await cluster.CreateAsync("time", BranchPointTests.At(now.AddSeconds(1)));
             Assert.Equal((three, (byte)3), (byLsn.Lsn, await cluster.ReadAsync(byLsn)));
             Assert.Equal((commit, (byte)2), (byTime.Lsn, await cluster.ReadAsync(byTime)));
         }

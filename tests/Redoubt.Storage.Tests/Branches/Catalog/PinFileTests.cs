@@ -98,8 +98,8 @@ public sealed class PinFileTests
         var expected = new BranchData
         {
             Parent = file.Volume,
-            At = 0x1002040,
-            PinnedAt = 0x1002040,
+            At = 0x1002038,
+            PinnedAt = 0x1002038,
             Generation = 1,
             Serial = file.Pins[1].CreatedUnixMs,
             Owner = "fixture",
