@@ -1,0 +1,85 @@
+using Npgsql;
+using Redoubt.Cli.Branches;
+using Redoubt.Control.Status;
+using static Redoubt.Cluster.Tests.Branches.BranchCluster;
+
+namespace Redoubt.Cluster.Tests.Branches;
+
+/// <summary>Branches while the processes around them stop, sleep and are replaced.</summary>
+[Collection<SharedBranchCluster>]
+public sealed class BranchFaultTests(BranchCluster cluster)
+{
+    [Fact]
+    public async Task A_branch_is_made_and_written_with_a_zone_and_the_primary_down()
+    {
+        await cluster.ParentAsync("CREATE TABLE zones AS SELECT 1 AS i");
+        await cluster.HealedAsync();
+        await cluster.DrillAsync("stop", "zone-a");
+        await cluster.DrillAsync("stop", "compute");
+        string uri = await cluster.CreateAsync("zonal");
+        await SqlAsync(uri, "UPDATE zones SET i = i + 1");
+
+        await cluster.DrillAsync("stop", "zone-b");
+        Assert.Contains("storage-0, storage-1 are down", await cluster.RefusedAsync(1, "branch", "delete", "zonal"));
+        Assert.Equal(uri, (await cluster.OnAsync("uri", "--branch", "zonal")).Trim());
+
+        // The copy that missed it all must serve it without one that did not.
+        await cluster.DrillAsync("start", "zone-a");
+        await cluster.DrillAsync("start", "compute");
+        await cluster.DrillAsync("wipe", "branch-zonal");
+        Assert.Equal("3", await SqlAsync(uri, "UPDATE zones SET i = i + 1 RETURNING i"));
+        await cluster.DrillAsync("start", "zone-b");
+        await cluster.HealedAsync();
+        await cluster.DeleteAsync("zonal");
+    }
+
+    [Fact]
+    public async Task A_session_outlives_the_removal_of_its_compute_and_a_branch_outlives_gateway_and_cluster()
+    {
+        string uri = await cluster.CreateAsync("dozing", "--sleep-after", "1s");
+        await SqlAsync(uri, "CREATE TABLE kept AS SELECT 1 AS i");
+        string folder = Path.Combine(cluster.Paths.Branches, (await cluster.FindAsync("dozing"))!.Volume);
+        await using (var session = new NpgsqlConnection(BranchUri.ConnectionString(uri)))
+        {
+            await session.OpenAsync();
+            await TestCluster.UntilAsync(() => Task.FromResult(!Directory.Exists(folder)), "the sleeping compute to be removed");
+            await using var command = new NpgsqlCommand("UPDATE kept SET i = 2 RETURNING i", session);
+            Assert.Equal(2, await command.ExecuteScalarAsync());
+        }
+
+        await cluster.DrillAsync("kill", "gateway");
+        await TestCluster.UntilAsync(async () => await Record.ExceptionAsync(() => SqlAsync(uri, "TABLE kept")) is null, "the new gateway");
+
+        await cluster.OnAsync("down");
+        Assert.False(Directory.Exists(folder));
+        Assert.Contains("is not running", await cluster.RefusedAsync(1, "branch", "list"));
+        Assert.Contains("(dozing)", await cluster.RefusedAsync(1, "up", "--gateway", "off"));
+        await cluster.OnAsync("up", "--detach");
+        await cluster.OnAsync("sleep");
+        Assert.Equal("2", await SqlAsync(uri, "TABLE kept"));
+        _ = await cluster.CreateAsync("asleep");
+        Assert.Equal(ProcessStates.Sleeping, (await cluster.StatusAsync()).Processes[0].State);
+        await cluster.DrillAsync("wake", "compute");
+        await cluster.DeleteAsync("dozing", "asleep");
+    }
+
+    [Fact]
+    public async Task Branches_survive_the_replacement_of_every_storage_process()
+    {
+        await cluster.ParentAsync("CREATE TABLE carried AS SELECT 1 AS i");
+        string written = await cluster.CreateAsync("written"), untouched = await cluster.CreateAsync("untouched");
+        await SqlAsync(written, "UPDATE carried SET i = 2");
+        await cluster.HealedAsync();
+
+        foreach (string copy in (string[])["storage-0", "storage-1", "storage-2"])
+        {
+            await cluster.OnAsync("storage", "replace", copy);
+            Assert.Equal(0, (await cluster.StatusAsync()).Processes.Single(p => p.Name == copy).Branches!.Incomplete);
+        }
+
+        await cluster.DrillAsync("wipe", "branch-written");
+        Assert.Equal("2", await SqlAsync(written, "TABLE carried"));
+        Assert.Equal("1", await SqlAsync(untouched, "TABLE carried"));
+        await cluster.DeleteAsync("written", "untouched");
+    }
+}
