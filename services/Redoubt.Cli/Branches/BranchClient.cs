@@ -15,6 +15,10 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+
+    /// <summary>For a point before the horizon storage applies WAL. A repeated request continues that work.</summary>
+    private static readonly TimeSpan ReplayDeadline = TimeSpan.FromMinutes(30);
+
     private readonly ConcurrentDictionary<string, GrpcChannel> _channels = [];
     private TlsIdentity? _identity;
     private volatile string? _answered;
@@ -24,7 +28,8 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
     /// <summary>Whether the last failure leaves it open if storage has carried the call out.</summary>
     public bool IsInDoubt { get; private set; }
 
-    public Task<Branch> CreateAsync(CreateBranchRequest request) => AskAsync((client, options) => client.CreateAsync(request, options));
+    public Task<Branch> CreateAsync(CreateBranchRequest request) => AskAsync(
+        (client, options) => client.CreateAsync(request, options), mayReplay: request.Lsn != 0 || request.UnixUs != 0);
 
     public async Task<IReadOnlyList<Branch>> ListAsync() =>
         (await AskAsync((client, options) => client.ListAsync(new ListBranchesRequest { Root = host.Root }, options))).Branches;
@@ -53,12 +58,14 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
         }
     }
 
-    private async Task<T> AskAsync<T>(Call<T> call)
+    private async Task<T> AskAsync<T>(Call<T> call, bool mayReplay = false)
     {
         string problem = "no storage process runs";
         var clock = Stopwatch.StartNew();
         IsInDoubt = false;
-        foreach (var process in host.Storage.Where(p => p.Pid is not null).Select(p => p.Is).OrderBy(p => p.Name != _answered))
+        var untried = new Queue<ManagedProcess.Definition>(
+            host.Storage.Where(p => p.Pid is not null).Select(p => p.Is).OrderBy(p => p.Name != _answered));
+        while (clock.Elapsed < (mayReplay ? ReplayDeadline : Deadline) && untried.TryDequeue(out var process))
         {
             try
             {
@@ -81,9 +88,9 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
                 IsInDoubt = true;
                 host.Stopping.ThrowIfCancellationRequested();
                 problem = $"{process.Name}: {(e.Reason() is [_, ..] reason ? reason.TrimEnd('.') : "it does not answer")}";
-                if (clock.Elapsed > Deadline)
+                if (mayReplay && e.StatusCode == StatusCode.DeadlineExceeded)
                 {
-                    break;
+                    untried.Enqueue(process);
                 }
             }
         }
