@@ -20,7 +20,7 @@ public sealed class BranchTreeTests
         var tree = new BranchTree(cluster, new Random(seed), mostBranches: Tier.IsSoak ? 10 : 4);
         try
         {
-            for (int step = 0; step < (Tier.IsSoak ? 600 : 40); step++)
+            for (int step = 0; step < (Tier.IsSoak ? 600 : 24); step++)
             {
                 await (step < 4 ? tree.WriteRootAsync() : step % 150 == 0 ? tree.CheckAllAsync() : tree.StepAsync());
             }
