@@ -33,6 +33,9 @@ internal sealed class Collector
     /// <summary>Truncations and drops whose pages have all been removed so far.</summary>
     public long CutsRemoved { get; private set; }
 
+    /// <summary>How often a page was examined at a pin or at the horizon.</summary>
+    public int Visits { get; private set; }
+
     /// <summary>Looks at so many rows; removes what may go below <paramref name="horizon"/>.</summary>
     /// <param name="store">The store; another one needs another collector.</param>
     /// <param name="version">Of the pages.</param>
@@ -183,6 +186,7 @@ internal sealed class Collector
         _kept.Clear();
         while (PointOf(rows, next) is { } point)
         {
+            Visits++;
             int first = next;
             next = LastFrom(rows, point) + 1;
             int keep = CollectPageUpTo(point, key, store, version, rows, first, batch, damaged);

@@ -1,0 +1,145 @@
+using Redoubt.Storage.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Tests.Branches.Pages;
+
+/// <summary>Trees of page stores under writes, truncations, drops, copies, collection and reopening equal a map of pages.</summary>
+public sealed class RandomTreeTests
+{
+    private const int MostStores = 7;
+
+    [Theory]
+    [Full]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Every_store_of_a_tree_equals_its_model(int seed) => Run(seed, steps: 250);
+
+    [Fact]
+    [Soak]
+    public void Every_store_of_many_trees_equals_its_model()
+    {
+        int first = Random.Shared.Next(1 << 30);
+        for (int seed = first; seed < first + 100; seed++)
+        {
+            Run(seed, steps: 400);
+        }
+    }
+
+    private static void Run(int seed, int steps)
+    {
+        using var tree = new StoreTree();
+        var random = new Random(seed);
+        tree.Root.Write(PageModel.ZeroCommitLog(0));
+        int step = 0;
+        try
+        {
+            for (; step < steps; step++)
+            {
+                Step(tree, tree.Stores[random.Next(tree.Stores.Count)], random);
+            }
+
+            tree.Stores.ForEach(store => Assert.Empty(store.Collect()));
+            tree.Stores.ForEach(store => store.Check());
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException($"seed {seed}, step {step}: {e.Message}", e);
+        }
+
+        // Without pins the root keeps no cut.
+        tree.Root.Pins.Clear();
+        tree.Root.Write(PageModel.Poke(new PageKey(new RelFileLocator(1663, 5, 1), Fork.Main, 0), 0, 0));
+        tree.Root.Collect();
+        Assert.Empty(tree.Root.Rows(StoreKeys.Cut));
+    }
+
+    private static void Step(StoreTree tree, TestStore store, Random random)
+    {
+        var unused = store.Pins.FindAll(pin => !tree.Stores.Exists(s => s.Origin == pin));
+        switch (random.Next(20))
+        {
+            case < 2 when tree.Stores.Count < MostStores:
+                // Often of the newest, so that trees get deep.
+                tree.Add(unused.Count > 0 && random.Next(2) == 0 ? unused[0] : (random.Next(2) == 0 ? store : tree.Stores[^1]).Pin());
+                break;
+            case < 2 when store.Origin is { } origin && !tree.Stores.Exists(s => s.Origin?.Owner == store):
+                store.Dispose();
+                tree.Stores.Remove(store);
+                origin.Owner.Pins.Remove(origin);
+                break;
+            case < 4 when unused.Count > 0:
+                store.Pins.Remove(unused[random.Next(unused.Count)]);
+                break;
+            case < 8:
+                Assert.Empty(store.Collect(random.Next(2) == 0 ? null : random.Next(1, 60)));
+                break;
+            case 8 when random.Next(3) == 0:
+                store.Reopen();
+                break;
+            case < 11:
+                store.Check();
+                break;
+            default:
+                for (int i = random.Next(1, 25); i > 0; i--)
+                {
+                    Change(store, random);
+                    if (store.Pins.Count < 4 && random.Next(40) == 0)
+                    {
+                        store.Pin();
+                    }
+                }
+
+                store.Commit();
+                break;
+        }
+    }
+
+    private static void Change(TestStore store, Random random)
+    {
+        var rel = new RelFileLocator(1663, (uint)random.Next(5, 7), (uint)random.Next(100, 102));
+        var key = new PageKey(rel, Fork.Main, (uint)random.Next(8));
+        uint clog = store.Pages.Keys.Where(k => k.IsSlru).Max(k => k.Block);
+        uint xid = (clog * PageModel.XidsPerPage) + (uint)random.Next(1001, 30_000);
+        switch (random.Next(100))
+        {
+            case < 20:
+                store.Add(PageModel.Image(key, (byte)random.Next(1, 255)));
+                break;
+            case < 24:
+                store.Add(PageModel.Truncate(rel, key.Block));
+                break;
+            case < 26:
+                store.Add(PageModel.Drop(rel, xid));
+                break;
+            case < 28:
+                store.Add(PageModel.DropDatabase(6));
+                if (random.Next(3) > 0)
+                {
+                    store.Add(PageModel.CopyDatabase(6, 5));
+                }
+
+                break;
+            case < 30:
+                store.Add(PageModel.ZeroCommitLog(clog + 13));
+                break;
+            case 30:
+                // The counters reach the newest page, or the truncation would look like a wraparound.
+                store.Add(PageModel.Commit(xid));
+                store.Add(PageModel.TruncateCommitLog(clog));
+                break;
+            case < 45:
+                store.Add(PageModel.Commit(xid));
+                break;
+            default:
+                // Now and then enough for the collector to make an image.
+                for (int i = random.Next(15) == 0 ? 35 : 1; i > 0; i--)
+                {
+                    store.Add(PageModel.Poke(key, random.Next(200), (byte)random.Next(256)));
+                }
+
+                break;
+        }
+    }
+}
