@@ -1,14 +1,19 @@
+using System.Buffers.Binary;
 using System.Text;
 
 namespace Redoubt.Storage.Pages;
 
 /// <summary>The row by which a store says that it is a branch's, and lacks the pages that the branch has not written.</summary>
-internal static class BranchMark
+/// <param name="PinId">Of the parent's pin.</param>
+/// <param name="At">Its LSN.</param>
+internal sealed record BranchMark(string PinId, ulong At)
 {
     public static readonly byte[] Key = "Mbranch"u8.ToArray();
 
-    public static byte[] Value(string pinId) => Encoding.UTF8.GetBytes(pinId);
+    /// <summary>Null: the store has no such row.</summary>
+    public static BranchMark? Read(PageStore store) => store.Get(Key) is { Length: >= 8 } value
+        ? new BranchMark(Encoding.UTF8.GetString(value.AsSpan(8)), BinaryPrimitives.ReadUInt64BigEndian(value))
+        : null;
 
-    /// <summary>Id of the parent's pin; null: the store has no such row.</summary>
-    public static string? Read(PageStore store) => store.Get(Key) is { } value ? Encoding.UTF8.GetString(value) : null;
+    public byte[] Encode() => [.. StoreKeys.Number(At), .. Encoding.UTF8.GetBytes(PinId)];
 }

@@ -44,6 +44,9 @@ internal sealed class PageStore : IDisposable
     /// <summary>Has the pages that this store, a branch's, has not written; null: it is no branch's.</summary>
     public IParentPages? Parent { get; private set; }
 
+    /// <summary>LSN of the pin that the store was seeded at; null: it was not seeded.</summary>
+    public ulong? ParentAt { get; private set; }
+
     /// <summary>Held by whoever looks at old rows and then replaces them: the collector, and the repair of a page at a pin.</summary>
     public Lock Rewriting { get; } = new();
 
@@ -137,10 +140,17 @@ internal sealed class PageStore : IDisposable
     public static PageStore Open(string folder, IRowStore rows) => new PageStore(folder, rows).Load();
 
     /// <summary>Sets <see cref="Parent"/>, before the first read.</summary>
-    /// <exception cref="StoreCorruptException">The store is another branch's, or a branch's and gets no parent: pages would be wrong.</exception>
-    public void ReadThrough(IParentPages? parent) => Parent = BranchMark.Read(this) is { } branch && branch != parent?.PinId
-        ? throw new StoreCorruptException($"page store {Folder} belongs to branch {branch}, and cannot be read without that branch's parent")
-        : parent;
+    /// <exception cref="StoreCorruptException">It is a branch's, and gets no parent or another one: pages would be wrong.</exception>
+    public void ReadThrough(IParentPages? parent)
+    {
+        var mark = BranchMark.Read(this);
+        if (mark is not null && mark.PinId != parent?.PinId)
+        {
+            throw new StoreCorruptException($"page store {Folder} belongs to branch {mark.PinId}, and cannot be read without its parent");
+        }
+
+        (Parent, ParentAt) = (parent, mark?.At);
+    }
 
     /// <summary>The applied LSN as of the last write.</summary>
     public ulong ReadApplied() => Get(StoreKeys.Applied) is { Length: 8 } value ? BinaryPrimitives.ReadUInt64LittleEndian(value) : 0;

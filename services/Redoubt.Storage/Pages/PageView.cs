@@ -14,7 +14,7 @@ internal readonly struct PageView : IDisposable
     /// <param name="walk">Only keys are wanted: large values are empty.</param>
     public PageView(PageStore store, bool scan = false, bool walk = false)
     {
-        Parent = store.Parent is { } parent ? new ParentView(parent, scan, walk) : null;
+        Parent = store.Parent is { } parent ? new ParentView(parent, store.ParentAt, scan, walk) : null;
 
         // The cuts first: collecting removes rows before it removes the cut that hides them.
         _cuts = store.Cuts;

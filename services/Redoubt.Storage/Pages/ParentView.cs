@@ -7,7 +7,7 @@ namespace Redoubt.Storage.Pages;
 /// The parent's part of a branch's <see cref="PageView"/>. It is taken at its first use, since nothing at a pin ever changes. It stays
 /// good when the parent's store is replaced or the pin is deleted afterwards.
 /// </summary>
-internal sealed class ParentView(IParentPages parent, bool scan, bool walk) : IDisposable
+internal sealed class ParentView(IParentPages parent, ulong? seededAt, bool scan, bool walk) : IDisposable
 {
     private (ParentLease Lease, PageView View)? _taken;
 
@@ -38,6 +38,12 @@ internal sealed class ParentView(IParentPages parent, bool scan, bool walk) : ID
         PageView? view = null;
         try
         {
+            if (lease.At != (seededAt ?? lease.At))
+            {
+                throw new SegmentNotReadyException(NotReadyReason.NotApplied,
+                    $"branch {parent.PinId} was seeded at {new Lsn(seededAt!.Value)}, but its pin here is at {new Lsn(lease.At)}");
+            }
+
             view = new PageView(lease.Store, scan, walk);
             parent.RequireHeld(lease);
             return (lease, view.Value);

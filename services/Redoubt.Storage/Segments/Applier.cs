@@ -394,6 +394,6 @@ internal sealed class Applier : IDisposable
 
     private ApplyBatch NewBatch() => new(_lease.Store, _context.Router, _context.Group, _context.Options.PgVersion, _context.Heat)
     {
-        AwaitPages = () => _context.Hydration.Current?.WaitUntilDone(),
+        AwaitPages = _context.Parent is { } parent ? parent.RequireAllPages : () => _context.Hydration.Current?.WaitUntilDone(),
     };
 }

@@ -81,7 +81,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
             var states = await peers.StatesAsync(context.Group, CancellationToken.None).ConfigureAwait(false);
             uint held = ledger.State().PinsHeld;
             if (states.Exists(s => s.State is { Joined: true, Hydrating: false } && s.State.PinsHeld == s.State.Pins && s.State.Pins > held)
-                && ledger.Pins.Any(p => p.Id == pin.Id && p.IsInForce() && !p.IsHeld) && ledger.SuspectStore())
+                && ledger.FindPin(pin.Id) is { DeletedUnixMs: 0, IsHeld: false } && ledger.SuspectStore())
             {
                 context.BackgroundFailed($"the page store lacks versions at {new Lsn(pin.At)} that branch {pin.Id} reads; it is rebuilt");
             }

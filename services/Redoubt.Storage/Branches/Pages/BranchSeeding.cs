@@ -60,7 +60,7 @@ internal static class BranchSeeding
             var source = new SeedingLog.Source(
                 at,
                 (from, c) => log!(group, Math.Max(from, end.GroupEnd), at, c),
-                AwaitPages: () => parent.Hydration.Current?.WaitUntilDone());
+                AwaitPages: parent.RequireAllPages);
             var progress = new SeedingProgress(options.Shape.Groups);
             end = await SeedingLog.ApplyAsync(options, group, store, source, end, progress, cancellation).ConfigureAwait(false);
             Finish(store, end);
@@ -131,8 +131,9 @@ internal static class BranchSeeding
         Span<byte> applied = stackalloc byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(applied, pin.GroupEnd);
         batch.Put(StoreKeys.Applied, applied);
-        batch.Put(BranchMark.Key, BranchMark.Value(parent.PinId));
+        batch.Put(BranchMark.Key, new BranchMark(parent.PinId, pin.At).Encode());
         store.Write(batch);
+        store.ReadThrough(parent);
     }
 
     private static void Finish(PageStore store, SnapshotPin end)

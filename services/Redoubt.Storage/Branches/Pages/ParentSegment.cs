@@ -21,25 +21,22 @@ internal sealed class ParentSegment(
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(200);
-    private volatile Found? _found;
 
     public string PinId => pinId;
 
     /// <summary>Whether the root still lacks pages of the volume that it is restored from.</summary>
     public HydrationState Hydration => context.Hydration;
 
-    /// <summary>Null: unknown here. The list is searched only when it has changed.</summary>
-    private SnapshotPin? Pin
-    {
-        get
-        {
-            var (pins, found) = (ledger.Pins, _found);
-            if (!ReferenceEquals(found?.Among, pins))
-            {
-                _found = found = new Found(pins, pins.FirstOrDefault(p => p.Id == pinId));
-            }
+    /// <summary>Null: unknown here.</summary>
+    private SnapshotPin? Pin => ledger.FindPin(pinId);
 
-            return found!.Pin;
+    /// <summary>For the copy of a database. A branch does not wait for a restore: it shares its threads with other branches.</summary>
+    /// <exception cref="SegmentNotReadyException">The root's pages are still being restored.</exception>
+    public void RequireAllPages()
+    {
+        if (Hydration.Current is not null)
+        {
+            throw Refusal("is still being restored, and lacks pages at the pin");
         }
     }
 
@@ -157,6 +154,4 @@ internal sealed class ParentSegment(
 
     private SegmentNotReadyException Refusal(string what) =>
         new(NotReadyReason.NotApplied, $"{context.Name} {what} of branch {pinId}; ask another copy");
-
-    private sealed record Found(IReadOnlyList<SnapshotPin> Among, SnapshotPin? Pin);
 }

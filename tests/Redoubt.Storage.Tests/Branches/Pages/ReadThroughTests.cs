@@ -95,6 +95,7 @@ public sealed class ReadThroughTests : IDisposable
     {
         var branch = _tree.Branch(Root);
         branch.Write([Image(Key(1), 8), .. Enumerable.Range(0, 40).Select(i => Poke(Key(0), i, 1))]);
+        branch.Write(Poke(Key(0), 100, 1));
         branch.Origin!.IsAway = true;
         Assert.Throws<SegmentNotReadyException>(() => branch.Read(Key(0)));
         Assert.Throws<SegmentNotReadyException>(() => branch.Read(Key(2)));
@@ -125,11 +126,13 @@ public sealed class ReadThroughTests : IDisposable
     }
 
     [Fact]
-    public void A_branchs_store_cannot_be_read_alone_or_with_another_parent()
+    public void A_branchs_store_cannot_be_read_alone_or_at_another_pin()
     {
         var branch = _tree.Branch(Root);
         Assert.Throws<StoreCorruptException>(() => branch.Store.ReadThrough(null));
         Assert.Throws<StoreCorruptException>(() => branch.Store.ReadThrough(Root.Pin()));
+        branch.Store.ReadThrough(new TestPin(Root, branch.Origin!.Pin with { At = branch.Origin.At - 8 }, []));
+        Assert.Throws<SegmentNotReadyException>(() => branch.Read(Key(0)));
     }
 
     [Fact]
