@@ -98,9 +98,11 @@ public sealed class ParentRepairTests
         // A rebuilt store answers for nothing before the LSN at which it was copied.
         await RebuildAsync(root);
         int generation = GenerationOf(root);
+        await volume.StopAsync(0);
         var request = new CreateBranchRequest { Root = volume.Root, ParentVolume = volume.Root, Name = "a", Lsn = at };
         request.Volume = Guid.NewGuid().ToString("D");
         var branch = volume.Of((await volume.Branches(1).CreateAsync(request)).Volume);
+        await volume.StartAsync(0);
         await TestVolume.Until(async () => await volume.StateAsync(0) is { Pins: 1, PinsHeld: 0 }, "the copy knows the pin");
         var refused = await Assert.ThrowsAsync<RpcException>(() => branch.StateAsync(0));
         Assert.Contains("lacks page versions", refused.Status.Detail, StringComparison.Ordinal);

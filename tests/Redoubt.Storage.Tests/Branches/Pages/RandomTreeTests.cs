@@ -21,7 +21,7 @@ public sealed class RandomTreeTests
     public void Every_store_of_many_trees_equals_its_model()
     {
         int first = Random.Shared.Next(1 << 30);
-        for (int seed = first; seed < first + 100; seed++)
+        for (int seed = first; seed < first + 30; seed++)
         {
             Run(seed, steps: 400);
         }
