@@ -13,7 +13,7 @@ internal interface IParentPages
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin now.</exception>
     ParentLease Acquire();
 
-    /// <summary>To be asked after a consistent view of the store was taken: until then the pin's versions could still be collected.</summary>
+    /// <summary>To be asked after a view of the store was taken: until then the pin's versions could still be collected.</summary>
     /// <exception cref="SegmentNotReadyException">The pin is gone, or another store counts.</exception>
     void RequireHeld(in ParentLease lease);
 

@@ -15,7 +15,7 @@ internal static class PinnedImage
     private static ReadOnlySpan<byte> Lost => [0];
 
     /// <summary>Writes the image, whole or not at all.</summary>
-    /// <param name="store">It has applied all WAL up to the pin.</param>
+    /// <param name="store">It has all versions up to the pin, as seen under <see cref="PageStore.Rewriting"/>.</param>
     /// <param name="key">The page.</param>
     /// <param name="at">LSN of the pin.</param>
     /// <param name="page">The page at that LSN.</param>

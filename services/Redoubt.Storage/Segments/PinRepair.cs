@@ -16,7 +16,7 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RegainEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>Two copies with the same corrupt page ask each other. Each waits for its own repair then, and begins no further one.</summary>
+    /// <summary>Two copies with the same corrupt page ask each other. Each then waits for its own repair, and begins no other.</summary>
     private readonly ConcurrentDictionary<(PageKey Key, ulong At), Task<byte[]?>> _running = [];
     private readonly Lock _gate = new();
     private long? _regainedAt;
@@ -139,7 +139,11 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
     private void Store(in PageKey key, SnapshotPin pin, byte[] page, Peer from)
     {
         using var lease = slot.Acquire();
-        if (lease.Store.ReadApplied() >= pin.GroupEnd && PinnedImage.Put(lease.Store, key, pin.At, page))
+        using var rewriting = lease.Store.Rewriting.EnterScope();
+
+        // Once the pin's versions are collected, the last row below it is an older pin's.
+        bool isHeld = ledger.FindPin(pin.Id) is { } now && now.Holds() && now.At == pin.At && ledger.StoreGeneration == lease.Generation;
+        if (isHeld && lease.Store.ReadApplied() >= pin.GroupEnd && PinnedImage.Put(lease.Store, key, pin.At, page))
         {
             context.Metrics.Repaired();
             context.Logger.CorruptionRepaired(context.Group, $"{key} at {new Lsn(pin.At)} from {from.Name}");

@@ -243,14 +243,26 @@ internal sealed partial class SegmentLedger
 
             // Durable before it is said: a position that only memory knows may be taken into a quorum.
             bool movesOn = begins > _core.Chain.Scl;
-            Persist(_file with
+
+            // As in BeginNewStore: no read may take the new store and then find what the old one had applied.
+            ulong applied = Interlocked.Exchange(ref _applied, Math.Min(_applied, at));
+            try
             {
-                StoreGeneration = generation,
-                BaseEnd = movesOn ? begins : _core.Chain.Base,
-                BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
-                Horizon = Math.Max(_file.Horizon, at),
-                Pins = PinsAfterRebuild(at, sourcePins),
-            });
+                Persist(_file with
+                {
+                    StoreGeneration = generation,
+                    BaseEnd = movesOn ? begins : _core.Chain.Base,
+                    BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
+                    Horizon = Math.Max(_file.Horizon, at),
+                    Pins = PinsAfterRebuild(at, sourcePins),
+                });
+            }
+            catch
+            {
+                _applied = applied;
+                throw;
+            }
+
             _core.Rebase(begins);
             _rebuiltAt = at;
             (_applied, _applyPosition, _applyFailure) = (at, at, null);

@@ -47,7 +47,7 @@ internal static class BranchSeeding
         if (at < end.At || (at > end.At && log is null))
         {
             throw new SegmentNotReadyException(NotReadyReason.Incomplete,
-                $"branch {options.Volume} begins at {new Lsn(at)}, and {options.Name} has no WAL from its pin at {new Lsn(end.At)} to there");
+                $"branch {options.Volume} begins at {new Lsn(at)}, but {options.Name} has no WAL from its pin at {new Lsn(end.At)}");
         }
 
         bool appliesLog = at > end.At;

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Storage.Branches.Pages;
 
-/// <summary>A segment as the same group of one of its branches sees it. The segment must stay open for as long as the branch's is.</summary>
+/// <summary>A segment as the same group of one of its branches sees it. It must stay open for as long as the branch's is.</summary>
 /// <param name="pinId">The branch's volume id.</param>
 /// <param name="context">The parent's, as the three that follow.</param>
 /// <param name="ledger">Has the pin.</param>

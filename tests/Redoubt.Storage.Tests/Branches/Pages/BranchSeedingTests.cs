@@ -29,7 +29,7 @@ public sealed class BranchSeedingTests
 
         await root.CommitAsync();
         var pin = await volume.Snapshots(0).CreateAsync(new CreateSnapshotRequest { Volume = volume.Root, Name = "s" });
-        byte[][] frames = [.. Enumerable.Range(1, 3).Select(i => root.Writer.Frame(TestRecords.Generic(TestBranch.Key(0), 8, [(byte)i]), 64))];
+        byte[][] frames = [.. new byte[] { 1, 2, 3 }.Select(b => root.Writer.Frame(TestRecords.Generic(TestBranch.Key(0), 8, [b]), 64))];
         ulong at = pin.Lsn + 128;
         string folder = Path.Combine(volume.DataDir(0), "seeded");
         var parent = volume.Server(0).Host.Segments[0].AsParent(pin.Id);
@@ -41,7 +41,8 @@ public sealed class BranchSeedingTests
         Assert.Null(SegmentFile.Read(RealDisk.Instance, folder));
         await SeedAsync((_, after, _, _) => Log(after, fails: false));
         Assert.Equal([pin.Lsn, pin.Lsn + 63], asked);
-        Assert.True(SegmentFile.Read(RealDisk.Instance, folder) is { } made && (made.BaseEnd, made.BaseStart, made.Horizon) == (at, at - 64, at));
+        var made = SegmentFile.Read(RealDisk.Instance, folder)!;
+        Assert.Equal((at, at - 64, at), (made.BaseEnd, made.BaseStart, made.Horizon));
 
         using var store = PageStore.Open(StoreFolders.Of(folder, 1), cache, 1 << 20);
         store.ReadThrough(parent);

@@ -67,7 +67,8 @@ public sealed class ManyPinsTests
         for (int i = 0; i < 2000; i++)
         {
             var (key, at) = (new PageKey(Table, (Fork)random.Next(3), (uint)random.Next(55)), (ulong)random.Next(620));
-            var newest = cuts.FindLast(c => c.Lsn <= at && key.Block >= c.Blocks && (c.Fork == PageCut.AllForks || c.Fork == (byte)key.Fork));
+            var newest = cuts.FindLast(
+                c => c.Lsn <= at && key.Block >= c.Blocks && (c.Fork == PageCut.AllForks || c.Fork == (byte)key.Fork));
             Assert.Equal(newest.Lsn, table.Floor(key, at));
         }
     }

@@ -48,7 +48,8 @@ internal sealed record PageModel(byte[] Record, Func<ImmutableDictionary<PageKey
 
     public static PageKey CommitLog(uint page) => PageKey.Slru(Fork.SlruXact, page);
 
-    private static ImmutableDictionary<PageKey, byte[]> Changed(ImmutableDictionary<PageKey, byte[]> pages, PageKey key, Action<byte[]> change)
+    private static ImmutableDictionary<PageKey, byte[]> Changed(
+        ImmutableDictionary<PageKey, byte[]> pages, PageKey key, Action<byte[]> change)
     {
         byte[] page = [.. pages.GetValueOrDefault(key) ?? new byte[PageRedo.PageSize]];
         change(page);

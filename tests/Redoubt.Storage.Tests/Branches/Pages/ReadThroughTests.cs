@@ -141,7 +141,8 @@ public sealed class ReadThroughTests : IDisposable
         RelFileLocator heap = Table with { RelNumber = 1 }, later = Table with { RelNumber = 2 };
         Root.WriteRecords([.. Enumerable.Range(0, 4).Select(i => TestRecords.HeapInsert(new PageKey(heap, Fork.Main, (uint)i), 1, 1000))]);
         var branch = _tree.Branch(_tree.Branch(Root));
-        Root.WriteRecords(TestRecords.HeapInsert(new(heap, Fork.Main, 4), 1, 1000), TestRecords.HeapInsert(new(later, Fork.Main, 0), 1, 1000));
+        Root.WriteRecords(TestRecords.HeapInsert(new(heap, Fork.Main, 4), 1, 1000));
+        Root.WriteRecords(TestRecords.HeapInsert(new(later, Fork.Main, 0), 1, 1000));
         byte free = Categories(Root, heap)[0];
         Assert.InRange(free, 200, 250);
         Assert.Equal([free, free, free, free, 0], Categories(branch, heap));

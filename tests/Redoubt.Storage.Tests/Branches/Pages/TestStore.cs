@@ -190,7 +190,7 @@ internal sealed class TestStore : IDisposable
             byte[]? expected = pages.GetValueOrDefault(key);
             if (expected is null ? page is not null : page is null || !page.AsSpan(from).SequenceEqual(expected.AsSpan(from)))
             {
-                Assert.Fail($"{key} at {at:X} of {Path.GetFileName(_folder)}: expected one: {expected is not null}, found one: {page is not null}");
+                Assert.Fail($"{key} at {at:X} of {_folder} differs: expected {expected?.Length} bytes, read {page?.Length}");
             }
         }
     }
@@ -202,5 +202,6 @@ internal sealed class TestStore : IDisposable
         _batch.Add(new LogEntry { Kind = kind, Epoch = 1, PrevEnd = start, Start = start, End = new Lsn(End), GroupMask = 0, Body = body });
     }
 
-    private void Start() => (_batch, _collector) = (new ApplyBatch(Store, new GroupRouter(1), 0, Version, new PageHeat(512)), new Collector());
+    private void Start() =>
+        (_batch, _collector) = (new ApplyBatch(Store, new GroupRouter(1), 0, Version, new PageHeat(512)), new Collector());
 }
