@@ -19,7 +19,7 @@ internal static class Program
     {
         LastResort.Install(Name);
         Descriptors.RaiseLimit();
-        OpenSslBuffers.ReleaseWhenIdle();
+        OpenSslTuning.Apply();
         try
         {
             var settings = new Settings(args, Environment.GetEnvironmentVariable);

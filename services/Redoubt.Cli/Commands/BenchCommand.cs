@@ -187,7 +187,7 @@ internal static class BenchCommand
     {
         var seconds = Seconds(3);
         var wakes = new Option<int>("--wakes") { Description = "Number of wakes of each kind. A new agent and a switchover are measured a quarter as often.", DefaultValueFactory = _ => 20 }.Within(1, 1000);
-        var connections = new Option<int>("--connections") { Description = "Number of idle connections without TLS. A tenth as many use TLS.", DefaultValueFactory = _ => 10_000 }.Within(1, 20_000);
+        var connections = new Option<int>("--connections") { Description = "Number of idle connections, without TLS and then with it.", DefaultValueFactory = _ => 10_000 }.Within(1, 20_000);
         var part = new Option<string?>("--part")
         {
             Description = "Run one part. wake: the time to the first answer; idle: memory and CPU time while the database sleeps; "

@@ -65,7 +65,7 @@ internal static class Connections
             ServerCertificateContext = certificate,
             ApplicationProtocols = [Alpn],
             AllowRenegotiation = false,
-            AllowTlsResume = false,
+            AllowTlsResume = OpenSslTuning.IsInForce,
         };
         connection.Tls = new SslStream(connection.Transport);
         try

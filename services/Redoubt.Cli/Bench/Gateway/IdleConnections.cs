@@ -11,11 +11,10 @@ internal static class IdleConnections
     private const int LoginsAtOnce = 8;
 
     public static async Task RunAsync(
-        BenchReport report, BenchCluster cluster, BenchOptions options, int connections, CancellationToken cancellation)
+        BenchReport report, BenchCluster cluster, BenchOptions options, int count, CancellationToken cancellation)
     {
         foreach (bool usesTls in options.WithoutTls ? [false] : new[] { false, true })
         {
-            int count = usesTls ? Math.Max(1, connections / 10) : connections;
             options.Say($"connections: opening {count}{(usesTls ? " with TLS" : "")}");
 
             // A new process: one that has served before would fill memory that it has already.

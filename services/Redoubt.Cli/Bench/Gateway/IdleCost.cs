@@ -8,18 +8,21 @@ namespace Redoubt.Cli.Bench.Gateway;
 /// <summary>The memory and the CPU time of a cluster that sleeps.</summary>
 internal static partial class IdleCost
 {
-    /// <summary>The measurement lasts so many times <c>--seconds</c>.</summary>
-    private const int Periods = 10;
+    /// <summary>The measurement lasts so many times <c>--seconds</c>: by default one poll of a peer.</summary>
+    private const int Periods = 40;
 
-    /// <summary>Storage goes idle 10 s after its writer has left.</summary>
-    private const int SettleSeconds = 11;
+    /// <summary>Storage moves its horizon a minute after the writer has left, and then collects and flushes once.</summary>
+    private const int SettleSeconds = 140;
 
     public static async Task RunAsync(BenchReport report, BenchCluster cluster, BenchOptions options, CancellationToken cancellation)
     {
         options.Say($"idle: sleeping for {SettleSeconds + (Periods * options.Seconds)} s");
         await cluster.Supervisor.SleepAsync();
         var processes = (await cluster.StatusAsync()).Processes;
+        double StorageSeconds() => processes.Where(p => p.Role == ProcessRoles.Storage).Sum(p => CpuSeconds(p.Pid!.Value));
+        double atSleep = StorageSeconds();
         await Task.Delay(TimeSpan.FromSeconds(SettleSeconds), cancellation);
+        report.Add($"CPU time of storage in the first {SettleSeconds} s, all copies", "ms", (StorageSeconds() - atSleep) * 1000);
 
         double[] before = [.. processes.Select(p => CpuSeconds(p.Pid!.Value))];
         var clock = Stopwatch.StartNew();
