@@ -16,6 +16,12 @@ public sealed class SegmentCore(Func<LogAddress, EntryMark[]?> readMarks)
     /// <summary>What is persisted about writers.</summary>
     public EpochState Epochs { get; private set; } = EpochState.Blank;
 
+    /// <summary>
+    /// True for a branch: the writer of the epoch obeyed may have died before it truncated, and no other may ever come. Peers then bring
+    /// it up to date all the same, in ways that keep true what that recovery was told (docs/decisions/0143).
+    /// </summary>
+    public bool MayStayUnsettled { get; init; }
+
     public SegmentChain Chain { get; } = new(readMarks);
 
     /// <summary>Highest volume durable LSN heard of from a writer whose epoch is obeyed.</summary>
@@ -149,7 +155,36 @@ public sealed class SegmentCore(Func<LogAddress, EntryMark[]?> readMarks)
         CanTakeFromPeer(epoch) ? Take(epoch, from, marks, at) : null;
 
     /// <summary>True when a peer's entries of this epoch can be told from void ones.</summary>
-    public bool CanTakeFromPeer(ulong epoch) => Epochs.IsSettled && epoch <= Epochs.History.LastEpoch;
+    public bool CanTakeFromPeer(ulong epoch) => (Epochs.IsSettled || MayStayUnsettled) && epoch <= Epochs.History.LastEpoch;
+
+    /// <summary>The state after a peer told its history; null when that changes nothing.</summary>
+    /// <param name="peers">Its truncations.</param>
+    /// <param name="peersVdl">Its VDL. Truncations below were on a write quorum, so every later recovery knows them.</param>
+    /// <param name="isAwaited">A recovery may still rely on what this copy told it.</param>
+    public EpochState? Learn(TruncationHistory peers, ulong peersVdl, bool isAwaited)
+    {
+        var next = Epochs.Learn(peers);
+        if (next is not null || !MayStayUnsettled)
+        {
+            return next;
+        }
+
+        ulong known = Epochs.History.LastEpoch, last = peers.Points.LastOrDefault(p => p.Above < peersVdl).Epoch;
+        var certain = new TruncationHistory(peers.Points.Where(p => p.Epoch <= last));
+        bool cutsMore = peers.Cut(known) < Math.Min(certain.Cut(known), Math.Max(Chain.DurableEnd, Promised));
+        var taken = isAwaited && cutsMore ? certain : peers;
+        return taken.LastEpoch > known ? Epochs with { History = taken } : null;
+    }
+
+    /// <summary>A peer says what is durable, in whatever epoch. It is believed once every truncation below is known here.</summary>
+    public void HearDurable(IEnumerable<TruncationPoint> truncations, ulong vdl, ulong groupVdl)
+    {
+        if (vdl > Vdl && truncations.All(t => t.Above >= vdl || t.Epoch <= Epochs.History.LastEpoch))
+        {
+            Vdl = vdl;
+            GroupVdl = Math.Max(GroupVdl, Math.Min(groupVdl, vdl));
+        }
+    }
 
     /// <summary>A writer of the epoch obeyed says what is durable, or a peer that has it from there.</summary>
     public void HearVdl(ulong epoch, ulong vdl, ulong groupVdl)

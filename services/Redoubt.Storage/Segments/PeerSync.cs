@@ -183,7 +183,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             return;
         }
 
-        ledger.Learn(state.Truncations, peer.Name);
+        ledger.Learn(state.Truncations, peer.Name, state.Vdl);
         if (state.Scl <= ledger.Scl)
         {
             ledger.HearFromPeer(state);
@@ -229,11 +229,11 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 ledger.Configure(state.Configuration);
                 if (state.Joined)
                 {
-                    ledger.Learn(state.Truncations, peer.Name);
+                    ledger.Learn(state.Truncations, peer.Name, state.Vdl);
                 }
             }
 
-            if (!ledger.IsSettled)
+            if (!ledger.IsSettled && context.Seat is null)
             {
                 return;
             }
@@ -331,7 +331,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     {
         var state = await peers.StateAsync(source, context.Group, cancellation).ConfigureAwait(false)
             ?? throw new RpcException(new Status(StatusCode.Unavailable, $"{source.Name} does not report the truncation history of its pages"));
-        ledger.Learn(state.Truncations, source.Name);
+        ledger.Learn(state.Truncations, source.Name, state.Vdl);
     }
 
     private async Task<int> FetchFromAsync(Peer peer, CancellationToken cancellation)

@@ -103,13 +103,16 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>Takes over a peer's truncations when they are newer.</summary>
-    public void Learn(IReadOnlyList<Truncation> truncations, string peer)
+    /// <param name="truncations">The peer's.</param>
+    /// <param name="peer">Its name.</param>
+    /// <param name="vdl">Its VDL; 0: unknown.</param>
+    public void Learn(IReadOnlyList<Truncation> truncations, string peer, ulong vdl = 0)
     {
         var history = new TruncationHistory(truncations.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)));
         using var change = _changes.EnterScope();
         lock (_gate)
         {
-            if (_core.Epochs.Learn(history) is not { } next)
+            if (_core.Learn(history, vdl, isAwaited: Joined || !IsNamed) is not { } next)
             {
                 return;
             }
@@ -167,23 +170,18 @@ internal sealed partial class SegmentLedger
             }
 
             ulong target = joined.Max(p => Math.Min(p.Held, _core.Epochs.History.Cut(p.Epoch)));
-            if (_context.Seat is not null)
-            {
-                AimAt(target, epoch);
-                return false;
-            }
-
             var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
-            var file = _file.With(next) with { JoinTarget = target, Joined = _core.Chain.Scl >= target && _file.PinsLearned };
-            Persist(file);
+            bool joins = _context.Seat is null && _core.Chain.Scl >= target && _file.PinsLearned;
+            Persist(_file.With(next) with { JoinTarget = target, Joined = joins });
             _core.Adopt(next);
+            _hasTarget = _joinGeneration == generation;
             TellBranches();
-            if (!_file.Joined)
+            if (!joins)
             {
                 _context.Logger.Rejoining(_context.Group, new Lsn(target));
             }
 
-            return _file.Joined;
+            return joins;
         }
     }
 

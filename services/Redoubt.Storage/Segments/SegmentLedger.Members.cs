@@ -20,7 +20,7 @@ internal sealed partial class SegmentLedger
     // Of a branch.
     private volatile BranchVoice? _voice;
     private ulong _joinGeneration;  // to which the file's JoinTarget and PinsLearned belong
-    private ulong? _joinEpoch;      // the highest that the members obeyed when the target was set; null: there is no target
+    private bool _hasTarget;        // 0 is a valid one
     private bool _lags;
 
     /// <summary>Raised under the lock, before a caller can see the change. Handlers take only a branch's inner lock.</summary>
@@ -35,10 +35,11 @@ internal sealed partial class SegmentLedger
     /// <summary>True while a writer's stream is open.</summary>
     public bool HasWriter => Locked(() => _writers.Count > 0);
 
-    /// <summary>Of a branch: a peer has WAL or truncations that are not known here.</summary>
+    /// <summary>Of a branch: a peer has WAL, truncations or a VDL that are not known here, as gossip or a pin has shown.</summary>
     public bool Lags
     {
-        get => Locked(() => _lags);
+        get => Locked(() => _lags
+            || (_context.Seat is not null && _writers.Count == 0 && _file.Pins.Any(p => p.IsInForce() && p.GroupEnd > _core.GroupVdl)));
         set => Locked(() => _lags = value);
     }
 
@@ -69,7 +70,7 @@ internal sealed partial class SegmentLedger
 
     private bool IsNamed => _context.Seat is null ? Quorum.SeatOf(_file.DiskId).Counts : _voice is { Obstacle: null };
 
-    private bool HasJoinTarget => _context.Seat is null ? _file.JoinTarget != 0 : _joinGeneration == Generation && _joinEpoch is not null;
+    private bool HasJoinTarget => _context.Seat is null ? _file.JoinTarget != 0 : _joinGeneration == Generation && _hasTarget;
 
     private bool HasReachedTarget => _file.JoinTarget != 0 && _core.Chain.Scl >= _file.JoinTarget && _file.PinsLearned;
 
@@ -173,6 +174,7 @@ internal sealed partial class SegmentLedger
         Volume = _file.Volume,
         Epoch = _core.Epochs.Epoch,
         TruncationEpoch = _core.Epochs.History.LastEpoch,
+        TruncatedAt = _core.Epochs.History.Points is [.., var last] ? last.GroupEnd : 0,
         Scl = _core.Chain.Scl,
         GroupVdl = _core.GroupVdl,
         Pins = BranchStates.DigestOf(_file.Pins),
@@ -240,19 +242,6 @@ internal sealed partial class SegmentLedger
         SeatChanged?.Invoke();
     }
 
-    /// <summary>
-    /// The epoch is adopted only when the target is reached. Its writer may have died before it truncated, a copy in such an epoch takes
-    /// no WAL from peers, and a branch may never get another writer.
-    /// </summary>
-    private void AimAt(ulong target, ulong epoch)
-    {
-        if (_joinGeneration == Generation)
-        {
-            Persist(_file with { JoinTarget = target });
-            _joinEpoch = epoch;
-        }
-    }
-
     /// <inheritdoc cref="IsJoined"/>
     private bool? TryJoinBranch(BranchSeat seat)
     {
@@ -270,17 +259,13 @@ internal sealed partial class SegmentLedger
                 if (_joinGeneration != generation)
                 {
                     Persist(_file with { JoinTarget = 0, PinsLearned = false });
-                    (_joinGeneration, _joinEpoch) = (generation, null);
+                    (_joinGeneration, _hasTarget) = (generation, false);
                 }
 
-                if (_joinEpoch is not { } epoch || _core.Chain.Scl < _file.JoinTarget || !_file.PinsLearned)
+                if (!_hasTarget || _core.Chain.Scl < _file.JoinTarget || !_file.PinsLearned)
                 {
-                    return _joinEpoch is null ? null : false;
+                    return _hasTarget ? false : null;
                 }
-
-                var next = epoch > _core.Epochs.Epoch ? _core.Epochs with { Epoch = epoch } : _core.Epochs;
-                Persist(_file.With(next));
-                _core.Adopt(next);
             }
         }
 

@@ -69,7 +69,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         // Below which horizon it said that it would take no pin is forgotten; that was not far above the VDL that went to the disk with its own.
         _pinFloor = _file.Vdl;
         Log = new SegmentLog(context.Disk, Path.Combine(context.Folder, SegmentFile.LogFolder), context.Options.LogFileBytes, this, context.Metrics);
-        _core = new SegmentCore(ReadMarks);
+        _core = new SegmentCore(ReadMarks) { MayStayUnsettled = context.Seat is not null };
         context.Metrics.Quarantined(OutOfService is not null);
         _core.Load(_file.EpochState, _file.BaseEnd, _file.BaseStart, new GroupPosition(_file.Vdl, _file.GroupVdl));
     }
@@ -260,7 +260,11 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             _heardOfOthers = true;
 
             // Without the group's own end the VDL would say that nothing is missing here.
-            if (state is { GroupVdl: not 0 } && state.Truncations.Any(t => t.Epoch == state.Epoch))
+            if (state is { GroupVdl: not 0 } && _core.MayStayUnsettled)
+            {
+                _core.HearDurable(state.Truncations.Select(t => new TruncationPoint(t.Epoch, t.Above, t.GroupEnd)), state.Vdl, state.GroupVdl);
+            }
+            else if (state is { GroupVdl: not 0 } && state.Truncations.Any(t => t.Epoch == state.Epoch))
             {
                 _core.HearVdl(state.Epoch, state.Vdl, state.GroupVdl);
             }

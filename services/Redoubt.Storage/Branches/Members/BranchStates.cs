@@ -18,10 +18,11 @@ internal static class BranchStates
     public static uint DigestOf(IEnumerable<SnapshotPin> pins) =>
         pins.Where(p => p.IsInForce()).Aggregate(0u, (sum, pin) => unchecked(sum + Crc32C.Compute(Encoding.UTF8.GetBytes(pin.Id))));
 
-    /// <summary>True when a copy can get something from a peer. One that awaits its epoch's truncation can get only that.</summary>
-    public static bool IsBehind(this BranchState mine, BranchState peer) => peer.TruncationEpoch >= Math.Max(mine.Epoch, 1)
-        && (peer.TruncationEpoch > mine.TruncationEpoch || peer.Scl > mine.Scl
-            || (peer.Epoch == peer.TruncationEpoch && peer.GroupVdl > mine.GroupVdl));
+    /// <summary>True when a copy can get something from a peer: a VDL, WAL that no truncation voids, or a truncation that it obeys.</summary>
+    public static bool IsBehind(this BranchState mine, BranchState peer) => peer.TruncationEpoch > 0
+        && (peer.GroupVdl > mine.GroupVdl
+            || (peer.TruncationEpoch < mine.TruncationEpoch ? Math.Min(peer.Scl, mine.TruncatedAt) : peer.Scl) > mine.Scl
+            || (peer.TruncationEpoch > mine.TruncationEpoch && peer.TruncationEpoch >= mine.Epoch));
 
     /// <summary>The state at closing; null: the branch was not closed in order.</summary>
     public static BranchState? Read(IDisk disk, string folder)

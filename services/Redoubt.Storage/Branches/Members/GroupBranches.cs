@@ -27,7 +27,8 @@ internal sealed class GroupBranches
         (_context, Root, _catalog) = (context, root, catalog);
         root.SeatChanged += () =>
         {
-            foreach (var ledger in _open.Values)
+            // In a fixed order, so that a simulation's seed is one history.
+            foreach (var (_, ledger) in _open.OrderBy(o => o.Key, StringComparer.Ordinal))
             {
                 ledger.FollowRoot();
             }
