@@ -10,12 +10,17 @@ public sealed class CampaignResult
     /// <summary>A campaign of at least so many schedules must reach every coverage goal.</summary>
     public const int CoverageFrom = 500;
 
+    /// <summary>The same for <see cref="Profile.Branches"/> and its goals.</summary>
+    public const int BranchCoverageFrom = 100;
+
     /// <summary>How often each coverage goal was reached.</summary>
     public IEnumerable<(Goal Goal, long Times)> Coverage => Enum.GetValues<Goal>().Select(goal => (goal, _reached[(int)goal]));
 
     /// <summary>Goals that fail the campaign. A light schedule is shorter than a lease.</summary>
     public IEnumerable<Goal> Missed(Profile profile) =>
-        Coverage.Where(c => c.Times == 0 && Schedules >= CoverageFrom && !(profile.IsLight && c.Goal == Goal.LeaseLost)).Select(c => c.Goal);
+        Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => profile == Profile.Branches
+            ? goal >= Goal.BranchOfBranch && Schedules >= BranchCoverageFrom
+            : goal < Goal.BranchOfBranch && Schedules >= CoverageFrom && !(profile.IsLight && goal == Goal.LeaseLost));
 
     public int Schedules { get; private set; }
 
@@ -40,6 +45,12 @@ public sealed class CampaignResult
     public long ArchiveGaps { get; private set; }
 
     public long Replaced { get; private set; }
+
+    public long Branches { get; private set; }
+
+    public long BranchRecords { get; private set; }
+
+    public long BranchReads { get; private set; }
 
     public long Events { get; private set; }
 
@@ -69,6 +80,9 @@ public sealed class CampaignResult
         Restored += schedule.Restored;
         ArchiveGaps += schedule.ArchiveGaps;
         Replaced += schedule.Replaced;
+        Branches += schedule.Tree?.Made ?? 0;
+        BranchRecords += schedule.Tree?.Acknowledged ?? 0;
+        BranchReads += schedule.Tree?.Reads ?? 0;
         Events += schedule.Events;
         Faults += schedule.FaultCount;
         SimulatedSeconds += schedule.Now.TotalSeconds;

@@ -1,7 +1,7 @@
 namespace Redoubt.Simulation;
 
 /// <summary>
-/// Coverage goals: situations that a campaign must reach. The last ones are also named points at which faults are injected.
+/// Coverage goals: situations that a campaign must reach. Those named <c>Fault…</c> are also points at which faults are injected.
 /// </summary>
 public enum Goal
 {
@@ -58,4 +58,40 @@ public enum Goal
 
     /// <summary>A fault between a snapshot's look at the copies and its pin.</summary>
     FaultBeforePin,
+
+    /// <summary>A branch was made of a branch. This and the following goals need <see cref="Profile.Branches"/>.</summary>
+    BranchOfBranch,
+
+    /// <summary>A branch was made of one that never had a writer.</summary>
+    BranchOfUnopened,
+
+    /// <summary>A branch was made of a snapshot or a past LSN.</summary>
+    BranchOfPast,
+
+    /// <summary>A branch was reset.</summary>
+    BranchReset,
+
+    /// <summary>A branch with children was deleted.</summary>
+    ParentDeleted,
+
+    /// <summary>A copy removed the folder of a deleted branch.</summary>
+    BranchRemoved,
+
+    /// <summary>A branch got its first writer while a copy was down.</summary>
+    BranchOpenedWithCopyDown,
+
+    /// <summary>A writer opened a branch under a joint configuration.</summary>
+    BranchOpenedJoint,
+
+    /// <summary>A copy opened a branch by itself, to join or to catch up.</summary>
+    BranchOpenedInBackground,
+
+    /// <summary>A replacement disk joined a branch without a folder.</summary>
+    BranchJoinedUnopened,
+
+    /// <summary>A disk that had lost a branch's folder joined the branch again.</summary>
+    BranchFolderRejoined,
+
+    /// <summary>A copy of a branch was rebuilt from a peer's pages.</summary>
+    BranchRebuilt,
 }

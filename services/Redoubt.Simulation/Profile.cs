@@ -5,14 +5,18 @@ namespace Redoubt.Simulation;
 /// <param name="Faults">For how long faults are injected.</param>
 /// <param name="LastWrites">For how long the last writer writes afterwards.</param>
 /// <param name="IsLight">Short outages, frequent recoveries, few records and no archive.</param>
-public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, bool IsLight)
+/// <param name="BranchesEvery">One seed in so many has branches.</param>
+public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, bool IsLight, int BranchesEvery)
 {
     /// <summary>Long histories with trimming, rebuilds and the archive.</summary>
-    public static Profile Full { get; } = new("full", TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(5), IsLight: false);
+    public static Profile Full { get; } = new("full", TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(5), IsLight: false, 11);
 
     /// <summary>Short histories of recoveries and membership changes.</summary>
-    public static Profile Light { get; } = new("light", TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(0.3), IsLight: true);
+    public static Profile Light { get; } = new("light", TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(0.3), IsLight: true, 31);
+
+    /// <summary>Light histories that all have a tree of branches.</summary>
+    public static Profile Branches { get; } = new("branches", TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(0.3), IsLight: true, 1);
 
     /// <summary>The profile of a name; null: there is none.</summary>
-    public static Profile? Named(string name) => name == Full.Name ? Full : name == Light.Name ? Light : null;
+    public static Profile? Named(string name) => Array.Find([Full, Light, Branches], p => p.Name == name);
 }

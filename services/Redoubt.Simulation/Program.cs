@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Simulation;
 
-// Runs schedules of the storage protocol's simulation: --seed N (default: by chance), --schedules K (default 1 with a seed, 500 without), --profile full|light.
+// Runs schedules of the storage protocol's simulation: --seed N (default: by chance), --schedules K (default 1 with a seed, 500 without), --profile full|light|branches.
 int? seed = Number("--seed");
 int schedules = Number("--schedules") ?? (seed is null ? 500 : 1);
 int first = seed ?? Random.Shared.Next(1_000_000_000);
@@ -17,7 +17,7 @@ if (args.Contains("--trace"))
 
 var result = Campaign.Run(first, schedules, line => Console.WriteLine(line), profile);
 Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-    $"{result.Schedules} schedules from seed {first}: {result.Acknowledged} records acknowledged, {result.Opened} writers opened the volume, {result.Reads} pages read, {result.Snapshots} snapshots made and {result.SnapshotReads} pages of them read, {result.Archived} records found in archives with {result.ArchiveGaps} gaps, {result.Restored} moments restored, {result.LeasesLost} leases lost, {result.Replaced} copies replaced, {result.Faults} faults, {result.Events} events, {result.SimulatedSeconds:0} s simulated in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s"));
+    $"{result.Schedules} schedules from seed {first}: {result.Acknowledged} records acknowledged, {result.Opened} writers opened the volume, {result.Reads} pages read, {result.Snapshots} snapshots made and {result.SnapshotReads} pages of them read, {result.Archived} records found in archives with {result.ArchiveGaps} gaps, {result.Restored} moments restored, {result.LeasesLost} leases lost, {result.Replaced} copies replaced, {result.Branches} branches made with {result.BranchRecords} records and {result.BranchReads} pages read, {result.Faults} faults, {result.Events} events, {result.SimulatedSeconds:0} s simulated in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s"));
 Console.WriteLine("coverage: " + string.Join(", ", result.Coverage.Select(c => $"{c.Goal} {c.Times}")));
 if (result.Failures.Count == 0)
 {

@@ -38,10 +38,20 @@ public sealed partial class Schedule
     internal StorageNode StartSuccessor(int copy)
     {
         var next = _successors[copy] = Make(copy, _trace);
+        next.BranchDisk.IsDamaged = Tree is not null;
         _issuer.SetLeaving(copy, _nodes[copy]);
         StartSafely(next);
         KeepHouse(next);
         return next;
+    }
+
+    /// <summary>Has the issuer make a running process the member of its copy, while the one before runs on.</summary>
+    internal void MoveTo(StorageNode node)
+    {
+        _successors.Remove(node.Index);
+        node.BranchDisk.IsDamaged = true;
+        _issuer.SetLeaving(node.Index, _processes.All.First(n => n.Index == node.Index && n != node));
+        _nodes[node.Index] = node;
     }
 
     /// <summary>Runs events, with all checks after each, until a condition holds, a promise is broken, or the time is over.</summary>
@@ -51,7 +61,7 @@ public sealed partial class Schedule
         var end = _time.Now + TimeSpan.FromSeconds(seconds);
         while (Violation is null && !condition() && _time.Now < end && _time.Step())
         {
-            Attempt(_watch.Look);
+            Attempt(Look);
         }
 
         return condition();

@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
 using Redoubt.Simulation.Volume;
 using Redoubt.Storage;
@@ -29,6 +30,7 @@ public sealed partial class Schedule
     private readonly int _faultEveryMs;
     private readonly int[] _faultKinds;         // that this schedule draws from
     private readonly Dictionary<int, StorageNode> _successors = [];
+    private BranchUser? _branchUser;
     private string? _violation;
     private readonly Action<string>? _trace;
     private readonly HashSet<int> _replacing = [];
@@ -57,7 +59,7 @@ public sealed partial class Schedule
         _truth = new Truth(_shape.Groups);
         _archived = seed % 3 == 0 && !_profile.IsLight ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
         _nodes = new StorageNode[_shape.Copies];
-        _processes = new StorageNodes(_nodes);
+        _processes = new StorageNodes(_nodes) { HaveBranches = seed % _profile.BranchesEvery == 0, Violated = Violated };
         for (int i = 0; i < _nodes.Length; i++)
         {
             _nodes[i] = Make(i, trace);
@@ -72,6 +74,8 @@ public sealed partial class Schedule
         bool isSwarm = _random.Next(2) == 0;
         _faultKinds = [.. Enumerable.Range(0, FaultKinds).Where(kind => !isSwarm || kind == 9 || _random.Next(3) == 0)];
         _snapshots = new Snapshots(_shape, _time, _network, _random, _nodes, _truth, Violated, trace);
+        Tree = !_processes.HaveBranches ? null
+            : new BranchTree(new World(_shape, _time, _network, _random, _processes, _issuer, trace), _truth);
     }
 
     public int Seed { get; }
@@ -112,6 +116,9 @@ public sealed partial class Schedule
     /// <summary>Copies that other processes took over.</summary>
     public int Replaced { get; private set; }
 
+    /// <summary>Its branches; null: it has none.</summary>
+    internal BranchTree? Tree { get; }
+
     /// <summary>How often a coverage goal was reached.</summary>
     public int Reached(Goal goal) => _processes.Probes[goal];
 
@@ -138,6 +145,8 @@ public sealed partial class Schedule
         }
 
         _snapshots.Start();
+        _branchUser = Tree is null ? null : new BranchUser(Tree, _snapshots, MayDamage, _profile.IsLight ? 250 : 700);
+        _branchUser?.Start();
         _archived?.NextFault();
         _archived?.NextRestore();
         _time.After(_profile.Faults, BeginPeace);
@@ -154,10 +163,16 @@ public sealed partial class Schedule
         while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
         {
             Events++;
-            Attempt(_watch.Look);
+            Attempt(Look);
         }
 
         return _violation ?? _time.Failure?.ToString();
+    }
+
+    private void Look()
+    {
+        _watch.Look();
+        Tree?.Look();
     }
 
     private void StartStorage()
@@ -195,7 +210,8 @@ public sealed partial class Schedule
 
     private bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0 && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace) && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
 
-    internal string? WhatIsNotWhole() => (_issuer.IsSettled ? null : "the issuer has not settled") ?? _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong();
+    internal string? WhatIsNotWhole() => (_issuer.IsSettled ? null : "the issuer has not settled") ?? _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong()
+        ?? _branchUser?.WhatIsLeft;
 
     private bool Fails(string? notWhole)
     {
@@ -221,7 +237,13 @@ public sealed partial class Schedule
 
     private void NewWriter()
     {
-        var writer = new Writer(100 + _writers.Count, _shape, _time, _network, _random, _processes, _truth, Violated, _trace) { IsSlow = _profile.IsLight };
+        var writer = new Writer(100 + _writers.Count, _shape, _time, _network, _random, _processes, _truth, Violated, _trace)
+        {
+            IsSlow = _profile.IsLight,
+
+            // The archive's model knows no truncation.
+            Truncates = Tree is not null && _archived is null,
+        };
         _writers.ForEach(older => older.IsOvertaken = true);
         _writers.Add(writer);
         _ = writer.RunAsync();
@@ -254,6 +276,7 @@ public sealed partial class Schedule
             group.Upkeep(flush, trim, mark);
             group.Scrub(8 << 10);
         }));
+        Attempt(() => Tree?.KeepHouse(node, flush, trim, mark));
         if (node.Disk is { IsDead: true } && node.IsUp)
         {
             Restart(node, power: _random.Next(2) == 0);
@@ -317,7 +340,7 @@ public sealed partial class Schedule
     /// <summary>Every link between any two processes is broken by chance, in each direction by itself or in both.</summary>
     private void Partition(TimeSpan time)
     {
-        int[] all = [.. _processes.All.Select(n => n.Number), .. _writers.TakeLast(2).Select(w => w.Number), 100 + _writers.Count, Issuer.Number];
+        int[] all = [.. _processes.All.Select(n => n.Number), .. _writers.TakeLast(2).Select(w => w.Number), 100 + _writers.Count, Issuer.Number, .. Tree?.WriterNumbers ?? []];
         int percent = _random.Next(10, 60);
         Action<int, int> cut = _random.Next(2) == 0 ? _network.Block : _network.Sever;
         foreach (var (from, to) in all.SelectMany(from => all.Select(to => (from, to))).Where(l => l.from != l.to && _random.Next(100) < percent))
@@ -444,7 +467,7 @@ public sealed partial class Schedule
     private void LeaveTheRottenBehind()
     {
         int few = _shape.Copies - _shape.WriteQuorum;
-        if (_isPeace || _replacing.Count > 0 || !_nodes.All(n => n is { IsUp: true, IsDamaged: false } && _issuer.Names(n)))
+        if (_isPeace || _replacing.Count > 0 || !_nodes.All(n => n is { IsUp: true, IsDamaged: false, BranchDisk.IsDamaged: false } && _issuer.Names(n)))
         {
             if (!_isPeace)
             {
@@ -511,7 +534,8 @@ public sealed partial class Schedule
     /// <summary>Of what a write quorum has, one copy must stay: so many copies may be damaged at once as need not be in a quorum. One that has not joined yet
     /// has nothing.</summary>
     private bool MayDamage(StorageNode node) =>
-        node.IsDamaged || _nodes.Count(n => n.IsDamaged || !_issuer.Names(n) || _replacing.Contains(n.Index)) < _shape.Copies - _shape.WriteQuorum;
+        node.IsDamaged || node.BranchDisk.IsDamaged
+        || _nodes.Count(n => n.IsDamaged || n.BranchDisk.IsDamaged || !_issuer.Names(n) || _replacing.Contains(n.Index)) < _shape.Copies - _shape.WriteQuorum;
 
     private StorageNode Make(int index, Action<string>? trace)
     {
@@ -538,6 +562,7 @@ public sealed partial class Schedule
         var (stays, goes) = isGivenUp ? (old, next) : (next, old);
         _successors.Remove(copy);
         _nodes[copy] = stays;
+        stays.BranchDisk.IsDamaged = Tree is not null;
         _issuer.SetLeaving(copy, goes);
         _network.Welcome(stays.Number);
         if (_random.Next(3) == 0)
@@ -567,6 +592,7 @@ public sealed partial class Schedule
     {
         _isPeace = true;
         _snapshots.MakeNoMore();
+        _branchUser?.MakePeace();
         _network.LossPerMille = 0;
         _network.Split();
         _network.Mend();

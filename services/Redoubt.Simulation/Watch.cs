@@ -3,8 +3,8 @@ using Redoubt.Storage.Segments;
 
 namespace Redoubt.Simulation;
 
-/// <summary>Looks at every copy after every event.</summary>
-internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, Truth truth)
+/// <summary>Looks at every open copy of a volume after every event.</summary>
+internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, Truth truth, string volume = StorageNodes.Root)
 {
     private const ulong FirstRecord = 0x1000000;
     private readonly Dictionary<(int Node, int Group), Seen> _seen = [];
@@ -16,36 +16,37 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         durability.Look();
         foreach (var node in processes.All)
         {
-            foreach (var group in node.Disk is { IsDead: false } ? node.Groups : [])
+            foreach (var group in node.Disk is { IsDead: false } ? node.CopiesOf(volume) : [])
             {
+                int disks = node.Disks + (volume == StorageNodes.Root ? 0 : node.BranchDisk.FoldersLost);
                 var (epoch, scl, applied, vdl, horizon) = group.Ledger.Positions();
                 _seen.TryGetValue((node.Number, group.Group), out var before);
                 ulong cut = group.Ledger.TruncationEpoch;
 
                 // It is told no higher than what is applied, which a crash takes back.
-                ulong highest = before.Disks == node.Disks && before.Horizon >= FirstRecord ? Math.Max(before.Horizon, horizon) : horizon;
+                ulong highest = before.Disks == disks && before.Horizon >= FirstRecord ? Math.Max(before.Horizon, horizon) : horizon;
                 if (horizon < Math.Min(highest, applied))
                 {
                     throw new SimulationException($"storage-{node.Index} group {group.Group} had the horizon {highest:X} and has {horizon:X}");
                 }
 
-                if (before == new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, highest, before.IsDamaged))
+                if (before == new Seen(group, disks, epoch, cut, scl, applied, vdl, highest, before.IsDamaged))
                 {
                     continue;
                 }
 
-                bool wasDamaged = before.IsDamaged || node.IsDamaged;
-                if (before.Disks == node.Disks)
+                bool wasDamaged = before.IsDamaged || node.MayLack(volume);
+                if (before.Disks == disks)
                 {
-                    string who = $"storage-{node.Index} group {group.Group}";
+                    string who = $"storage-{node.Index} {volume} group {group.Group}";
                     Require(wasDamaged || scl >= before.Scl || before.Scl < FirstRecord || scl >= LowestCut(group, before.CutEpoch), $"{who} went back from {before.Scl:X} to {scl:X}, and no truncation says so");
                     Require(epoch >= before.Epoch, $"{who} obeyed epoch {before.Epoch} and obeys {epoch}");
-                    Require(before.Life != node.Life || vdl >= before.Vdl || before.Vdl < FirstRecord, $"{who} knew the VDL {before.Vdl:X} and says {vdl:X}");
+                    Require(before.Life != group || vdl >= before.Vdl || before.Vdl < FirstRecord, $"{who} knew the VDL {before.Vdl:X} and says {vdl:X}");
                     Require(vdl <= truth.End || vdl < FirstRecord || truth.Pinned.Contains(vdl), $"{who} says the VDL is {vdl:X}; up to {truth.End:X} it is");
                     Require(applied <= truth.End || applied < FirstRecord || applied <= truth.Pinned.Max, $"{who} has applied {applied:X}; durable is {truth.End:X}");
                 }
 
-                _seen[(node.Number, group.Group)] = new Seen(node.Life, node.Disks, epoch, cut, scl, applied, vdl, highest, node.IsDamaged);
+                _seen[(node.Number, group.Group)] = new Seen(group, disks, epoch, cut, scl, applied, vdl, highest, node.MayLack(volume));
             }
         }
     }
@@ -84,11 +85,16 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
                 return $"storage-{node.Index} has bad bytes in its files still, or lacks what its lost disk had";
             }
 
-            foreach (var group in node.Groups)
+            if (node.CopiesOf(volume).Count == 0)
+            {
+                return $"storage-{node.Index} does not have {volume} open";
+            }
+
+            foreach (var group in node.CopiesOf(volume))
             {
                 if ((WhatIsWrong(group) ?? WhatDiffers(group)) is { } wrong)
                 {
-                    return $"storage-{node.Index} group {group.Group}: {wrong}";
+                    return $"storage-{node.Index} {volume} group {group.Group}: {wrong}";
                 }
             }
         }
@@ -145,5 +151,5 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         return null;
     }
 
-    private readonly record struct Seen(int Life, int Disks, ulong Epoch, ulong CutEpoch, ulong Scl, ulong Applied, ulong Vdl, ulong Horizon, bool IsDamaged);
+    private readonly record struct Seen(GroupCopy? Life, int Disks, ulong Epoch, ulong CutEpoch, ulong Scl, ulong Applied, ulong Vdl, ulong Horizon, bool IsDamaged);
 }

@@ -16,10 +16,10 @@ internal static class SimulateCommand
         var trace = new Option<bool>("--trace") { Description = "Print every event of one schedule." };
         var profile = new Option<string>("--profile")
         {
-            Description = "full: long histories with trimming and the archive. light: short ones with many recoveries.",
+            Description = "full: long histories with trimming and the archive. light: short ones with many recoveries. branches: trees of branches.",
             DefaultValueFactory = _ => "full",
         };
-        profile.AcceptOnlyFromAmong("full", "light");
+        profile.AcceptOnlyFromAmong("full", "light", "branches");
         var command = new Command(
             "simulate", "Run the storage protocol in the deterministic simulator. A failure prints its seed.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {

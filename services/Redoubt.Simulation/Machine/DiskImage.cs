@@ -45,6 +45,19 @@ internal sealed class DiskImage
         }
     }
 
+    /// <summary>A folder is gone with all in it, durably.</summary>
+    public void Remove(string folder)
+    {
+        bool IsIn(string path) => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
+
+        _unsynced.RemoveAll(u => IsIn(u.Folder));
+        Folders.RemoveWhere(IsIn);
+        foreach (var files in new[] { Files, _durable })
+        {
+            files.Keys.Where(IsIn).ToList().ForEach(path => files.Remove(path));
+        }
+    }
+
     /// <summary>All is gone.</summary>
     public void Wipe()
     {

@@ -105,6 +105,17 @@ internal sealed class SimulatedDisk(DiskImage image, Random random) : IDisk
         image.Change(Path.GetDirectoryName(path)!, files => files.Remove(path));
     }
 
+    /// <summary>Removes a folder with all in it.</summary>
+    public void RemoveFolder(string path)
+    {
+        Change();
+        image.Remove(path);
+    }
+
+    /// <summary>The names of the folders in a folder.</summary>
+    public List<string> FolderNames(string path) =>
+        [.. image.Folders.Where(f => f.StartsWith(path + "/", StringComparison.Ordinal)).Select(f => f[(path.Length + 1)..].Split('/')[0]).Distinct()];
+
     public void SyncFolder(string path)
     {
         Change();

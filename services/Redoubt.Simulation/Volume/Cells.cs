@@ -7,6 +7,7 @@ namespace Redoubt.Simulation.Volume;
 /// <summary>
 /// What the simulated database holds. Each group has a relation of two pages with four cells each; the model calls a cell a page. A
 /// record is a generic WAL record that sets one cell in each of its groups, so a page is right only if redo has seen all its changes.
+/// A row beyond the last cell stands for a record that truncates the relation of its one group.
 /// </summary>
 internal static class Cells
 {
@@ -19,6 +20,13 @@ internal static class Cells
 
     private const byte HasData = 0x20;      // BKPBLOCK_HAS_DATA
     private const byte ShortData = 255;     // XLR_BLOCK_ID_DATA_SHORT
+    private const byte SmgrTruncate = 0x20; // XLOG_SMGR_TRUNCATE
+    private const int TruncateLength = 20;  // xl_smgr_truncate
+
+    /// <summary>The cells that a row changes, with their values afterwards.</summary>
+    public static IEnumerable<Row> Changes(Row row) => row.Page < Writer.Pages
+        ? [row]
+        : Enumerable.Range(0, Writer.Pages).Skip((row.Page - Writer.Pages) * PerPage).Select(cell => new Row(row.End, cell, 0));
 
     /// <summary>The page that holds a cell of a group.</summary>
     public static PageKey KeyOf(GroupRouter router, int group, int cell)
@@ -52,6 +60,28 @@ internal static class Cells
         var bytes = new MemoryStream();
         using var record = new BinaryWriter(bytes);
         record.Write(new byte[WalRecord.HeaderLength]);
+        bool truncates = row.Page >= Writer.Pages;
+        if (truncates)
+        {
+            var rel = KeyOf(router, groups[0], 0).Rel;
+            record.Write([ShortData, TruncateLength + TrailerLength]);
+            Array.ForEach([(uint)(row.Page - Writer.Pages), rel.SpcOid, rel.DbOid, rel.RelNumber, 1u], record.Write);
+        }
+        else
+        {
+            WriteChange(record, router, groups, row);
+        }
+
+        record.Write((byte)row.Page);
+        record.Write(row.Value);
+        byte[] whole = bytes.ToArray();
+        BinaryPrimitives.WriteInt32LittleEndian(whole, whole.Length);
+        (whole[16], whole[17]) = truncates ? (SmgrTruncate, RmgrId.Storage) : ((byte)0, RmgrId.Generic);
+        return whole;
+    }
+
+    private static void WriteChange(BinaryWriter record, GroupRouter router, int[] groups, Row row)
+    {
         foreach (var (id, group) in groups.Index())
         {
             var key = KeyOf(router, group, row.Page);
@@ -67,13 +97,6 @@ internal static class Cells
             record.Write(row.End);
             record.Write(row.Value);
         }
-
-        record.Write((byte)row.Page);
-        record.Write(row.Value);
-        byte[] whole = bytes.ToArray();
-        BinaryPrimitives.WriteInt32LittleEndian(whole, whole.Length);
-        whole[17] = RmgrId.Generic;
-        return whole;
     }
 
     private static int OffsetOf(int cell) => FirstOffset + (Length * (cell % PerPage));

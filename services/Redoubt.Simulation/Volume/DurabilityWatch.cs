@@ -7,7 +7,7 @@ namespace Redoubt.Simulation.Volume;
 /// After every event: what a writer has acknowledged or recovered, and what a snapshot has pinned, is on a write quorum of the members
 /// of the newest configuration. It reads the disks and counts by itself, without the production's quorum code.
 /// </summary>
-internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth)
+internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth, string volume = StorageNodes.Root)
 {
     /// <exception cref="SimulationException">Too few members have it.</exception>
     public void Look()
@@ -28,8 +28,8 @@ internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes,
 
             if (holders < shape.WriteQuorum)
             {
-                var held = processes.All.Select(node => $"process {node.Number} has {node.Holding(group).Scl:X}");
-                throw new SimulationException($"group {group} is called durable up to {end:X}, which {holders} members of configuration "
+                var held = processes.All.Select(node => $"process {node.Number} has {node.Holding(group, volume).Scl:X}");
+                throw new SimulationException($"{volume} group {group} is called durable up to {end:X}, which {holders} members of configuration "
                     + $"{issuer.Newest!.Generation} have: {string.Join(", ", held)}");
             }
         }
@@ -43,7 +43,7 @@ internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes,
             var node = processes.All[i];
             if (node.DiskIds[group] == disk)
             {
-                return node.IsDamaged || (node.Holding(group) is var (scl, truncation) && scl >= end && truncation >= epoch);
+                return node.MayLack(volume) || (node.Holding(group, volume) is var (scl, truncation) && scl >= end && truncation >= epoch);
             }
         }
 

@@ -5,6 +5,8 @@ using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 using Redoubt.Storage;
 using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pacing;
@@ -34,7 +36,8 @@ internal sealed class GroupCopy
     private LogPlace _scrubAt;
 
     public GroupCopy(StorageOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self,
-        Func<Peer, int, CancellationToken, Task<byte[]>> copyOf, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger)
+        Func<Peer, int, CancellationToken, Task<byte[]>> copyOf, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger,
+        BranchSeat? seat = null, ParentSegment? parent = null)
     {
         string folder = $"{options.DataDir}/group-{group}";
         disk.CreateFolder(folder);
@@ -46,9 +49,11 @@ internal sealed class GroupCopy
             Time = clock,
             Random = random,
             Wait = time.Wait,
+            Seat = seat,
+            Parent = parent,
         };
         var set = new PeerSet(options.Volume, peers);
-        Budget = context.Budget;
+        Context = context;
         _time = time;
         _logger = logger;
         Group = group;
@@ -75,7 +80,9 @@ internal sealed class GroupCopy
 
     public SimulatedPages Pages { get; }
 
-    public WorkBudget Budget { get; }
+    public SegmentContext Context { get; }
+
+    public WorkBudget Budget => Context.Budget;
 
     /// <summary>Gossips until the process ends.</summary>
     public Task RunGossipAsync(CancellationToken cancellation) => _sync.RunAsync(cancellation);

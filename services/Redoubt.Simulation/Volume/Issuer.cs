@@ -37,6 +37,9 @@ internal sealed class Issuer(
     /// <summary>True when the disk of a copy's other process may go.</summary>
     public bool HasMadeMember(int copy) => _roundSaw == Changes && _round!.Members[copy];
 
+    /// <summary>Storage reports something that a round has to look at.</summary>
+    public void Resume() => _changes += IsSettled ? 1 : 0;
+
     /// <summary>Says which process of a copy runs beside the wanted one; null: none.</summary>
     public void SetLeaving(int copy, StorageNode? node)
     {

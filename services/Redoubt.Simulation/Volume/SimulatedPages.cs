@@ -1,5 +1,6 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
+using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
@@ -30,7 +31,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         SegmentContext context, SegmentLedger ledger, SimulatedDisk disk, Func<Peer, int, CancellationToken, Task<byte[]>> copyOf)
     {
         (_context, _ledger, _disk, _copyOf) = (context, ledger, disk, copyOf);
-        _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration);
+        _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration) { Parent = context.Parent };
         _applier = new Applier(context, ledger, _slot, () => { });
     }
 
@@ -48,6 +49,9 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
             return lease.Store;
         }
     }
+
+    /// <summary>As the same group of a branch sees it.</summary>
+    public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier);
 
     /// <summary>Applies the log that is durable.</summary>
     /// <exception cref="SimulationException">It cannot be applied.</exception>
@@ -116,7 +120,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         using var copied = PageStore.Open(folder, new MemoryRows(_disk, folder));
         ulong applied = copied.ReadApplied();
         await learn().ConfigureAwait(false);
-        var request = new SyncPinsRequest { Segment = new SegmentId { Group = (uint)_context.Group } };
+        var request = new SyncPinsRequest { Segment = new SegmentId { Volume = _context.Options.Volume, Group = (uint)_context.Group } };
         var synced = await source.Snapshots.SyncPinsAsync(request, cancellationToken: cancellation).ConfigureAwait(false);
 
         // Half of the time as if a replication slot needed the peers' older log.

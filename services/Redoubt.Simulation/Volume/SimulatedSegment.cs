@@ -10,7 +10,8 @@ namespace Redoubt.Simulation.Volume;
 
 /// <summary>A copy as the production's recovery sees it; what <c>GrpcSegment</c> does, over the simulated network.</summary>
 internal sealed class SimulatedSegment(
-    int writer, FollowedProcess process, int group, VolumeShape shape, SimulatedNetwork network, StorageNodes processes, Action<string> broken) : ISegment
+    int writer, FollowedProcess process, string volume, int group, VolumeShape shape, SimulatedNetwork network, StorageNodes processes,
+    Action<string> broken) : ISegment
 {
     /// <summary>The process that holds the copy, as the writer knows.</summary>
     public StorageNode Node => process.Node;
@@ -26,7 +27,7 @@ internal sealed class SimulatedSegment(
     public Task<SegmentState> ConfigureAsync(VolumeConfiguration configuration, CancellationToken cancellationToken)
     {
         var node = Node;
-        return CallAsync(0, (_, _) => Task.FromResult(node.Configure(configuration).Segments[group]), cancellationToken);
+        return CallAsync(0, (_, _) => Task.FromResult(node.Configure(configuration, volume).Segments[group]), cancellationToken);
     }
 
     public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) =>
@@ -93,7 +94,7 @@ internal sealed class SimulatedSegment(
         var node = Node;
         try
         {
-            return await network.Call(writer, node.Number, () => node.Handler(group, work, point), null, cancellation).ConfigureAwait(false);
+            return await network.Call(writer, node.Number, () => node.ComputeHandler(volume, group, work, point), null, cancellation).ConfigureAwait(false);
         }
         catch (RpcException e) when (e.Refusal() == Refusal.Epoch)
         {

@@ -24,6 +24,9 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
     /// <summary>Pages of snapshots that were read and found right.</summary>
     public int Reads { get; private set; }
 
+    /// <summary>One that was answered; null: there is none.</summary>
+    public (string Name, ulong At)? Any() => _made.Count == 0 ? null : _made[random.Next(_made.Count)] is var made ? (made.Name, made.At) : null;
+
     /// <summary>Begins to work.</summary>
     public void Start() => time.After(TimeSpan.FromMilliseconds(random.Next(100, 1000)), Work);
 

@@ -2,6 +2,7 @@ using System.Net;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
 using Redoubt.Storage;
 using Redoubt.Storage.Chain;
@@ -51,6 +52,12 @@ internal sealed class StorageNode(
 
     public bool IsUp => Groups.Count > 0;
 
+    /// <summary>Its branches; null while it is down, and in a schedule without any.</summary>
+    public BranchHost? Branches { get; private set; }
+
+    /// <summary>What the schedule has done to its branches, and what they held when they were last open.</summary>
+    public BranchDisk BranchDisk => field ??= new BranchDisk(_image);
+
     /// <summary>Calls that it has made to other copies.</summary>
     public int Calls { get; private set; }
 
@@ -85,7 +92,7 @@ internal sealed class StorageNode(
         var options = new StorageOptions
         {
             Name = $"storage-{index}",
-            Volume = "volume",
+            Volume = StorageNodes.Root,
             DataDir = "/data",
             Index = index,
             Listen = new IPEndPoint(IPAddress.Loopback, 1),
@@ -97,14 +104,19 @@ internal sealed class StorageNode(
             StartReadBytes = 20 << 10,
             ScrubBytesPerSecond = index % 2,
         };
+        options = processes.HaveBranches ? options with { GossipEvery = TimeSpan.FromMilliseconds(400) } : options;
         int life = Life;
 
         // As SegmentHost: all groups share the addresses of the other processes.
         Peer[] peers = [.. Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf)];
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
-            options, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOfAsync,
+            options, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(options.Volume),
             archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace)))];
+        Branches = !processes.HaveBranches ? null : new BranchHost(this, groups, peers, PeerOf(index), time, processes, (branch, g, seat, parent) =>
+            new GroupCopy(branch, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(branch.Volume), null, null,
+                new TraceLogger($"{_name} branch {branch.Volume[..4]}", time, trace), seat, parent));
         Groups = groups;
+        Branches?.Run(_life.Token);
         Array.ForEach(groups, g => _diskIds[g.Group] = g.Ledger.DiskId);
         trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
         foreach (var group in groups)
@@ -127,13 +139,21 @@ internal sealed class StorageNode(
         }
     }
 
-    /// <summary>What its disk holds of a group: as of now, or of the process's end.</summary>
-    public (ulong Scl, ulong TruncationEpoch) Holding(int group) => IsUp ? (Groups[group].Ledger.Scl, Groups[group].Ledger.TruncationEpoch) : _held[group];
+    /// <summary>The groups of a volume; empty while it is not open.</summary>
+    public IReadOnlyList<GroupCopy> CopiesOf(string volume) => volume == StorageNodes.Root ? Groups : Branches?.CopiesOf(volume) ?? [];
+
+    /// <summary>Its disk may lack what it had, or should have, of a volume.</summary>
+    public bool MayLack(string volume) => volume == StorageNodes.Root ? IsDamaged : BranchDisk.IsDamaged;
+
+    /// <summary>What its disk holds of a group: as of now, or of when it was last open.</summary>
+    public (ulong Scl, ulong TruncationEpoch) Holding(int group, string volume = StorageNodes.Root) =>
+        CopiesOf(volume) is { Count: > 0 } copies ? (copies[group].Ledger.Scl, copies[group].Ledger.TruncationEpoch)
+        : volume == StorageNodes.Root ? _held[group] : BranchDisk.Held(volume, group);
 
     /// <summary>As <c>SegmentGrpcService.Configure</c>.</summary>
-    public ProcessState Configure(VolumeConfiguration configuration)
+    public ProcessState Configure(VolumeConfiguration configuration, string volume = StorageNodes.Root)
     {
-        foreach (var group in Groups)
+        foreach (var group in CopiesOf(volume))
         {
             if (group.Group > 0)
             {
@@ -143,7 +163,7 @@ internal sealed class StorageNode(
             group.Configure(configuration);
         }
 
-        return State();
+        return State(volume);
     }
 
     /// <summary>The process dies.</summary>
@@ -156,6 +176,8 @@ internal sealed class StorageNode(
             _held[group] = Holding(group);
         }
 
+        Branches?.NoteHoldings();
+        Branches = null;
         _disk?.IsDead = true;
         Groups = [];
         _life.Cancel();
@@ -168,6 +190,7 @@ internal sealed class StorageNode(
     /// <summary>The process ends in order, as on SIGTERM.</summary>
     public void Stop()
     {
+        Branches?.CloseAll();
         foreach (var group in Groups)
         {
             group.Ledger.Dispose();
@@ -184,14 +207,15 @@ internal sealed class StorageNode(
         _image.Wipe();
         Say("lost its disk");
         IsDamaged = true;
+        BranchDisk.Wiped(processes.HaveBranches);
         Array.Clear(_diskIds);
         _lost++;
     }
 
     /// <summary>A bit flips in log that is proven to have been durable, by a later write or by a mark.</summary>
-    public bool FlipBit(bool behindMark)
+    public bool FlipBit(bool behindMark, string volume = StorageNodes.Root)
     {
-        var group = Groups[random.Next(Groups.Count)];
+        var group = CopiesOf(volume)[random.Next(Groups.Count)];
         var runs = group.Ledger.RunsBetween(0, ulong.MaxValue);
         if (runs.Count == 0)
         {
@@ -208,8 +232,8 @@ internal sealed class StorageNode(
         }
 
         file.Flip(random.Next(from, to), random.Next(8));
-        IsDamaged = true;
-        Say("a bit flips in its log");
+        IsDamaged |= volume == StorageNodes.Root;
+        Say($"a bit flips in its log of {volume}");
         return true;
     }
 
@@ -248,6 +272,12 @@ internal sealed class StorageNode(
         }
     }
 
+    /// <summary>What this process answers to a compute of a volume; null: it is down.</summary>
+    public Func<CancellationToken, Task<T>>? ComputeHandler<T>(
+        string volume, int group, Func<GroupCopy, CancellationToken, Task<T>> work, Goal? point = null) =>
+        volume == StorageNodes.Root ? Handler(group, work, point)
+        : Handler(0, (_, ct) => Branches!.UseAsync(volume, isCompute: true, copies => work(copies[group], ct), ct), point);
+
     /// <summary>What this process answers to a call; null: it is down.</summary>
     public Func<CancellationToken, Task<T>>? Handler<T>(int group, Func<GroupCopy, CancellationToken, Task<T>> work, Goal? point = null)
     {
@@ -276,6 +306,11 @@ internal sealed class StorageNode(
                 processes.Probes.Reach(Goal.GenerationRefused, e is GenerationRefusedException);
                 throw refusal;
             }
+            catch (Exception e) when (e is not (RpcException or CrashException or OperationCanceledException))
+            {
+                processes.Violated($"{_name} fails in a call: {e}");
+                throw;
+            }
         };
     }
 
@@ -300,12 +335,25 @@ internal sealed class StorageNode(
 
     private Pin Put(GroupCopy group, PutPinRequest request)
     {
-        truth.Pin(group.Group, request.Pin.At, request.Pin.GroupEnd);
+        if (!BranchVotes.IsVoteOnly(SnapshotPin.Of(request.Pin), request.Segment.Volume))
+        {
+            processes.Truths.GetValueOrDefault(request.Segment.Volume, truth).Pin(group.Group, request.Pin.At, request.Pin.GroupEnd);
+        }
+
         processes.Probes.Pass(Goal.FaultBeforePin, number);
         return PinMessages.Answer(group.Ledger, request);
     }
 
-    private ProcessState State() => new() { Index = (uint)index, Segments = { Groups.Select(g => g.State()) } };
+    private ProcessState State(string volume = StorageNodes.Root) =>
+        new() { Index = (uint)index, Segments = { CopiesOf(volume).Select(g => g.State()) } };
+
+    /// <summary>A peer's call opens a closed branch.</summary>
+    private Func<CancellationToken, Task<T>>? PeerHandler<T>(SegmentId id, Func<GroupCopy, T> work) => id.Volume == StorageNodes.Root
+        ? Handler((int)id.Group, (g, _) => Task.FromResult(work(g)))
+        : Handler(0, (_, ct) => Branches!.UseAsync(id.Volume, isCompute: false, copies => Task.FromResult(work(copies[(int)id.Group])), ct));
+
+    private Func<CancellationToken, Task<IReadOnlyList<object>>>? Unary(SegmentId id, Func<GroupCopy, object> work) =>
+        PeerHandler<IReadOnlyList<object>>(id, g => [work(g)]);
 
     private void Say(string what) => trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: {what}");
 
@@ -320,22 +368,25 @@ internal sealed class StorageNode(
     }));
 
     /// <summary>As a <c>StoreStream</c>.</summary>
-    private Task<byte[]> CopyOfAsync(Peer peer, int group, CancellationToken cancellation)
+    private Func<Peer, int, CancellationToken, Task<byte[]>> CopyOf(string volume) => (peer, group, cancellation) =>
     {
-        var source = processes.At(peer.Address);
-        return network.Call(number, source.Number, () => source.Handler(group, (g, _) => Task.FromResult(g.Pages.Copy())), null, cancellation);
-    }
+        var (source, id) = (processes.At(peer.Address), new SegmentId { Volume = volume, Group = (uint)group });
+        processes.Probes.Reach(Goal.BranchRebuilt, volume != StorageNodes.Root);
+        return network.Call(number, source.Number, () => source.PeerHandler(id, g => g.Pages.Copy()), null, cancellation);
+    };
 
     /// <summary>What this process answers to a gRPC call; null: it is down.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<object>>>? Answer(string method, object request) => (method, request) switch
     {
-        ("GetState", SegmentId id) => Handler((int)id.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([g.State()])),
+        ("GetState", SegmentId id) => Unary(id, g => g.State()),
         ("GetProcessState", _) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([State()])),
         ("Configure", ConfigureRequest r) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([Configure(r.Configuration)])),
-        ("FetchLog", FetchLogRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>(g.FetchLog(r))),
-        ("LocateLsn", LocateLsnRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([PinMessages.Answer(g.Ledger, r, (_, _) => [])])),
-        ("PutPin", PutPinRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([Put(g, r)])),
-        ("SyncPins", SyncPinsRequest r) => Handler((int)r.Segment.Group, (g, _) => Task.FromResult<IReadOnlyList<object>>([PinMessages.Answer(g.Ledger, r)])),
+        ("FetchLog", FetchLogRequest r) => PeerHandler<IReadOnlyList<object>>(r.Segment, g => g.FetchLog(r)),
+        ("LocateLsn", LocateLsnRequest r) => Unary(r.Segment, g => PinMessages.Answer(g.Ledger, r, (_, _) => [])),
+        ("PutPin", PutPinRequest r) => Unary(r.Segment, g => Put(g, r)),
+        ("SyncPins", SyncPinsRequest r) => Unary(r.Segment, g => PinMessages.Answer(g.Ledger, r)),
+        ("GetBranchStates", BranchStatesRequest r) => Unary(r.Segment, _ => Branches!.Members.Answer(r)),
+        ("Inspect", _) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([Branches!.Root.Inspect()])),
         _ => throw new NotSupportedException(method),
     };
 }

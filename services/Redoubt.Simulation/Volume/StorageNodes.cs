@@ -4,7 +4,19 @@ namespace Redoubt.Simulation.Volume;
 /// <param name="configured">Who holds the copies, as whoever starts is told: what was learned of addresses is forgotten with a process.</param>
 internal sealed class StorageNodes(StorageNode[] configured)
 {
+    /// <summary>The volume id of the root.</summary>
+    public const string Root = "volume";
+
     private readonly List<StorageNode> _all = [];
+
+    /// <summary>They run the catalog, and host branches.</summary>
+    public bool HaveBranches { get; init; }
+
+    /// <summary>By volume id, of the branches whose creation was answered.</summary>
+    public Dictionary<string, Truth> Truths { get; } = [];
+
+    /// <summary>Gets a broken promise.</summary>
+    public required Action<string> Violated { get; init; }
 
     /// <summary>Of the schedule.</summary>
     public Probes Probes { get; } = new();

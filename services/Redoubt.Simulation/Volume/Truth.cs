@@ -12,10 +12,14 @@ internal sealed class Truth(int groups)
     private readonly (ulong End, ulong Epoch)[] _durable = new (ulong, ulong)[groups];
     private ulong _newestEpoch;
     private ulong _recovered;
+    private ulong _forkedAt;                      // the highest LSN at which a branch was made
     private TimeSpan _newestOpened;
 
     /// <summary>Everything up to here is acknowledged, or was recovered, and may never be lost.</summary>
     public ulong End { get; private set; }
+
+    /// <summary>Of a branch: where its own WAL begins.</summary>
+    public ulong Origin { get; private init; }
 
     /// <summary>Records acknowledged.</summary>
     public int Acknowledged { get; private set; }
@@ -37,7 +41,25 @@ internal sealed class Truth(int groups)
     public void Pin(int group, ulong at, ulong groupEnd)
     {
         Pinned.Add(at);
-        _durable[group].End = Math.Max(_durable[group].End, groupEnd);
+        _durable[group].End = Math.Max(_durable[group].End, groupEnd > Origin ? groupEnd : 0);
+    }
+
+    /// <summary>A branch was made at an LSN: what clients expect of it.</summary>
+    /// <exception cref="SimulationException">No record ends there.</exception>
+    public Truth Fork(ulong at)
+    {
+        // A write quorum may have records that their writer has not acknowledged.
+        var records = _log.Values.Concat(_made.Where(r => r.End > End && EpochOf(r) == _newestEpoch)).Where(r => r.End <= at).ToList();
+        if (at != Origin && !records.Exists(r => r.End == at))
+        {
+            throw new SimulationException($"a branch begins at {at:X}, where no record of its parent ends");
+        }
+
+        _forkedAt = Math.Max(_forkedAt, at);
+        var branch = new Truth(groups) { Origin = at };
+        records.ForEach(branch.Keep);
+        Array.Clear(branch._durable);
+        return branch;
     }
 
     /// <summary>A writer has recovered the volume.</summary>
@@ -55,6 +77,11 @@ internal sealed class Truth(int groups)
         if (vdl < End && End >= 0x1000000)
         {
             throw new SimulationException($"epoch {epoch} recovered the log up to {vdl:X}; up to {End:X} it was acknowledged");
+        }
+
+        if (vdl < _forkedAt)
+        {
+            throw new SimulationException($"epoch {epoch} recovered the log up to {vdl:X}; a branch was made at {_forkedAt:X}");
         }
 
         Opened++;
@@ -156,12 +183,15 @@ internal sealed class Truth(int groups)
             {
                 _groupEnds[g] = record.End;
                 _durable[g] = (Math.Max(_durable[g].End, record.End), EpochOf(record));
-                if (!_pages.TryGetValue((g, record.Row.Page), out var rows))
+                foreach (var row in Cells.Changes(record.Row))
                 {
-                    _pages[(g, record.Row.Page)] = rows = [];
-                }
+                    if (!_pages.TryGetValue((g, row.Page), out var rows))
+                    {
+                        _pages[(g, row.Page)] = rows = [];
+                    }
 
-                rows.Add(record.Row);
+                    rows.Add(row);
+                }
             }
         }
     }

@@ -21,6 +21,7 @@ internal sealed class Writer : IVolumeOpenerEvents
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(1);
     private static readonly byte[] Imported = new ImportItemWriter().File("global/imported", "contents"u8).ToArray();
     private readonly int _number;
+    private readonly string _volumeId;
     private readonly VolumeShape _shape;
     private readonly SimulatedTime _time;
     private readonly SimulatedNetwork _network;
@@ -47,9 +48,11 @@ internal sealed class Writer : IVolumeOpenerEvents
     private long _values;
 
     public Writer(
-        int number, VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth, Action<string> violated, Action<string>? trace)
+        int number, VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth, Action<string> violated, Action<string>? trace,
+        string volume = StorageNodes.Root)
     {
         _number = number;
+        _volumeId = volume;
         _shape = shape;
         _time = time;
         _network = network;
@@ -61,7 +64,7 @@ internal sealed class Writer : IVolumeOpenerEvents
         ulong all = new GroupRouter(shape.Groups).All;
         _busy = shape.Groups > 1 && random.Next(3) == 0 ? 1UL << random.Next(shape.Groups) : all;
         _segments = [.. processes.Configured.Select(n => new FollowedProcess(n, processes))
-            .SelectMany(p => Enumerable.Range(0, shape.Groups).Select(g => new SimulatedSegment(number, p, g, shape, network, processes, violated)))];
+            .SelectMany(p => Enumerable.Range(0, shape.Groups).Select(g => new SimulatedSegment(number, p, volume, g, shape, network, processes, violated)))];
     }
 
     /// <summary>The process's number on the network.</summary>
@@ -83,6 +86,9 @@ internal sealed class Writer : IVolumeOpenerEvents
 
     /// <summary>It works seldom, for schedules that are about recoveries.</summary>
     public bool IsSlow { get; init; }
+
+    /// <summary>Some of its records truncate a relation.</summary>
+    public bool Truncates { get; init; }
 
     /// <summary>A newer writer has been started.</summary>
     public bool IsOvertaken { get; set; }
@@ -169,6 +175,8 @@ internal sealed class Writer : IVolumeOpenerEvents
         _truth.Open(volume.Epoch, _time.Now, volume.End.Vdl, volume.Histories);
         _processes.Probes.Reach(Goal.JointRecovery, volume.Configuration!.Next.Count > 0);
         _volume = volume;
+        _processes.Probes.Reach(Goal.BranchOpenedJoint, _volumeId != StorageNodes.Root && volume.Configuration.Next.Count > 0);
+        _processes.Probes.Reach(Goal.BranchOpenedWithCopyDown, _truth is { Origin: > 0, Opened: 1 } && _processes.Configured.Any(n => !n.IsUp));
         Say($"serves epoch {volume.Epoch} from {volume.End.Vdl:X}");
         _quorum = new QuorumTracker(_shape, volume.Configuration, volume.End.Vdl, volume.End.GroupEnds);
         _logs = [.. volume.End.GroupEnds.Select(e => new GroupLog(volume.Epoch, e))];
@@ -279,7 +287,14 @@ internal sealed class Writer : IVolumeOpenerEvents
             end += 8 * (ulong)_random.Next(3, 900);
         }
 
-        var record = new Record(start, mask, new Row(end, _random.Next(Pages), (long)(Epoch << 32) | ++_values));
+        int page = _random.Next(Pages);
+        if (Truncates && !hasParts && _end >= VdlRecovery.FirstRecord && _random.Next(12) == 0)
+        {
+            (page, mask) = (Pages + _random.Next(2), mask & (0 - mask));
+        }
+
+        // No two volumes have the same value: their epochs are alike.
+        var record = new Record(start, mask, new Row(end, page, (long)(Epoch << 32) | ((long)_number << 20) | ++_values));
         ReadOnlySpan<byte> body = Cells.Record(router, mask, record.Row);
         foreach (ulong reached in parts)
         {
@@ -353,7 +368,7 @@ internal sealed class Writer : IVolumeOpenerEvents
                 Acknowledge(g, seat, state.Scl, asked);
                 var node = Segment(g, c).Node;
                 var connection = await _network.Call(
-                    _number, node.Number, () => node.Handler(g, (copy, _) => Connect(node, copy, state.Vote)), null, _stop.Token).ConfigureAwait(false);
+                    _number, node.Number, () => node.ComputeHandler(_volumeId, g, (copy, _) => Connect(node, copy, state.Vote)), null, _stop.Token).ConfigureAwait(false);
                 if (!_quorum.IsCurrent(seat))
                 {
                     connection.Break();
@@ -464,10 +479,10 @@ internal sealed class Writer : IVolumeOpenerEvents
         try
         {
             long value = await _network.Call(
-                _number, node.Number, () => node.Handler(g, (copy, _) => Task.FromResult(copy.ReadPage(Epoch, page, readPoint, completeAt))), ReadPatience, _stop.Token).ConfigureAwait(false);
+                _number, node.Number, () => node.ComputeHandler(_volumeId, g, (copy, _) => Task.FromResult(copy.ReadPage(Epoch, page, readPoint, completeAt))), ReadPatience, _stop.Token).ConfigureAwait(false);
             if (value != expected)
             {
-                _violated($"storage-{c} group {g} answers epoch {Epoch} that page {page} at {readPoint:X} is {value:X}; it is {expected:X}");
+                _violated($"storage-{c} group {g} answers compute-{_number} of epoch {Epoch} that page {page} at {readPoint:X} is {value:X}; it is {expected:X}");
             }
 
             Reads++;

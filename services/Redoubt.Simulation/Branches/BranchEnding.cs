@@ -1,0 +1,158 @@
+using Redoubt.Simulation.Machine;
+using Redoubt.Simulation.Volume;
+using Redoubt.Storage;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Simulation.Branches;
+
+/// <summary>
+/// What must become true of branches after the faults, in this order: all copies catch up without a compute, every branch opens with all
+/// its commits and equals the model on every copy, deleted ones leave nothing, and all close.
+/// </summary>
+internal sealed class BranchEnding(BranchTree tree)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private readonly World _world = tree.World;
+
+    /// <summary>What it waits for; null: all holds.</summary>
+    public string? WhatIsLeft { get; private set; } = "requests to the catalog have not ended";
+
+    private IReadOnlyList<StorageNode> Nodes => _world.Processes.Configured;
+
+    private List<ModelBranch> Live => [.. tree.All.Where(b => b.Fate == BranchFate.Live)];
+
+    /// <param name="requests">To the catalog, under way.</param>
+    public async Task RunAsync(IEnumerable<Task> requests)
+    {
+        try
+        {
+            KillWriters();
+            await Task.WhenAll(requests).ConfigureAwait(false);
+            await DeleteAsync(b => b.Fate == BranchFate.Doubtful).ConfigureAwait(false);
+            await UntilAsync(WhatLags).ConfigureAwait(false);
+            await UntilAsync(() => Live.Select(WhatDiffers).ToList().Find(wrong => wrong is not null)).ConfigureAwait(false);
+            KillWriters();
+            bool deletesAll = _world.Random.Next(2) == 0;
+            await DeleteAsync(_ => deletesAll).ConfigureAwait(false);
+            WhatIsLeft = "the branches are not listed";
+            while (!await tree.ListAsync().ConfigureAwait(false))
+            {
+                await PauseAsync().ConfigureAwait(false);
+            }
+
+            await UntilAsync(() => Nodes.Select(WhatRemains).FirstOrDefault(wrong => wrong is not null)).ConfigureAwait(false);
+            WhatIsLeft = null;
+        }
+        catch (Exception e)
+        {
+            _world.Processes.Violated($"the check of the branches failed: {e}");
+        }
+    }
+
+    /// <summary>Why the copies do not all count and have all commits of all branches; null: they do.</summary>
+    public string? WhatLags()
+    {
+        foreach (var node in Nodes)
+        {
+            if (node.Disk is not { IsDead: false } || !tree.IsWhole(node))
+            {
+                return $"storage-{node.Index} is not whole: {node.Branches?.Members.Incomplete} branches are incomplete";
+            }
+
+            foreach (var branch in Live)
+            {
+                for (int group = 0; group < _world.Shape.Groups; group++)
+                {
+                    if (node.Holding(group, branch.Volume).Scl is var scl && scl < branch.Truth.Durable(group).End)
+                    {
+                        return $"storage-{node.Index} has group {group} of {branch} up to {scl:X} of {branch.Truth.Durable(group).End:X}";
+                    }
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private void KillWriters() => tree.All.SelectMany(b => b.Writers).Where(w => !w.IsDead).ToList().ForEach(w => w.Die());
+
+    private async Task DeleteAsync(Func<ModelBranch, bool> which)
+    {
+        // A branch that nobody was told of keeps its parent, as a proposal does until it is given up.
+        foreach (string volume in tree.Doubtful)
+        {
+            await tree.TryDeleteAsync(volume, attempts: 10).ConfigureAwait(false);
+        }
+
+        while (tree.All.FirstOrDefault(b => b.Fate != BranchFate.Deleted && which(b)) is { } branch)
+        {
+            WhatIsLeft = $"{branch} cannot be deleted";
+            await tree.DeleteAsync(branch).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A writer recovers the branch, and then tells the copies what is durable.</summary>
+    private string? WhatDiffers(ModelBranch branch)
+    {
+        // The request of a dead writer may still fence one.
+        var writer = branch.Writers is [.., { IsDead: false } last] ? last : tree.StartWriter(branch);
+        if (writer.Serves)
+        {
+            writer.FallSilent();
+        }
+
+        try
+        {
+            return writer.IsIdle ? branch.Watch.WhatIsNotWhole() : $"{branch} does not open, or does not commit";
+        }
+        catch (Exception e) when (e is SegmentNotReadyException or CrashException)
+        {
+            return $"{branch} cannot be read: {e.Message}";
+        }
+    }
+
+    private string? WhatRemains(StorageNode node)
+    {
+        if (node.Branches is not { } host || node.Disk!.IsDead)
+        {
+            return $"storage-{node.Index} is down";
+        }
+
+        foreach (var branch in tree.All.Where(b => b.Fate == BranchFate.Deleted))
+        {
+            string volume = branch.Volume;
+            bool hasChild = host.Catalog.View.ChildrenOf(volume).Any();
+            string? left = host.Catalog.Find(volume) is { IsHidden: false } ? "its name"
+                : hasChild ? null
+                : !host.Catalog.IsGone(volume) ? "its entry"
+                : node.BranchDisk.Has(volume) ? "its folder"
+                : node.Groups.Any(g => g.Ledger.Standings?.ContainsKey(volume) == true) ? "its standing"
+                : HasPin(node, branch) ? "its pin in the parent"
+                : null;
+            if (left is not null)
+            {
+                return $"{branch} was deleted, and storage-{node.Index} keeps {left}";
+            }
+        }
+
+        return host.OpenCount > 0 || host.Members.Wanted.Count > 0 ? $"storage-{node.Index} keeps a branch open" : null;
+    }
+
+    /// <summary>A closed parent's pins are read from its files.</summary>
+    private bool HasPin(StorageNode node, ModelBranch branch) => Enumerable.Range(0, _world.Shape.Groups).Any(group =>
+        (node.CopiesOf(branch.Parent).ElementAtOrDefault(group)?.Ledger.Pins
+            ?? SegmentFile.Read(node.Disk!, $"{BranchDisk.Folder}/{branch.Parent}/group-{group}")?.Pins ?? [])
+        .Any(pin => pin.Id == branch.Volume && pin.IsInForce()));
+
+    private async Task UntilAsync(Func<string?> wrong)
+    {
+        while (wrong() is { } left)
+        {
+            WhatIsLeft = left;
+            await PauseAsync().ConfigureAwait(false);
+        }
+    }
+
+    private Task PauseAsync() => Pause.ForAsync(LookEvery, _world.Time, CancellationToken.None);
+}

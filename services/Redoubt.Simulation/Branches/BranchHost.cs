@@ -1,0 +1,244 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Simulation.Machine;
+using Redoubt.Simulation.Volume;
+using Redoubt.Storage;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Branches.Pages;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+
+namespace Redoubt.Simulation.Branches;
+
+/// <summary>
+/// The branches in one life of a storage process: the production's catalog, membership, seeding and read-through. It models only who
+/// opens, closes and removes them.
+/// </summary>
+internal sealed class BranchHost
+{
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(700);
+    private readonly StorageNode _node;
+    private readonly IReadOnlyList<GroupCopy> _root;
+    private readonly SimulatedTime _time;
+    private readonly StorageNodes _processes;
+    private readonly MakeCopy _make;
+
+    /// <summary>Parents before their children.</summary>
+    private readonly List<OpenBranch> _open = [];
+    private CancellationToken _life;
+
+    public BranchHost(
+        StorageNode node, IReadOnlyList<GroupCopy> root, Peer[] peers, Peer self, SimulatedTime time, StorageNodes processes, MakeCopy make)
+    {
+        (_node, _root, _time, _processes, _make) = (node, root, time, processes, make);
+        Root = new RootBranches(root[0].Context, root[0].Ledger, [.. peers.Append(self).OrderBy(p => p.Index)]);
+        Members = new BranchMembers([.. root.Select(g => (g.Context, g.Ledger))], Catalog, new PeerSet(StorageNodes.Root, peers));
+        Root.Local = () => Catalog.Entries.Select(
+            e => new BranchCopy { Volume = e.Volume, Counts = Members.Counts(e), HasFolder = node.BranchDisk.Has(e.Volume) });
+    }
+
+    /// <summary>Opens one group of a branch whose folder is seeded.</summary>
+    public delegate GroupCopy MakeCopy(StorageOptions branch, int group, BranchSeat seat, ParentSegment parent);
+
+    public RootBranches Root { get; }
+
+    public BranchCatalog Catalog => Root.Catalog;
+
+    public BranchMembers Members { get; }
+
+    public int OpenCount => _open.Count;
+
+    /// <summary>It opens no branch by itself.</summary>
+    public bool IsPaused { get; set; }
+
+    private SimulatedDisk Disk => _node.Disk!;
+
+    /// <summary>Starts the background tasks.</summary>
+    public void Run(CancellationToken life)
+    {
+        _life = life;
+        _ = Root.RunAsync(life);
+        _ = Members.RunAsync(life);
+    }
+
+    /// <summary>The groups of a branch; null while it is closed.</summary>
+    public IReadOnlyList<GroupCopy>? CopiesOf(string volume) => Find(volume)?.Groups;
+
+    /// <summary>Serves a call, for which the branch is learned and opened.</summary>
+    public async Task<T> UseAsync<T>(
+        string volume, bool isCompute, Func<IReadOnlyList<GroupCopy>, Task<T>> work, CancellationToken cancellation)
+    {
+        var entry = await Catalog.LearnAsync(volume, cancellation).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        if (entry is null || (isCompute && entry.IsHidden))
+        {
+            throw Refusal.Segment.ToException($"branch {volume} is unknown or deleted");
+        }
+
+        var branch = Open(entry);
+        branch.Users++;
+        try
+        {
+            return await work(branch.Groups).ConfigureAwait(false);
+        }
+        finally
+        {
+            (branch.Users, branch.UsedAt) = (branch.Users - 1, _time.Now);
+        }
+    }
+
+    /// <summary>Background work of the open branches; then it opens, closes and removes branches.</summary>
+    public void KeepHouse(bool flush, bool trim, bool mark)
+    {
+        foreach (var group in _open.SelectMany(b => b.Groups).ToList())
+        {
+            group.Pages.Apply();
+            group.Upkeep(flush, trim, mark);
+            group.Scrub(8 << 10);
+            RequireParent(group.Context.Options.Volume, group.Group);
+        }
+
+        var rotten = _node.BranchDisk.Rotten;
+        rotten.RemoveWhere(v => Catalog.IsGone(v) || Find(v)?.Groups.All(g => !g.Ledger.HasWork && g.ScrubAll()) == true);
+        foreach (string volume in IsPaused ? [] : Members.Wanted.Concat(rotten).ToList())
+        {
+            _processes.Probes.Reach(Goal.BranchOpenedInBackground, TryOpen(volume) && !rotten.Contains(volume));
+        }
+
+        foreach (var branch in Enumerable.Reverse(_open).ToList())
+        {
+            if (Catalog.Find(branch.Volume) is not { IsHidden: false })
+            {
+                Array.ForEach(branch.Groups, g => g.Ledger.DropWriters());
+            }
+
+            bool isIdle = Catalog.IsGone(branch.Volume)
+                || (_time.Now - branch.UsedAt > Linger && !rotten.Contains(branch.Volume) && !branch.Groups.Any(g => g.Ledger.HasWork));
+            if (isIdle && branch.Users == 0 && !_open.Exists(b => b.Parent == branch.Volume))
+            {
+                Close(branch);
+            }
+        }
+
+        foreach (string volume in Disk.FolderNames(BranchDisk.Folder).Where(v => Catalog.IsGone(v) && Find(v) is null))
+        {
+            Disk.RemoveFolder($"{BranchDisk.Folder}/{volume}");
+            _processes.Probes.Reach(Goal.BranchRemoved);
+        }
+    }
+
+    /// <summary>Opens a branch that the catalog has.</summary>
+    /// <returns>False: this copy cannot seed it now.</returns>
+    public bool TryOpen(string volume)
+    {
+        try
+        {
+            return Catalog.Find(volume) is { } entry && Open(entry) is not null;
+        }
+        catch (SegmentNotReadyException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>As at an orderly stop.</summary>
+    public void CloseAll() => Enumerable.Reverse(_open).ToList().ForEach(Close);
+
+    /// <summary>The process is about to die.</summary>
+    public void NoteHoldings() => _open.ForEach(Note);
+
+    private OpenBranch? Find(string volume) => _open.Find(b => b.Volume == volume);
+
+    private OpenBranch Open(BranchEntry entry)
+    {
+        if (Find(entry.Volume) is { } open)
+        {
+            return open;
+        }
+
+        var parents = entry.Parent == StorageNodes.Root ? _root : Open(Catalog.Find(entry.Parent)!).Groups;
+        var options = _root[0].Context.Options with { Volume = entry.Volume, DataDir = $"{BranchDisk.Folder}/{entry.Volume}" };
+        ParentSegment[] links = [.. parents.Select(p => p.Pages.AsParent(entry.Volume))];
+        foreach (var (group, link) in links.Index())
+        {
+            try
+            {
+                BranchSeeding.Seed(
+                    options, group, Disk, $"{options.DataDir}/group-{group}", link, path => PageStore.Open(path, new MemoryRows(Disk, path)));
+            }
+            catch (SegmentNotReadyException)
+            {
+                Find(entry.Parent)?.UsedAt = _time.Now;
+                Prompt(parents[group], entry.Volume);
+                throw;
+            }
+        }
+
+        var groups = new List<GroupCopy>();
+        try
+        {
+            groups.AddRange(links.Select((link, group) => _make(options, group, Members.SeatOf(entry, group), link)));
+        }
+        catch (IOException)
+        {
+            groups.ForEach(g => g.Ledger.Dispose());
+            throw;
+        }
+
+        var branch = new OpenBranch(entry.Volume, entry.Parent, [.. groups], CancellationTokenSource.CreateLinkedTokenSource(_life));
+        branch.UsedAt = _time.Now;
+        _open.Add(branch);
+        foreach (var group in groups)
+        {
+            _ = group.RunGossipAsync(branch.Life.Token);
+            _ = group.RunPinSyncAsync(branch.Life.Token);
+        }
+
+        return branch;
+    }
+
+    /// <summary>A read of an open branch prompts its parent as seeding does.</summary>
+    private void RequireParent(string volume, int group)
+    {
+        var parent = _node.CopiesOf(Find(volume)!.Parent)[group];
+        if (parent.Ledger.FindPin(volume) is not { IsHeld: true } pin || parent.Ledger.Applied < pin.GroupEnd)
+        {
+            Prompt(parent, volume);
+        }
+    }
+
+    /// <summary>As <c>ParentSegment.AwaitReadableAsync</c> and <c>PinRepair.Regain</c>.</summary>
+    private void Prompt(GroupCopy parent, string child)
+    {
+        var pin = parent.Ledger.FindPin(child);
+        (pin is null ? parent.Ledger.PinsWanted : parent.Ledger.PeersWanted).Set();
+        if (pin is { DeletedUnixMs: 0, IsHeld: false })
+        {
+            string volume = parent.Context.Options.Volume;
+            _ = _processes.Configured.Select(n => n.CopiesOf(volume).ElementAtOrDefault(parent.Group)?.State())
+                .Any(s => s is { Joined: true } && s.PinsHeld == s.Pins && s.Pins > parent.State().PinsHeld) && parent.Ledger.SuspectStore();
+        }
+    }
+
+    private void Close(OpenBranch branch)
+    {
+        branch.Life.Cancel();
+        Note(branch);
+        _open.Remove(branch);
+        Array.ForEach(branch.Groups, g => g.Ledger.DropWriters());
+        Array.ForEach(branch.Groups, g => g.Ledger.Dispose());
+        Array.ForEach(branch.Groups, g => g.Pages.Dispose());
+    }
+
+    private void Note(OpenBranch branch) =>
+        Array.ForEach(branch.Groups, g => _node.BranchDisk.Note(branch.Volume, g.Group, g.Ledger.Scl, g.Ledger.TruncationEpoch));
+
+    private sealed record OpenBranch(string Volume, string Parent, GroupCopy[] Groups, CancellationTokenSource Life)
+    {
+        public int Users { get; set; }
+
+        public TimeSpan UsedAt { get; set; }
+    }
+}

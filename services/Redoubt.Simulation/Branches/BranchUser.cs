@@ -1,0 +1,127 @@
+using Redoubt.Protocol.Recovery;
+using Redoubt.Simulation.Volume;
+
+namespace Redoubt.Simulation.Branches;
+
+/// <summary>Grows and prunes a random tree of branches, runs and kills their computes, and damages their folders.</summary>
+/// <param name="tree">The branches.</param>
+/// <param name="snapshots">The root's.</param>
+/// <param name="mayDamage">Whether a disk can be spared.</param>
+/// <param name="everyMs">The longest pause between two actions.</param>
+internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<StorageNode, bool> mayDamage, int everyMs)
+{
+    private const int MostLive = 5;
+
+    /// <summary>Two, so that a deletion or a reset can race with a creation.</summary>
+    private const int MostRequests = 2;
+    private readonly World _world = tree.World;
+    private readonly Random _random = tree.World.Random;
+    private readonly List<Task> _requests = [];
+    private BranchEnding? _ending;
+
+    /// <summary>What is not yet as it must be after the faults; null: nothing.</summary>
+    public string? WhatIsLeft => _ending is null ? "branches are in use" : _ending.WhatIsLeft;
+
+    /// <summary>Begins to work.</summary>
+    public void Start() => _world.Time.After(TimeSpan.FromMilliseconds(_random.Next(everyMs)), () =>
+    {
+        if (_ending is null)
+        {
+            Act();
+            Start();
+        }
+    });
+
+    /// <summary>The faults are over.</summary>
+    public void MakePeace()
+    {
+        _ending = new BranchEnding(tree);
+        _ = _ending.RunAsync(_requests);
+    }
+
+    private void Act()
+    {
+        _requests.RemoveAll(r => r.IsCompletedSuccessfully);
+        foreach (var writer in tree.All.Where(b => b.Fate == BranchFate.Deleted).SelectMany(b => b.Writers).Where(w => !w.IsDead))
+        {
+            writer.Die();
+        }
+
+        var live = tree.All.Where(b => b.Fate == BranchFate.Live).ToList();
+        var branch = live.Count > 0 ? live[_random.Next(live.Count)] : null;
+        bool mayAsk = _requests.Count < MostRequests && tree.Root.End > VdlRecovery.FirstRecord;
+        switch (branch is null ? 0 : _random.Next(16))
+        {
+            case < 4 when mayAsk && live.Count < MostLive:
+                var parent = _random.Next(2) == 0 ? branch : null;
+                _requests.Add(tree.CreateAsync(parent, null, parent is null && _random.Next(4) == 0 ? snapshots.Any() : null, Attempts()));
+                break;
+            case 4 when mayAsk:
+                _requests.Add(tree.CreateAsync(live.Find(b => b.Volume == branch!.Parent), branch, null, Attempts()));
+                break;
+            case 5 when mayAsk:
+                _requests.Add(tree.DeleteAsync(branch!, Attempts()));
+                break;
+            case 6 when mayAsk:
+                _requests.Add(tree.ListAsync());
+                break;
+            case >= 7 and < 11:
+                ReplaceWriter(branch!);
+                break;
+            case 11 or 12:
+                branch!.Writers.FindAll(w => !w.IsDead).ForEach(w => (_random.Next(2) == 0 ? (Action)w.Die : w.Stop)());
+                break;
+            case >= 13:
+                Damage(tree.All[_random.Next(tree.All.Count)].Volume, _world.Processes.Configured[_random.Next(_world.Shape.Copies)]);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private int Attempts() => _random.Next(4) == 0 ? 1 : 10;
+
+    /// <summary>The one before may run on. The new one may die within its recovery, and then often is the branch's last.</summary>
+    private void ReplaceWriter(ModelBranch branch)
+    {
+        branch.Writers.FindAll(w => !w.IsDead && (w != branch.Writers[^1] || _random.Next(3) != 0)).ForEach(w => w.Die());
+        var writer = tree.StartWriter(branch, isSlow: _random.Next(3) != 0);
+        if (_random.Next(5) == 0)
+        {
+            _world.Time.After(TimeSpan.FromMilliseconds(_random.NextDouble() * 5 * _world.Network.DelayMs), writer.Die);
+        }
+    }
+
+    private void Damage(string volume, StorageNode node)
+    {
+        if (!node.BranchDisk.Has(volume) || !mayDamage(node) || node is { IsUp: true, Disk.IsDead: true })
+        {
+            return;
+        }
+
+        if (node.CopiesOf(volume).Count > 0 && _random.Next(2) == 0)
+        {
+            if (node.FlipBit(behindMark: false, volume))
+            {
+                node.BranchDisk.Rotten.Add(volume);
+                node.BranchDisk.IsDamaged = true;
+            }
+
+            return;
+        }
+
+        // An open branch loses its folder only with its process.
+        bool restarts = node.CopiesOf(volume).Count > 0;
+        if (restarts)
+        {
+            node.Crash(power: false);
+        }
+
+        _world.Say($"storage-{node.Index} loses a folder of {volume}");
+        node.BranchDisk.Lose(volume, _random.Next(_world.Shape.Groups));
+        if (restarts)
+        {
+            node.Start();
+        }
+    }
+}

@@ -1,0 +1,14 @@
+using Redoubt.Protocol;
+using Redoubt.Simulation.Machine;
+using Redoubt.Simulation.Volume;
+
+namespace Redoubt.Simulation.Branches;
+
+/// <summary>The parts of a schedule that branches share with their root.</summary>
+internal sealed record World(
+    VolumeShape Shape, SimulatedTime Time, SimulatedNetwork Network, Random Random, StorageNodes Processes, Issuer Issuer,
+    Action<string>? Trace)
+{
+    /// <summary>Adds a line to the trace.</summary>
+    public void Say(string what) => Trace?.Invoke($"{Time.Now.TotalSeconds:00.0000} {what}");
+}
