@@ -32,9 +32,25 @@ public sealed class SimulationTests
     }
 
     [Fact]
-    public void A_seed_is_one_history()
+    public void Random_trees_of_branches_equal_their_model()
     {
-        var (one, other) = (new Schedule(7), new Schedule(7));
+        int schedules = Tier.IsSoak ? 10_000 : Tier.IsQuick ? 20 : 100, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Branches);
+        Assert.True(
+            result.Failures.Count == 0,
+            string.Join('\n', result.Failures.Take(10).Select(f => $"./redoubt simulate --profile branches --seed {f.Seed}: {f.Violation}")));
+        Assert.Empty(result.Missed(Profile.Branches));
+        Assert.True(
+            result.Branches > 2 * schedules && result.BranchRecords > 20 * schedules && result.BranchReads > 20 * schedules,
+            $"from seed {first}: only {result.Branches} branches, {result.BranchRecords} records, {result.BranchReads} reads");
+    }
+
+    [Theory]
+    [InlineData(7)]
+    [InlineData(22)] // with branches
+    public void A_seed_is_one_history(int seed)
+    {
+        var (one, other) = (new Schedule(seed), new Schedule(seed));
         Assert.Equal(one.Run(), other.Run());
         Assert.Equal((one.Events, one.Now, one.Acknowledged, one.Reads), (other.Events, other.Now, other.Acknowledged, other.Reads));
     }

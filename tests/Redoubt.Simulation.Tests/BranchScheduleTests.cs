@@ -1,0 +1,196 @@
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Chain;
+using static Redoubt.Simulation.Tests.BranchScript;
+
+namespace Redoubt.Simulation.Tests;
+
+/// <summary>The traps in joining a branch (docs/decisions/0143), each as a script.</summary>
+public sealed class BranchScheduleTests
+{
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(6, 2)]
+    public void A_branch_opens_with_a_zone_down_and_the_zone_catches_up_by_itself(int copies, int groups) => Run(copies, groups, 2, script =>
+    {
+        var zone = script.Nodes.Take(copies / 3).ToList();
+        zone.ForEach(node => node.Crash(power: true));
+        var branch = script.Create();
+        script.Commit(branch).Die();
+
+        // No copy has closed the branch in order, and the zone has never heard of it.
+        foreach (var node in script.Nodes.Except(zone))
+        {
+            node.Crash(power: true);
+        }
+
+        script.RequireAllWhole();
+    });
+
+    [Fact]
+    public void A_branch_opens_with_a_zone_down_during_a_joint_configuration() => Run(copies: 6, groups: 1, seeds: 2, script =>
+    {
+        var (older, issuer) = (script.Create(), script.Schedule.Issuer);
+        script.Nodes[0].Wipe();
+        script.Nodes[0].Start();
+        script.Until(() => script.Nodes.Skip(2).All(n => n.Groups[0].Ledger.Configuration!.Next.Count > 0), "the change has begun");
+        issuer.IsPaused = true;
+        script.Nodes[0].Crash(power: false);
+        script.Nodes[1].Crash(power: false);
+        script.Commit(older);
+        script.Commit(script.Create());
+        Assert.NotEmpty(issuer.Newest!.Next);
+        issuer.IsPaused = false;
+        script.RequireAllWhole();
+    });
+
+    [Fact]
+    public void A_replacement_disk_is_no_founder() => Run(copies: 3, groups: 1, seeds: 2, script =>
+    {
+        var branch = script.Create();
+        script.CommitWithout(script.Nodes[2], branch);
+        script.Nodes[0].Wipe();
+        Start(script.Nodes[0], opensBranches: false);
+        script.UntilMember(script.Nodes[0]);
+
+        // One member that has never opened the branch proves nothing.
+        script.Schedule.RunFor(3);
+        Assert.Equal(1, script.Nodes[0].Branches!.Members.Incomplete);
+        script.RequireNoQuorumWithout(script.Nodes[1], branch);
+    });
+
+    [Fact]
+    public void A_founder_that_has_left_and_come_back_is_no_founder() => Run(copies: 3, groups: 1, seeds: 2, script =>
+    {
+        var (branch, founder) = (script.Create(), script.Nodes[0]);
+        founder.Branches!.IsPaused = true;
+        var standIn = script.Schedule.StartSuccessor(copy: 0);
+        script.Schedule.MoveTo(standIn);
+        script.UntilMember(standIn);
+        script.Until(() => standIn.Branches!.Members.Incomplete == 0, "the stand-in has joined the branch");
+        script.CommitWithout(script.Nodes[2], branch);
+        script.Schedule.MoveTo(founder);
+        script.UntilMember(founder);
+        standIn.Crash(power: false);
+        script.RequireNoQuorumWithout(script.Nodes[1], branch);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lost_folder_does_not_look_like_one_that_never_was(bool whileDown) => Run(copies: 3, groups: 1, seeds: 2, script =>
+    {
+        var (branch, node) = (script.Create(), script.Nodes[0]);
+        script.CommitWithout(script.Nodes[2], branch);
+        node.BranchDisk.Lose(branch.Volume, group: 0);
+        if (whileDown)
+        {
+            node.Crash(power: true);
+        }
+
+        Start(node, opensBranches: false);
+        Assert.True(whileDown || node.Branches!.TryOpen(branch.Volume));
+        script.RequireNoQuorumWithout(script.Nodes[1], branch);
+        script.RequireAllWhole();
+    });
+
+    [Fact]
+    public void A_lost_folder_rejoins_only_when_no_writer_counts_its_acknowledgements() => Run(copies: 3, groups: 1, seeds: 2, script =>
+    {
+        var (branch, node, network) = (script.Create(), script.Nodes[0], script.Schedule.Network);
+        var writer = script.Commit(branch);
+
+        // Only this copy has the last records, and the writer remembers that it has.
+        network.Split(writer.Number, node.Number);
+        script.Schedule.RunFor(1);
+        writer.FallSilent();
+        script.Schedule.Issuer.IsPaused = true;
+        node.Crash(power: false);
+        node.BranchDisk.Lose(branch.Volume, group: 0);
+        network.Split(writer.Number);
+        node.Start();
+        Assert.True(node.Branches!.TryOpen(branch.Volume));
+        script.Schedule.RunFor(3);
+        Assert.Equal(1, node.Branches.Members.Incomplete);
+
+        network.Split();
+        script.Until(() => writer.IsIdle, "the last records are acknowledged");
+        script.Schedule.Issuer.IsPaused = false;
+        script.RequireAllWhole();
+        Assert.Equal(2UL, script.Schedule.Issuer.Newest!.Generation);
+    });
+
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(6, 1)]
+    public void Every_branch_outlives_the_replacement_of_all_disks(int copies, int groups) => Run(copies, groups, seeds: 1, script =>
+    {
+        var (used, unused) = (script.Create(), script.Create());
+        script.Commit(used).Die();
+        var child = script.Create(used);
+        script.Commit(script.Create(child)).Die();
+        script.Delete(used);
+        script.Nodes.ToList().ForEach(script.ReplaceDisk);
+        Assert.DoesNotContain(script.Nodes, node => node.BranchDisk.Has(unused.Volume));
+        script.RequireAllWhole();
+    });
+
+    [Fact]
+    public void A_parent_whose_last_writer_died_before_truncating_serves_its_child_on_every_disk() => Run(3, groups: 1, seeds: 2, script =>
+    {
+        var (parent, late) = (script.Create(), script.Nodes[2]);
+        script.Commit(parent).Die();
+        late.Crash(power: false);
+        script.Commit(parent).Die();
+        script.Create(parent);
+        Start(late, opensBranches: false);
+        foreach (var node in script.Nodes)
+        {
+            Assert.True(node.Branches!.TryOpen(parent.Volume));
+            node.CopiesOf(parent.Volume)[0].Ledger.Grant(epoch: 100, "a compute that dies now");
+        }
+
+        script.Delete(parent);
+        Start(late);
+        script.ReplaceDisk(script.Nodes[0]);
+        script.ReplaceDisk(script.Nodes[1]);
+        script.RequireAllWhole();
+    });
+
+    [Fact]
+    public void A_branch_follows_its_roots_configuration_and_never_changes_it() => Run(copies: 3, groups: 1, seeds: 1, script =>
+    {
+        var (branch, node) = (script.Create(), script.Nodes[0]);
+        script.Commit(branch);
+        var (root, copy) = (node.Groups[0], node.CopiesOf(branch.Volume)[0]);
+        var (first, second) = (root.Ledger.Configuration!, root.Ledger.Configuration!.Clone());
+        second.Generation = 2;
+        var forged = second.WithAddresses(_ => "http://nowhere");
+        copy.Configure(forged);
+        script.Schedule.RunFor(1);
+        Assert.Equal((first, first), (root.Ledger.Configuration, copy.Ledger.Configuration));
+
+        root.Configure(second);
+        Assert.Equal(new Vote { Disk = root.Ledger.DiskId, Generation = 2 }, copy.Ledger.Vote);
+        Assert.Throws<GenerationRefusedException>(() => copy.Ledger.Grant(epoch: 100, "late", generation: 1));
+
+        root.Ledger.Quarantine("its disk lies");
+        Assert.False(copy.Ledger.Counts);
+        Assert.Null(node.Branches!.Members.Answer(new BranchStatesRequest { Segment = new SegmentId() }).Vote);
+        root.Ledger.Quarantine(null);
+        Assert.True(copy.Ledger.Counts);
+    });
+
+    [Fact]
+    public void Nobody_votes_in_a_branch_under_a_generation_before_its_own()
+    {
+        // A disk that joined the root under generation 2 is a founder, and would miss what was committed under generation 1.
+        static bool VotesUnder(ulong generation) => BranchVoice.Of(
+            new RootSeat("disk", new VolumeConfiguration { Generation = generation }, Votes: true, Since: 0, ""), BranchStanding.None, made: 2)
+            .Votes;
+
+        Assert.False(VotesUnder(1));
+        Assert.True(VotesUnder(2));
+    }
+}
