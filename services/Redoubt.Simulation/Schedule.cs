@@ -59,7 +59,8 @@ public sealed partial class Schedule
         _truth = new Truth(_shape.Groups);
         _archived = seed % 3 == 0 && !_profile.IsLight ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
         _nodes = new StorageNode[_shape.Copies];
-        _processes = new StorageNodes(_nodes) { HaveBranches = seed % _profile.BranchesEvery == 0, Violated = Violated };
+        bool haveBranches = shape is null ? seed % _profile.BranchesEvery == 0 : _profile == Profile.Branches;
+        _processes = new StorageNodes(_nodes) { HaveBranches = haveBranches, Violated = Violated };
         for (int i = 0; i < _nodes.Length; i++)
         {
             _nodes[i] = Make(i, trace);
