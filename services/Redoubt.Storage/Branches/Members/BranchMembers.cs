@@ -2,6 +2,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Branches.Members;
 
@@ -44,7 +45,7 @@ internal sealed class BranchMembers
         [.. _catalog.Entries.Where(e => Array.Exists(_groups, g => g.IsWanted(e))).Select(e => e.Volume)];
 
     /// <summary>Branches in whose quorums this copy does not count yet, or that it has to repair.</summary>
-    public int Incomplete => _catalog.Entries.Count(e => !Counts(e));
+    public int Incomplete => _catalog.Entries.Count(e => !Counts(e)) + _groups[0].Root.Pins.Count(IsOlderProposal);
 
     /// <summary>True when this copy counts in the quorums of all groups of a branch.</summary>
     public bool Counts(BranchEntry entry) => Array.TrueForAll(_groups, g => g.IsComplete(entry));
@@ -57,6 +58,11 @@ internal sealed class BranchMembers
 
     /// <summary>Gossips until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(_syncs.Select(s => s.RunAsync(cancellation)));
+
+    /// <summary>It may have been confirmed elsewhere, or will be, and this disk is not among its founders.</summary>
+    private bool IsOlderProposal(SnapshotPin pin) =>
+        pin is { DeletedUnixMs: 0, Branch: { IsEntry: true, Stage: BranchStage.Proposed, IsHidden: false } branch }
+        && Array.Exists(_groups, g => g.Root.Seat.Since > branch.Generation);
 
     private void TellWanted()
     {
