@@ -136,7 +136,7 @@ internal sealed class BranchEnding(BranchTree tree)
             }
         }
 
-        return host.OpenCount > 0 || host.Members.Wanted.Count > 0 ? $"storage-{node.Index} keeps a branch open" : null;
+        return host.Activity is { Length: > 0 } activity ? $"storage-{node.Index} does not close its branches: {activity}" : null;
     }
 
     /// <summary>A closed parent's pins are read from its files.</summary>

@@ -27,6 +27,7 @@ internal sealed class BranchHost
 
     /// <summary>Parents before their children.</summary>
     private readonly List<OpenBranch> _open = [];
+    private readonly Dictionary<string, OpenBranch> _byVolume = [];
     private CancellationToken _life;
 
     public BranchHost(
@@ -49,6 +50,11 @@ internal sealed class BranchHost
     public BranchMembers Members { get; }
 
     public int OpenCount => _open.Count;
+
+    /// <summary>Which branches are open or wanted, and why, for people.</summary>
+    public string Activity => string.Join("; ", _open.SelectMany(b => b.Groups)
+        .Select(g => $"{g.Ledger.Summary()} needs {g.Ledger.Need()}, has work: {g.Ledger.HasWork}, a writer: {g.Ledger.HasWriter}")
+        .Concat(Members.Wanted.Select(volume => $"{volume} is wanted")));
 
     /// <summary>It opens no branch by itself.</summary>
     public bool IsPaused { get; set; }
@@ -149,7 +155,7 @@ internal sealed class BranchHost
     /// <summary>The process is about to die.</summary>
     public void NoteHoldings() => _open.ForEach(Note);
 
-    private OpenBranch? Find(string volume) => _open.Find(b => b.Volume == volume);
+    private OpenBranch? Find(string volume) => _byVolume.GetValueOrDefault(volume);
 
     private OpenBranch Open(BranchEntry entry)
     {
@@ -189,7 +195,7 @@ internal sealed class BranchHost
 
         var branch = new OpenBranch(entry.Volume, entry.Parent, [.. groups], CancellationTokenSource.CreateLinkedTokenSource(_life));
         branch.UsedAt = _time.Now;
-        _open.Add(branch);
+        _open.Add(_byVolume[branch.Volume] = branch);
         foreach (var group in groups)
         {
             _ = group.RunGossipAsync(branch.Life.Token);
@@ -227,6 +233,7 @@ internal sealed class BranchHost
         branch.Life.Cancel();
         Note(branch);
         _open.Remove(branch);
+        _byVolume.Remove(branch.Volume);
         Array.ForEach(branch.Groups, g => g.Ledger.DropWriters());
         Array.ForEach(branch.Groups, g => g.Ledger.Dispose());
         Array.ForEach(branch.Groups, g => g.Pages.Dispose());

@@ -52,7 +52,8 @@ internal sealed class BranchTree(World world, Truth root)
     {
         foreach (var branch in _branches)
         {
-            if (IsNeeded(branch))
+            // What closed copies hold does not change.
+            if (IsOpenAnywhere(branch.Volume) && IsNeeded(branch))
             {
                 branch.Watch.Look();
             }
@@ -208,6 +209,19 @@ internal sealed class BranchTree(World world, Truth root)
         && node.Groups.All(g => g.Ledger.Counts && g.Ledger.Generation == world.Issuer.Newest.Generation && !LacksFolder(node, g))
         && _branches.TrueForAll(b => !IsNeeded(b) || host.Catalog.Find(b.Volume) is not null);
 
+    private bool IsOpenAnywhere(string volume)
+    {
+        foreach (var node in world.Processes.All)
+        {
+            if (node.Branches?.CopiesOf(volume) is not null)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     private static bool LacksFolder(StorageNode node, GroupCopy root) => root.Ledger.Standings?.Any(
         s => s.Value.Folder is not null && !node.Branches!.Catalog.IsGone(s.Key)
             && !node.Disk!.FileExists($"{BranchDisk.Folder}/{s.Key}/group-{root.Group}/segment")) == true;
@@ -233,6 +247,7 @@ internal sealed class BranchTree(World world, Truth root)
     private async Task<T?> AskAsync<T>(Func<RootBranches, CancellationToken, Task<T>> ask, int attempts)
         where T : class
     {
+        var givesUpAt = world.Time.Now + TimeSpan.FromSeconds(5);
         for (int attempt = 1; ; attempt++)
         {
             var node = world.Processes.Configured[world.Random.Next(world.Shape.Copies)];
@@ -245,7 +260,7 @@ internal sealed class BranchTree(World world, Truth root)
             catch (RpcException e)
             {
                 world.Say($"the catalog of storage-{node.Index} says: {e.Status.Detail}");
-                if (attempt == attempts || e.StatusCode is not (StatusCode.Unavailable or StatusCode.Internal))
+                if (attempt == attempts || world.Time.Now > givesUpAt || e.StatusCode is not (StatusCode.Unavailable or StatusCode.Internal))
                 {
                     return null;
                 }

@@ -414,6 +414,12 @@ internal sealed class Writer : IVolumeOpenerEvents
         {
             var connection = new LogConnection(_number, Epoch, node, copy, _time, _network, _random, _violated);
             copy.Ledger.Enter(connection, greeted);
+            if (_volumeId != StorageNodes.Root)
+            {
+                // A stream that the writer never got would keep the branch open.
+                _time.After(TimeSpan.FromSeconds(2), () => (connection.Acknowledged is null ? connection : null)?.Break());
+            }
+
             return Task.FromResult(connection);
         }
     }
