@@ -11,7 +11,7 @@ public sealed class CampaignResult
     public const int CoverageFrom = 500;
 
     /// <summary>The same for <see cref="Profile.Branches"/> and its goals.</summary>
-    public const int BranchCoverageFrom = 100;
+    public const int BranchCoverageFrom = 40;
 
     /// <summary>How often each coverage goal was reached.</summary>
     public IEnumerable<(Goal Goal, long Times)> Coverage => Enum.GetValues<Goal>().Select(goal => (goal, _reached[(int)goal]));

@@ -9,10 +9,10 @@ namespace Redoubt.Simulation;
 public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, bool IsLight, int BranchesEvery)
 {
     /// <summary>Long histories with trimming, rebuilds and the archive.</summary>
-    public static Profile Full { get; } = new("full", TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(5), IsLight: false, 11);
+    public static Profile Full { get; } = new("full", TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(5), IsLight: false, 37);
 
     /// <summary>Short histories of recoveries and membership changes.</summary>
-    public static Profile Light { get; } = new("light", TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(0.3), IsLight: true, 31);
+    public static Profile Light { get; } = new("light", TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(0.3), IsLight: true, 61);
 
     /// <summary>Light histories that all have a tree of branches.</summary>
     public static Profile Branches { get; } = new("branches", TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(0.3), IsLight: true, 1);

@@ -29,6 +29,20 @@ public sealed class BranchScheduleTests
     });
 
     [Fact]
+    public void A_copy_that_was_away_is_rebuilt_when_the_others_have_removed_the_WAL() => Run(copies: 3, groups: 1, seeds: 1, script =>
+    {
+        var branch = script.Create();
+        script.Nodes[0].Crash(power: false);
+        var writer = script.Commit(branch);
+        script.Until(() => script.Nodes.Skip(1).All(n => n.CopiesOf(branch.Volume)[0].Ledger.LogStart > branch.Truth.Origin), "WAL is removed");
+        script.Create(branch);
+        writer.Die();
+        script.UntilClosed();
+        script.RequireAllWhole();
+        Assert.NotEqual(0, script.Schedule.Reached(Goal.BranchRebuilt));
+    });
+
+    [Fact]
     public void A_branch_opens_with_a_zone_down_during_a_joint_configuration() => Run(copies: 6, groups: 1, seeds: 2, script =>
     {
         var (older, issuer) = (script.Create(), script.Schedule.Issuer);

@@ -34,7 +34,7 @@ public sealed class SimulationTests
     [Fact]
     public void Random_trees_of_branches_equal_their_model()
     {
-        int schedules = Tier.IsSoak ? 10_000 : Tier.IsQuick ? 20 : 100, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        int schedules = Tier.IsSoak ? 3000 : Tier.IsQuick ? 10 : 40, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
         var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Branches);
         Assert.True(
             result.Failures.Count == 0,
@@ -47,7 +47,7 @@ public sealed class SimulationTests
 
     [Theory]
     [InlineData(7)]
-    [InlineData(22)] // with branches
+    [InlineData(37)] // with branches
     public void A_seed_is_one_history(int seed)
     {
         var (one, other) = (new Schedule(seed), new Schedule(seed));

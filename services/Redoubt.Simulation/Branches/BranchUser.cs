@@ -99,9 +99,14 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
             return;
         }
 
-        if (node.CopiesOf(volume).Count > 0 && _random.Next(2) == 0)
+        if (node.CopiesOf(volume) is { Count: > 0 } copies && _random.Next(3) is not 0 and var kind)
         {
-            if (node.FlipBit(behindMark: false, volume))
+            if (kind == 1)
+            {
+                _world.Say($"storage-{node.Index} distrusts a page store of {volume}");
+                node.BranchDisk.IsDamaged |= copies[_random.Next(copies.Count)].Ledger.SuspectStore();
+            }
+            else if (node.FlipBit(behindMark: false, volume))
             {
                 node.BranchDisk.Rotten.Add(volume);
                 node.BranchDisk.IsDamaged = true;
