@@ -53,7 +53,7 @@ internal static class CallRules
     public static VolumeUse UseOf(StreamHello hello) =>
         hello.Magic is LogStream.Magic or PageStream.Magic or TailStream.Magic ? VolumeUse.Compute : VolumeUse.Maintenance;
 
-    /// <summary>Peers, replicas and the issuer make these calls all the time. Work that one of them leaves ends idleness by itself.</summary>
+    /// <summary>Peers, replicas and the issuer make these calls all the time. Work that they leave ends idleness by itself.</summary>
     public static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1)
         is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "SyncPins" or "List" or "Inspect";
 

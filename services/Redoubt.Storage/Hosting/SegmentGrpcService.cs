@@ -60,7 +60,15 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
 
     public override Task<SpillReply> PutSpill(PutSpillRequest request, ServerCallContext context)
     {
-        context.Volume(request.Volume).Spills.Write(request.Owner, request.Epoch, request.Offset, request.Contents.Span);
+        try
+        {
+            context.Volume(request.Volume).Spills.Write(request.Owner, request.Epoch, request.Offset, request.Contents.Span);
+        }
+        catch (IOException e)
+        {
+            throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{host.Name}: {e.Message}"));
+        }
+
         return Task.FromResult(new SpillReply());
     }
 

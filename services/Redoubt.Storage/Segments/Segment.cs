@@ -158,7 +158,8 @@ internal sealed partial class Segment : IDisposable
     public bool IsIdle => _context.Budget.IsIdle;
 
     /// <summary>True while there is a writer, or background work that should go on at the usual pace. For the thread of upkeep.</summary>
-    public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting || _scrubber.IsUrgent;
+    public bool HasWork => _ledger.HasWork || _context.Hydration.Current is not null || _housekeeper.IsCollecting
+        || (_scrubber.IsUrgent && _context.Seat is null);
 
     /// <summary>This segment as the parent of a branch, whose pin has the id of its volume.</summary>
     public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier, _pinRepair);

@@ -67,6 +67,9 @@ internal sealed class VolumeHost : IDisposable
     /// <summary>Rounds of maintenance since it was opened. Only their thread writes it.</summary>
     public int Upkeeps { get; set; }
 
+    /// <summary>Of a branch: it is scrubbed in every round, and not only in its turn.</summary>
+    public bool IsVisited { get; set; }
+
     /// <summary>Starts background work.</summary>
     public void Start()
     {

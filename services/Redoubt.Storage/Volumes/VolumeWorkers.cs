@@ -38,6 +38,8 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
     /// <summary>How long the applying threads wait when nobody wakes them.</summary>
     private TimeSpan RetryEvery => budget.IsIdle ? options.IdleUpkeepEvery : UpkeepEvery;
 
+    private TimeSpan UpkeepPause => Array.Exists(_volumes, static v => v.Budget.IsUrgent) ? UpkeepWhenUrgent : UpkeepEvery;
+
     public void Add(VolumeHost volume)
     {
         lock (_gate)
@@ -144,7 +146,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
         return thread;
     }
 
-    /// <summary>Work that everything depends on does not end because a turn failed: that is logged, and it goes on a second later.</summary>
+    /// <summary>A failed turn is logged, and the work goes on a second later: everything depends on it.</summary>
     private void KeepRunning(string name, int nice, Action work)
     {
         if (nice != 0)
@@ -230,16 +232,19 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
     /// <summary>Behind everything else, as <see cref="Apply"/> is: a writer never waits for it.</summary>
     private void Upkeep()
     {
-        long usualAt = 0;
-        while (budget.Sleep(_volumes.Any(v => v.Budget.IsUrgent) ? UpkeepWhenUrgent : UpkeepEvery, options.IdleUpkeepEvery, _stopping.Token))
+        long usualAt = 0, rounds = 0;
+        while (budget.Sleep(UpkeepPause, options.IdleUpkeepEvery, _stopping.Token))
         {
             bool isUsual = Environment.TickCount64 - usualAt >= (long)UpkeepEvery.TotalMilliseconds;
             usualAt = isUsual ? Environment.TickCount64 : usualAt;
-            InTurn((volume, _) => Maintain(volume, isUsual));
+
+            // All of them share the scrub rate of one volume.
+            var scrubbed = isUsual && _volumes is { Length: > 0 } all ? all[rounds++ % all.Length] : null;
+            InTurn((volume, _) => Maintain(volume, isUsual, scrubs: volume == scrubbed || (isUsual && volume.IsVisited)));
         }
     }
 
-    private bool Maintain(VolumeHost volume, bool isUsual)
+    private bool Maintain(VolumeHost volume, bool isUsual, bool scrubs)
     {
         if (volume.Budget.IsResting || (forBranches && !isUsual && !volume.Budget.IsUrgent))
         {
@@ -251,7 +256,7 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
         {
             segment.Log.PretendFull = volume.Parts.Drills.Full;
             segment.UpkeepSafely();
-            if (isUsual && !volume.Budget.IsResting)
+            if (scrubs && !volume.Budget.IsResting)
             {
                 segment.ScrubSafely();
             }

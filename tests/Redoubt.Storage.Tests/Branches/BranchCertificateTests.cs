@@ -102,7 +102,8 @@ public sealed class BranchCertificateTests
 
         await own.DeleteAsync();
         Assert.True(stream.IsClosed());
-        var refused = await Assert.ThrowsAsync<RpcException>(() => client.GetStateAsync(own.Volume.Id(), cancellationToken: Token).ResponseAsync);
+        var refused = await Assert.ThrowsAsync<RpcException>(
+            () => client.GetStateAsync(own.Volume.Id(), cancellationToken: Token).ResponseAsync);
         Assert.Equal(Refusal.BranchGone, refused.Refusal());
         Assert.Equal(frames.End, (await own.Volume.StateAsync(0)).Scl);
     }

@@ -87,7 +87,8 @@ public sealed class BranchHostingTests
     [Fact]
     public async Task At_the_limit_an_unused_branch_makes_room_and_a_used_one_does_not()
     {
-        await using var volume = await TestVolume.StartAsync(1, change: o => o with { MaxOpenBranches = 2, BranchLinger = TimeSpan.FromHours(1) });
+        await using var volume = await TestVolume.StartAsync(
+            1, change: o => o with { MaxOpenBranches = 2, BranchLinger = TimeSpan.FromHours(1) });
         await using var root = await TestBranch.RootAsync(volume);
         await using TestBranch a = await root.BranchAsync("a"), b = await root.BranchAsync("b"), c = await root.BranchAsync("c");
         foreach (var branch in new[] { a, b })
@@ -120,7 +121,7 @@ public sealed class BranchHostingTests
         Assert.False(Directory.Exists(Path.Combine(volume.DataDir(0), "volumes")));
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task A_deleted_branch_ends_its_writer_serves_its_child_and_goes_with_it()
     {
         await using var volume = await TestVolume.StartAsync(3);
@@ -166,7 +167,7 @@ public sealed class BranchHostingTests
         Assert.True(Directory.Exists(unknown));
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Copies_close_a_branch_and_become_idle_without_making_a_folder_for_an_unopened_one()
     {
         await using var volume = await TestVolume.StartAsync(3, change: o => Brief(o) with { IdleAfter = TimeSpan.FromSeconds(1) });
@@ -178,7 +179,8 @@ public sealed class BranchHostingTests
         await root.DisposeAsync();
 
         await TestVolume.Until(
-            () => Task.FromResult(Enumerable.Range(0, 3).All(i => !used.IsOpenOn(i) && volume.Server(i).Host.Budget.IsIdle)), "all are idle");
+            () => Task.FromResult(Enumerable.Range(0, 3).All(i => !used.IsOpenOn(i) && volume.Server(i).Host.Budget.IsIdle)),
+            "all are idle");
         Assert.All(Enumerable.Range(0, 3), i => Assert.False(Directory.Exists(unused.Folder(i))));
     }
 }

@@ -4,6 +4,7 @@ using Redoubt.Storage.Segments;
 namespace Redoubt.Storage.Tests.Branches;
 
 /// <summary>A copy of a branch that was away, lost or damaged becomes whole again, without anybody asking for the branch.</summary>
+[Full]
 public sealed class BranchRepairTests
 {
     [Fact]
@@ -122,11 +123,37 @@ public sealed class BranchRepairTests
         await volume.StartAsync(0);
         var host = volume.Server(0).Host;
         await TestVolume.Until(
-            () => Task.FromResult(host.Branches.Open.Find(branch.Id)?.Volume?.Segments[0].Metrics.CorruptionRepaired > 0), "it is repaired");
+            () => Task.FromResult(host.Branches.Open.Find(branch.Id)?.Volume?.Segments[0].Metrics.CorruptionRepaired > 0),
+            "it is repaired");
         await TestVolume.Until(
             () => Task.FromResult(File.GetLastWriteTimeUtc(Path.Combine(branch.Folder(0), "visited")) > DateTime.UtcNow.AddDays(-1)),
             "the visit is recorded");
+        await TestVolume.Until(() => Task.FromResult(!branch.IsOpenOn(0)), "it closes again");
         Assert.Equal(0, host.Segments[0].Metrics.CorruptionFound);
+    }
+
+    [Fact]
+    public async Task Only_the_damaged_group_of_a_branch_is_replaced()
+    {
+        await using var volume = await TestVolume.StartAsync(3, groups: 2);
+        await using var second = new TestWriter(volume, 1, group: 1);
+        await second.OpenAsync([0, 1, 2]);
+        await using var root = await TestBranch.RootAsync(volume, pages: 0);
+        await root.AppendAsync(TestRecords.Commit(1000));
+        second.Vdl = root.End;
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(i => second.HeartbeatAsync(i)));
+        await using var branch = await root.BranchAsync("a");
+        await TestVolume.Until(() => Task.FromResult(volume.Server(1).Host.Branches.Catalog.Find(branch.Id) is not null), "it is known");
+        Assert.True((await branch.Volume.StateAsync(1, group: 1)).Joined);
+        await volume.StopAsync(1);
+        File.AppendAllText(Path.Combine(branch.Folder(1), "group-1", SegmentFile.FileName), "x");
+
+        await volume.StartAsync(1);
+        Assert.True((await branch.Volume.StateAsync(1, group: 0)).Joined);
+        Assert.Equal(
+            ["group-0", "group-1", "group-1.damaged"], Directory.GetDirectories(branch.Folder(1)).Select(Path.GetFileName).Order());
+        volume.WakeIssuer();
+        await TestVolume.Until(async () => (await branch.Volume.StateAsync(1, group: 1)).Joined, "the group has joined again");
     }
 
     /// <summary>Only looks, because a request would open the branch.</summary>

@@ -46,7 +46,9 @@ public sealed class BranchSpaceTests
         var time = new SkippedTime();
         var growth = new LogGrowth(() => 4 * MiB, time);
         Assert.Null(growth.SizeAfter(MiB));
-        Assert.Equal([2 * MiB, 4 * MiB, 4 * MiB], new[] { MiB, 2 * MiB, 4 * MiB }.Select(growth.SizeAfter));
+        Assert.Equal(2 * MiB, growth.SizeAfter(MiB));
+        Assert.Equal(4 * MiB, growth.SizeAfter(2 * MiB));
+        Assert.Equal(4 * MiB, growth.SizeAfter(4 * MiB));
         time.Skip(TimeSpan.FromMinutes(1));
         Assert.Null(growth.SizeAfter(4 * MiB));
     }
@@ -67,10 +69,11 @@ public sealed class BranchSpaceTests
 
         Assert.Contains((DiskState.Ample, DiskState.Tight, true), seen);
         Assert.Contains((DiskState.Low, DiskState.Full, false), seen);
-        Assert.DoesNotContain(seen, s => (s.Root >= DiskState.Low && s.Branch != DiskState.Full) || (s.Root >= DiskState.Tight && s.Writes));
+        Assert.DoesNotContain(seen, s => s.Root >= DiskState.Low && s.Branch != DiskState.Full);
+        Assert.DoesNotContain(seen, s => s.Root >= DiskState.Tight && s.Writes);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Over_its_limit_a_branch_is_tight_then_stops_and_goes_on_when_the_limit_is_raised()
     {
         await using var volume = await TestVolume.StartAsync(1);
@@ -86,7 +89,8 @@ public sealed class BranchSpaceTests
 
         Assert.InRange(written, 3, 16);
         var spill = new PutSpillRequest { Volume = branch.Id, Epoch = 1, Contents = ByteString.CopyFromUtf8("x") };
-        var refused = await Assert.ThrowsAsync<RpcException>(() => volume.Client(0).PutSpillAsync(spill, cancellationToken: Token).ResponseAsync);
+        var refused = await Assert.ThrowsAsync<RpcException>(
+            () => volume.Client(0).PutSpillAsync(spill, cancellationToken: Token).ResponseAsync);
         Assert.Contains("its limit of 8 MiB", refused.Status.Detail, StringComparison.Ordinal);
 
         await FillAsync(branch, (uint)(written * PagesPerMiB), atMostMib: 64);
@@ -101,7 +105,7 @@ public sealed class BranchSpaceTests
         await branch.AssertPagesAsync(0);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task A_tight_branch_takes_a_truncation_and_may_grow_again_after_it()
     {
         await using var volume = await TestVolume.StartAsync(1);
@@ -139,10 +143,11 @@ public sealed class BranchSpaceTests
         await PutAsync(root, 0);
 
         Task PutAsync(TestBranch owner, ulong offset) => volume.Client(0).PutSpillAsync(
-            new PutSpillRequest { Volume = owner.Id, Epoch = 1, Offset = offset, Contents = contents }, cancellationToken: Token).ResponseAsync;
+            new PutSpillRequest { Volume = owner.Id, Epoch = 1, Offset = offset, Contents = contents },
+            cancellationToken: Token).ResponseAsync;
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Branches_together_leave_the_root_its_space_and_go_on_when_one_is_deleted()
     {
         using var disk = new SmallDisk(160);
@@ -160,7 +165,7 @@ public sealed class BranchSpaceTests
         await b.AssertPagesAsync(0);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Copies_of_a_database_in_a_branch_stop_before_the_root_is_tight()
     {
         using var disk = new SmallDisk(200);
@@ -189,7 +194,8 @@ public sealed class BranchSpaceTests
             Assert.InRange(quarters, 0, 4 * atMostMib);
             await branch.SendAsync(block, PagesPerMiB / 4);
             await TestVolume.Until(
-                async () => branch.Writer.Acked(0) >= branch.Writer.End || (await branch.Volume.StateAsync(0)).State == SegmentStates.Failed,
+                async () => branch.Writer.Acked(0) >= branch.Writer.End
+                    || (await branch.Volume.StateAsync(0)).State == SegmentStates.Failed,
                 "an acknowledgement or a refusal");
             if (branch.Writer.Acked(0) < branch.Writer.End)
             {

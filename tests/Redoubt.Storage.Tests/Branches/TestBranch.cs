@@ -64,8 +64,8 @@ internal sealed class TestBranch : IAsyncDisposable
         return new TestBranch(Volume.Of(made.Volume), End, new(_pages));
     }
 
-    public Task DeleteAsync() =>
-        RetryAsync(() => Volume.Branches(Running[0]).DeleteAsync(new DeleteBranchRequest { Root = Volume.Root, Volume = Id }).ResponseAsync);
+    public Task DeleteAsync() => RetryAsync(() => Volume.Branches(Running[0])
+        .DeleteAsync(new DeleteBranchRequest { Root = Volume.Root, Volume = Id }).ResponseAsync);
 
     public Task SetLimitAsync(long maxBytes) => RetryAsync(() => Volume.Branches(Running[0])
         .UpdateAsync(new UpdateBranchRequest { Root = Volume.Root, Volume = Id, MaxBytes = (ulong)maxBytes }).ResponseAsync);
@@ -143,7 +143,8 @@ internal sealed class TestBranch : IAsyncDisposable
             Key(blocks[i]).Write(keys.AsSpan(i * PageKey.EncodedLength));
         }
 
-        var request = new GetPagesRequest { Segment = Volume.Id(), Epoch = Epoch, ReadPoint = End, CompleteAt = End, Keys = ByteString.CopyFrom(keys) };
+        var request = new GetPagesRequest { Segment = Volume.Id(), Epoch = Epoch, ReadPoint = End, CompleteAt = End };
+        request.Keys = ByteString.CopyFrom(keys);
         var reply = await RetryAsync(() => Volume.Client(copy).GetPagesAsync(request).ResponseAsync);
         Assert.All(blocks, (block, i) => Assert.Equal(
             _pages[block][24..], reply.Pages.Span.Slice(i * PageRedo.PageSize, PageRedo.PageSize)[24..].ToArray()));

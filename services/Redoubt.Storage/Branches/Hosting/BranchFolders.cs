@@ -75,6 +75,15 @@ internal sealed class BranchFolders(string dataDir, TimeProvider time)
         File.SetLastWriteTimeUtc(path, time.GetUtcNow().UtcDateTime);
     }
 
+    /// <summary>Until a restart, the last visit counts as having been then.</summary>
+    public void PutOffVisit(string volume, DateTimeOffset asIfAt)
+    {
+        if (_known.TryGetValue(volume, out var facts))
+        {
+            _known.TryUpdate(volume, facts with { VisitedAt = asIfAt }, facts);
+        }
+    }
+
     /// <summary>Adds up the files of a closed branch.</summary>
     public long Measure(string volume)
     {

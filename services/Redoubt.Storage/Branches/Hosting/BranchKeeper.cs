@@ -1,5 +1,6 @@
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Volumes;
 
@@ -16,7 +17,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <param name="folders">Of the data directory.</param>
 internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open, BranchFolders folders)
 {
-    /// <summary>The horizon passes a stopped writer's last WAL after more than a minute, and only then is that WAL's garbage freed.</summary>
+    /// <summary>The horizon passes a stopped writer's last WAL after more than a minute, and only then is its garbage freed.</summary>
     private const int LingersAfterWriter = 4;
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
@@ -146,6 +147,12 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
             {
                 var entry = catalog.Find(branch.Id) ?? branch.Entry;
                 ((BranchSpace)volume.Parts.Space).Limit = entry.MaxBytes;
+                if (volume.Parts.Space.Room is var room && room.State != branch.SaidState)
+                {
+                    branch.SaidState = room.State;
+                    branch.Logger.DiskChanged(room.State == DiskState.Ample ? "it has free space again" : room.Message);
+                }
+
                 if (entry.IsHidden)
                 {
                     await branch.HideAsync().ConfigureAwait(false);

@@ -67,7 +67,8 @@ internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : Disk
     /// A peer's WAL is within that peer's limit, and a copy that refused it would never catch up. A writer gets an allowance in each
     /// epoch, so something must also bound a writer that keeps opening epochs.
     /// </summary>
-    internal override bool? AdmitsWhenFull(bool isFromWriter) => !HasSpace ? false : !isFromWriter ? true : Used > 2 * Ceiling ? false : null;
+    internal override bool? AdmitsWhenFull(bool isFromWriter) =>
+        !HasSpace ? false : !isFromWriter ? true : Used > 2 * Ceiling ? false : null;
 
     /// <summary>The highest state whose bound a value has passed. A state is left a little later than it is entered.</summary>
     private static DiskState Judge(DiskState was, long value, long low, long tight, long full)

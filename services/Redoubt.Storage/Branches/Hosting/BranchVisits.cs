@@ -111,18 +111,26 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
 
     private async Task VisitAsync(BranchEntry entry, bool isScrub, CancellationToken cancellation)
     {
+        VolumeHost? volume = null;
         try
         {
+            if (isScrub)
+            {
+                // Unless it succeeds: one that cannot open must not keep the process awake.
+                folders.PutOffVisit(entry.Volume, _options.Time.GetUtcNow() - _options.BranchVisitEvery + LongestPause);
+            }
+
             using var lease = await open.UseAsync(entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lease.Ending);
-            await AwaitWorkAsync(lease.Volume, isScrub, ending.Token).ConfigureAwait(false);
+            await AwaitWorkAsync(volume = lease.Volume, isScrub, ending.Token).ConfigureAwait(false);
             if (isScrub)
             {
                 await BranchKeeper.TrimAsync(lease.Volume, ending.Token).ConfigureAwait(false);
                 folders.MarkVisited(entry.Volume);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or SegmentNotReadyException or BranchGoneException)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException
+            or SegmentNotReadyException or BranchGoneException)
         {
             // It closes, or its opening has logged why it failed.
         }
@@ -135,6 +143,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
             if (isScrub)
             {
                 _isScrubbing = false;
+                volume?.IsVisited = false;
             }
         }
     }
@@ -143,7 +152,7 @@ internal sealed class BranchVisits(VolumeHost root, IBranchCatalog catalog, Bran
     {
         if (isScrub)
         {
-            _isScrubbing = true;
+            _isScrubbing = volume.IsVisited = true;
             volume.Budget.Wake();
         }
 

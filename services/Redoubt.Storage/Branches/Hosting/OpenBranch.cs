@@ -1,5 +1,6 @@
 using Redoubt.Control.Status;
 using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Branches.Hosting;
@@ -47,6 +48,9 @@ internal sealed class OpenBranch(BranchEntry entry, ILogger logger) : IDisposabl
 
     /// <summary>What <see cref="BranchKeeper"/> has seen of it.</summary>
     public BranchProgress Progress { get; } = new();
+
+    /// <summary>The state of its space that was logged last.</summary>
+    public DiskState SaidState { get; set; }
 
     /// <summary>What is wrong with this copy; empty: nothing.</summary>
     public string Message => Volume is not { } volume ? ""

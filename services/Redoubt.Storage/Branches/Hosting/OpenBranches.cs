@@ -242,7 +242,7 @@ internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, Bran
 
                 // However long it takes: nothing of this opening may still run when the next one begins.
                 await volume.StopAsync(Timeout.InfiniteTimeSpan).ConfigureAwait(false);
-                branch.Logger.BranchClosed(branch.Id, await OnThread(() => Dispose(volume)).ConfigureAwait(false));
+                branch.Logger.BranchClosed(branch.Id, await OnThread(() => CloseSegments(volume)).ConfigureAwait(false));
             }
         }
         catch (Exception e)
@@ -262,7 +262,7 @@ internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, Bran
     }
 
     /// <returns>Bytes of its folder.</returns>
-    private long Dispose(VolumeHost volume)
+    private long CloseSegments(VolumeHost volume)
     {
         volume.Dispose();
         return folders.Measure(volume.Id);
