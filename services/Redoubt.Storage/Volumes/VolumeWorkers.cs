@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Redoubt.Processes;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Segments;
@@ -199,12 +200,15 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
         return failure is null || more ? more : throw new AggregateException(failure);
     }
 
+    /// <remarks>Not inlined: the frame of a loop that never returns would keep closed volumes in memory.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool MayGather() => _volumes.All(static v => v.Segments.TrueForAll(static s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited));
+
     private void Apply()
     {
         while (!_stopping.IsCancellationRequested)
         {
-            if (_work.WaitOne(RetryEvery) && !_stopping.IsCancellationRequested
-                && _volumes.All(static v => v.Segments.TrueForAll(static s => s.ApplyLag < GatherBytes && !s.IsApplyAwaited)))
+            if (_work.WaitOne(RetryEvery) && !_stopping.IsCancellationRequested && MayGather())
             {
                 // A little log at a time costs as much as a lot: let it gather, unless a read waits.
                 _awaited.WaitOne(options.GatherFor);
@@ -237,11 +241,15 @@ internal sealed class VolumeWorkers(StorageOptions options, WorkBudget budget, I
         {
             bool isUsual = Environment.TickCount64 - usualAt >= (long)UpkeepEvery.TotalMilliseconds;
             usualAt = isUsual ? Environment.TickCount64 : usualAt;
-
-            // All of them share the scrub rate of one volume.
-            var scrubbed = isUsual && _volumes is { Length: > 0 } all ? all[rounds++ % all.Length] : null;
-            InTurn((volume, _) => Maintain(volume, isUsual, scrubs: volume == scrubbed || (isUsual && volume.IsVisited)));
+            MaintainAll(isUsual, isUsual ? rounds++ : rounds);
         }
+    }
+
+    private void MaintainAll(bool isUsual, long round)
+    {
+        // All of them share the scrub rate of one volume.
+        var scrubbed = _volumes is { Length: > 0 } all ? all[round % all.Length] : null;
+        InTurn((volume, _) => Maintain(volume, isUsual, scrubs: isUsual && (volume == scrubbed || volume.IsVisited)));
     }
 
     private bool Maintain(VolumeHost volume, bool isUsual, bool scrubs)
