@@ -164,6 +164,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             {
                 throw new SnapshotException(Refusal.Unknown, look.IsQuorum
                     ? $"too few copies have the WAL at {new Lsn(at)}; try again"
+                    : answers.IsQuorum && look.IsUnsettled ? "a compute has not finished opening the volume; start it, or connect to the branch once, and try again"
                     : $"too few copies count in quorums ({look.Problem ?? answers.Problem}); check that a write quorum is complete, and try again");
             }
 

@@ -22,12 +22,16 @@ internal sealed class VolumeLook
         _quorums = [.. Enumerable.Range(0, shape.Groups).Select(g => new Quorum(configuration, shape, g))];
         Epoch = all.Length == 0 ? 0 : all.Max(s => s.State.Epoch);
         _counted = [.. all.Where(s => s.State.Joined && _quorums[s.Group].SeatOf(s.State.Vote).Counts && s.State.Epoch == Epoch && IsSettled(s.State))];
+        IsUnsettled = Epoch != 0 && !all.Any(s => IsSettled(s.State));
         int lacking = Array.FindIndex([.. Enumerable.Range(0, shape.Groups)], g => !_quorums[g].IsMet(QuorumKind.Recovery, Votes(g, 0)));
         Problem = lacking < 0 ? null : $"group {lacking}: {_quorums[lacking].Count(Votes(lacking, 0))} of {shape.Copies} know epoch {Epoch} and count";
     }
 
     /// <summary>The newest epoch.</summary>
     public ulong Epoch { get; }
+
+    /// <summary>It was granted, and no copy knows its truncation: only a recovery can say where the log ends.</summary>
+    public bool IsUnsettled { get; }
 
     /// <summary>Why these are too few; null: they are not.</summary>
     public string? Problem { get; }

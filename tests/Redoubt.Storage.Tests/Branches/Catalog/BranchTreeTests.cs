@@ -98,6 +98,20 @@ public sealed class BranchTreeTests
     }
 
     [Fact]
+    public async Task A_parent_whose_compute_died_during_recovery_says_what_to_do()
+    {
+        await using var cluster = await StartAsync(1);
+        var parent = await cluster.CreateAsync("parent");
+        var grant = cluster.Volume.EpochRequest(1);
+        grant.Segment.Volume = parent.Volume;
+        await cluster.Volume.Client(0).OpenEpochAsync(grant);
+
+        var hurried = cluster.Through(0, _ => new Tampering(_ => cluster.Clocks[0].Skip(TimeSpan.FromSeconds(1))));
+        var error = await Record.ExceptionAsync(() => hurried.Maker.CreateAsync(cluster.Request("child", parent), default));
+        Assert.Contains("connect to the branch once", error?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Expiry_waits_for_a_restore_that_reads_a_snapshot()
     {
         await using var cluster = await StartAsync(1);
