@@ -92,7 +92,10 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     private static SnapshotException TooFarBack(Reach reach, string wanted, string why) => new(
         Refusal.Horizon,
-        $"storage does not reach back to {wanted} ({why}): the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
+        $"storage does not reach back to {wanted} ({why}): "
+        + (reach.Earliest > SegmentCore.FirstRecordLsn
+            ? $"the earliest point for a branch is {new Lsn(reach.Earliest)}, or a snapshot; "
+            : "a branch can begin at any commit of this cluster; ")
         + "for an earlier one, `restore` a cluster from an archive");
 
     private async Task<ulong> ArchivedAsync(Reach reach, DateTimeOffset moment, CancellationToken cancellation)
