@@ -1,4 +1,3 @@
-using Redoubt.Cli.Snapshots;
 using Redoubt.Control.Values;
 using Redoubt.Protocol.V1;
 
@@ -15,7 +14,7 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
 
     private readonly SemaphoreSlim _gate = new(1);
     private volatile IReadOnlyList<Branch>? _all = host.Folder.Exists ? null : [];
-    private volatile IReadOnlyDictionary<string, string> _detaching = RestoreFiles.Detaching(host.Paths);
+    private volatile IReadOnlyDictionary<string, string> _detaching = host.Folder.SettleDetaching();
     private volatile bool _isInDoubt;
 
     /// <summary>The list, or which of its branches are being detached, has changed.</summary>
@@ -49,7 +48,7 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
         await _gate.WaitAsync(host.Stopping);
         try
         {
-            _detaching = RestoreFiles.Detaching(host.Paths);
+            _detaching = host.Folder.SettleDetaching();
             if (refresh || IsStale)
             {
                 await ReadAsync();
@@ -62,7 +61,7 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
             try
             {
                 _isInDoubt |= Client.IsInDoubt;
-                _detaching = RestoreFiles.Detaching(host.Paths);
+                _detaching = host.Folder.SettleDetaching();
             }
             finally
             {

@@ -44,6 +44,9 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
             [Variables.CopyId] = branch.Volume,
             [Variables.Branch] = branch.Name,
             [Variables.BranchScriptsFile] = In("scripts.json"),
+
+            // The parent's declared roles would undo a script that takes their rights away.
+            [Variables.DeclaredFile] = "",
             [Variables.DataDir] = In("data"),
             [Variables.HttpListen] = http,
             [Variables.Port] = $"{ports[1]}",

@@ -7,8 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Cli.Branches;
 
 /// <summary>
-/// The source's side of a detach. The new cluster's <c>cluster.json</c> is the only state: while it names the branch as its source,
-/// the branch is closed. Before it is written nothing has changed. The caller holds the catalog's lock.
+/// The source's side of a detach. The branch is closed while it is marked and the new cluster's <c>cluster.json</c> names it as its
+/// source. Before that file is written, nothing has changed. The caller holds the catalog's lock.
 /// </summary>
 internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, BranchComputes computes, BranchChanges changes)
 {
@@ -52,21 +52,25 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
         RestoreFiles.IssueCertificate(host.Paths, host.Spec, paths, branch: volume);
         RestoreFiles.Write(paths, from, host.Spec.WithoutTls, host.Storage.Select(p => p.Is.Endpoint!));
         RestoreFiles.Register(host.Paths, target.Name, paths);
+        host.Folder.MarkDetaching(volume, target.Name);
         (spec with { RestoredFrom = from, CopyId = spec.Volume, WithoutTls = host.Spec.WithoutTls }).Save(paths.Spec);
         return branch;
     }
 
     /// <summary>Drops the snapshot that the new cluster has read, and then the branch if that cluster has it all.</summary>
-    public async Task EndAsync(string volume, bool isCopied)
+    public async Task EndAsync(string volume, string cluster, bool isCopied)
     {
-        if (catalog.Live.FirstOrDefault(b => b.Volume == volume) is not { } branch)
+        string? into = catalog.DetachedInto(volume);
+        if (catalog.Live.FirstOrDefault(b => b.Volume == volume) is not { } branch || (into ?? cluster) != cluster)
         {
             return;
         }
 
         using var snapshots = host.OpenSnapshots(volume);
         await DeleteSnapshotsAsync(snapshots);
-        if (isCopied)
+
+        // A branch that has been open since the snapshot may have commits that the copy lacks.
+        if (isCopied && into is not null)
         {
             await changes.DeleteAsync(branch);
         }

@@ -2,13 +2,15 @@ using System.Text;
 using System.Text.Json;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Packaging;
+using Redoubt.Cli.Snapshots;
 using Redoubt.Processes;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Cli.Branches;
 
 /// <summary>
-/// <c>branches/</c> in a cluster's folder: <c>VOLUME.json</c> for every branch, and a folder <c>VOLUME</c> while it has a compute.
+/// <c>branches/</c> in a cluster's folder: <c>VOLUME.json</c> for every branch, a folder <c>VOLUME</c> while it has a compute, and
+/// <c>VOLUME.detach</c> while it is being detached.
 /// </summary>
 internal sealed class BranchFolder(ClusterPaths paths)
 {
@@ -55,6 +57,37 @@ internal sealed class BranchFolder(ClusterPaths paths)
     }
 
     public void Delete(string volume) => File.Delete(RecordFile(volume));
+
+    /// <summary>Notes durably that a branch is closed for the cluster that copies it.</summary>
+    public void MarkDetaching(string volume, string cluster)
+    {
+        WritePrivate(Path.Combine(paths.Branches, volume + ".detach"), cluster, isDurable: true);
+        NativeIo.SyncDirectory(paths.Branches);
+    }
+
+    /// <summary>
+    /// The volumes that are being detached, with their new clusters. The mark of one whose cluster is gone is removed for good: the
+    /// branch opens, and must not be deleted if that cluster comes back.
+    /// </summary>
+    public Dictionary<string, string> SettleDetaching()
+    {
+        var found = new Dictionary<string, string>();
+        foreach (string mark in Entries("*.detach"))
+        {
+            string volume = Path.GetFileNameWithoutExtension(mark), cluster = File.ReadAllText(mark);
+            if (RestoreFiles.CopiedBy(paths, cluster)?.Volume.ToString("D") == volume)
+            {
+                found[volume] = cluster;
+            }
+            else
+            {
+                File.Delete(mark);
+                NativeIo.SyncDirectory(paths.Branches);
+            }
+        }
+
+        return found;
+    }
 
     /// <summary>The names of the branches that have not expired, as far as the records tell.</summary>
     public List<string> Names()

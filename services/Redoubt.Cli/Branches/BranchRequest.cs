@@ -27,4 +27,7 @@ internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
 
     /// <summary>The cluster that a detach makes.</summary>
     public DetachTarget? Target { get; init; }
+
+    /// <summary>Name of the cluster that ends or aborts a detach.</summary>
+    public string? Copy { get; init; }
 }

@@ -144,7 +144,7 @@ internal sealed class LocalBranches : IAsyncDisposable
 
     private Task<BranchAnswer> EndDetachAsync(BranchRequest request) => _catalog.LockedAsync(async () =>
     {
-        await _detach.EndAsync(request.Name!, isCopied: request.Verb == BranchVerb.EndDetach);
+        await _detach.EndAsync(request.Name!, request.Copy!, isCopied: request.Verb == BranchVerb.EndDetach);
         return new BranchAnswer([]);
     });
 

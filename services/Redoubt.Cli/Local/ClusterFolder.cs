@@ -101,7 +101,7 @@ internal static partial class ClusterFolder
         + @"\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 
-    [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.json(\.new)?)?\z")]
+    [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.(json|detach)(\.new)?)?\z")]
     private static partial Regex BranchEntry();
 
     [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|gateway|server|source)\z")]

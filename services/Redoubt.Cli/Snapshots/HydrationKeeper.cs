@@ -115,19 +115,19 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
     /// <summary>A branch is closed while a cluster is registered as its copy: until it is deleted, or the copy is given up.</summary>
     private static async Task ReleaseBranchAsync(ClusterPaths source, string name, RestoredFrom from, bool isCopied, CancellationToken cancellation)
     {
-        bool isRegistered = RestoreFiles.Detaching(source).GetValueOrDefault(from.Volume.ToString("D")) == name;
-        if (isRegistered && !isCopied)
+        if (RestoreFiles.CopiedBy(source, name)?.Pin != from.Pin)
+        {
+            return;
+        }
+
+        if (!isCopied)
         {
             RestoreFiles.Unregister(source, name);
         }
 
-        // A branch that has opened again may have newer data than this copy.
-        if (isRegistered)
-        {
-            var verb = isCopied ? BranchVerb.EndDetach : BranchVerb.AbortDetach;
-            _ = await BranchCalls.AskAsync(source, new BranchRequest(verb, from.Volume.ToString("D")), cancellation);
-            RestoreFiles.Unregister(source, name);
-        }
+        var request = new BranchRequest(isCopied ? BranchVerb.EndDetach : BranchVerb.AbortDetach, from.Volume.ToString("D")) { Copy = name };
+        _ = await BranchCalls.AskAsync(source, request, cancellation);
+        RestoreFiles.Unregister(source, name);
     }
 
     private void Say(string words)

@@ -29,26 +29,17 @@ internal static class RestoreFiles
             .Where(name => ClusterSpec.Load(FolderOf(source, name).Spec)?.RestoredFrom?.ClusterVolume == spec.Volume),
     ];
 
-    /// <summary>The branches of a cluster that are being detached: their volumes, and the clusters that copy them.</summary>
-    public static Dictionary<string, string> Detaching(ClusterPaths source)
+    /// <summary>What the cluster that is registered under a name copies; null: there is none, or it cannot be read.</summary>
+    public static RestoredFrom? CopiedBy(ClusterPaths source, string name)
     {
-        var found = new Dictionary<string, string>();
-        foreach (string name in Directory.Exists(source.NeededBy) ? Directory.GetFiles(source.NeededBy).Select(file => Path.GetFileName(file)) : [])
+        try
         {
-            try
-            {
-                if (FolderOf(source, name).TryLoad()?.RestoredFrom is { Branch: not null } from)
-                {
-                    found[from.Volume.ToString("D")] = name;
-                }
-            }
-            catch (FileNotFoundException)
-            {
-                // It has just let go.
-            }
+            return FolderOf(source, name).TryLoad()?.RestoredFrom;
         }
-
-        return found;
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
     }
 
     /// <summary>A certificate by which storage processes of another volume read the snapshots of this one, or only those of a branch's volume.</summary>

@@ -4,6 +4,7 @@ using Redoubt.Cli.Branches;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Shell;
+using Redoubt.Cli.Snapshots;
 
 namespace Redoubt.Cli.Tests.Branches;
 
@@ -95,6 +96,26 @@ public sealed class BranchUsageTests : IDisposable
 
         _ = ClusterFolder.Destroy(paths);
         Assert.False(Directory.Exists(paths.Folder));
+    }
+
+    [Fact]
+    public void A_detach_whose_cluster_was_away_does_not_go_on_when_that_comes_back()
+    {
+        ClusterPaths source = new(Path.Combine(_folder, "cluster")), copy = new(Path.Combine(_folder, "copy"));
+        var (folder, volume) = (new BranchFolder(source), Guid.NewGuid());
+        folder.Write($"{volume}", BranchRecord.New("dev", $"{volume}"));
+        Directory.CreateDirectory(copy.Folder);
+        RestoreFiles.Register(source, "copy", copy);
+        folder.MarkDetaching($"{volume}", "copy");
+        var from = new RestoredFrom("demo", source.Folder, volume, "0/1", "pin", "detach-1") { Branch = "dev" };
+        new ClusterSpec { Name = "copy", Volume = Guid.NewGuid(), RestoredFrom = from }.Save(copy.Spec);
+        Assert.Equal("copy", folder.SettleDetaching()[$"{volume}"]);
+
+        Directory.Move(copy.Folder, copy.Folder + "-away");
+        Assert.Empty(folder.SettleDetaching());
+        Directory.Move(copy.Folder + "-away", copy.Folder);
+
+        Assert.Empty(folder.SettleDetaching());
     }
 
     private Task<CliException> RefusalAsync(params string[] arguments) => Assert.ThrowsAsync<CliException>(() =>

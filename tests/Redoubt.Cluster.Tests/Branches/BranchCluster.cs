@@ -23,7 +23,8 @@ public sealed class BranchCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         string manifest = await WriteAsync("source.yaml", "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, "
-            + $"metadata: {{name: source}}, spec: {{postgres: {{pgHBA: ['host {GuardedDatabase} all 127.0.0.1/32 scram-sha-256']}}}}}}");
+            + "metadata: {name: source}, spec: {roles: [{name: analyst, login: true}], "
+            + $"postgres: {{pgHBA: ['host {GuardedDatabase} all 127.0.0.1/32 scram-sha-256']}}}}}}");
         await OnAsync("up", "-f", manifest, "--copies", "3", "--port", FreePort(), "--detach");
     }
 

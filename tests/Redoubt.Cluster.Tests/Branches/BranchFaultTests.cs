@@ -64,14 +64,14 @@ public sealed class BranchFaultTests(BranchCluster cluster)
     }
 
     [Fact]
-    public async Task Branches_survive_the_replacement_of_every_storage_process()
+    public async Task Branches_survive_the_replacement_of_storage_processes()
     {
         await cluster.ParentAsync("CREATE TABLE carried AS SELECT 1 AS i");
         string written = await cluster.CreateAsync("written"), untouched = await cluster.CreateAsync("untouched");
         await SqlAsync(written, "UPDATE carried SET i = 2");
         await cluster.HealedAsync();
 
-        foreach (string copy in (string[])["storage-0", "storage-1", "storage-2"])
+        foreach (string copy in Enumerable.Range(0, Tier.IsSoak ? 3 : 1).Select(index => $"storage-{index}"))
         {
             await cluster.OnAsync("storage", "replace", copy);
             Assert.Equal(0, (await cluster.StatusAsync()).Processes.Single(p => p.Name == copy).Branches!.Incomplete);

@@ -13,7 +13,7 @@ public sealed class BranchIsolationTests(BranchCluster cluster)
     {
         const string Query = "SELECT email || ' ' || runs FROM people";
         await cluster.ParentAsync("CREATE TABLE people AS SELECT 'ada@example.com' AS email, 0 AS runs");
-        string script = await cluster.WriteAsync("mask.sql", "UPDATE people SET email = 'masked', runs = runs + 1;");
+        string script = await cluster.WriteAsync("mask.sql", "UPDATE people SET email = 'masked', runs = runs + 1; DROP ROLE analyst;");
         _ = await cluster.CreateAsync("masked", "--script", script);
         File.Delete(script);
 
@@ -21,6 +21,7 @@ public sealed class BranchIsolationTests(BranchCluster cluster)
         Assert.Equal("masked 1", await SqlAsync(child, Query));
         await cluster.DrillAsync("wipe", "branch-masked-child");
         Assert.Equal("masked 1", await SqlAsync(child, Query));
+        Assert.Equal("0", await SqlAsync(child, "SELECT count(*) FROM pg_roles WHERE rolname = 'analyst'"));
 
         // Now the parent has run it, and the child must not run it again.
         await cluster.OnAsync("branch", "reset", "masked", "--start");

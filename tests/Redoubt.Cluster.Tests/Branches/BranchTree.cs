@@ -11,6 +11,7 @@ namespace Redoubt.Cluster.Tests.Branches;
 internal sealed class BranchTree(TestCluster cluster, Random random, int mostBranches)
 {
     private const int MostDepth = 8;
+    private const int Kinds = 24;
     private readonly List<Node> _nodes = [new(null, null, ModelDatabase.Empty)];
     private int _made;
 
@@ -19,23 +20,27 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
 
     private Node Root => _nodes[0];
 
-    public async Task StepAsync()
+    /// <summary>Takes one step of each of <see cref="Kinds"/>, in random order; one that is not possible then is a write.</summary>
+    public async Task RoundAsync()
     {
-        var node = _nodes[random.Next(_nodes.Count)];
-        int choice = random.Next(20);
-        await (choice switch
+        int[] kinds = [.. Enumerable.Range(0, Kinds)];
+        random.Shuffle(kinds);
+        foreach (int kind in kinds)
         {
-            < 5 when _nodes.Count <= mostBranches && node.Depth < MostDepth => BranchAsync(node, atLsn: choice == 0),
-            5 when node.Parent is { } parent && _nodes.Contains(parent) && parent.Depth < MostDepth => ResetAsync(node),
-            6 when node != Root => DeleteAsync(node),
-            7 or 8 => LoseComputeAsync(node, wipe: choice == 7),
-            9 or 10 => LoseStorageAsync(wipe: choice == 9),
-            11 => CheckAsync(node),
-            _ => WriteAsync(node),
-        });
+            await StepAsync(kind);
+        }
     }
 
-    public Task WriteRootAsync() => WriteAsync(Root);
+    /// <summary>Gives the cluster tables and a first branch.</summary>
+    public async Task PlantAsync()
+    {
+        for (int change = 0; change < 4; change++)
+        {
+            await WriteAsync(Root);
+        }
+
+        await BranchAsync(Root, atLsn: false);
+    }
 
     /// <summary>Compares every database with its model, through a compute that has nothing cached.</summary>
     public async Task CheckAllAsync()
@@ -54,6 +59,21 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
         {
             await DeleteAsync(node);
         }
+    }
+
+    private Task StepAsync(int kind)
+    {
+        var node = _nodes[random.Next(kind is 4 or 5 && _nodes.Count > 1 ? 1 : 0, _nodes.Count)];
+        return kind switch
+        {
+            < 4 when _nodes.Count <= mostBranches && node.Depth < MostDepth => BranchAsync(node, atLsn: kind == 0),
+            4 when node.Parent is { } parent && _nodes.Contains(parent) && parent.Depth < MostDepth => ResetAsync(node),
+            5 when node != Root => DeleteAsync(node),
+            6 or 7 => LoseComputeAsync(node, wipe: kind == 6),
+            8 or 9 => LoseStorageAsync(wipe: kind == 8),
+            10 => CheckAsync(node),
+            _ => WriteAsync(node),
+        };
     }
 
     private async Task BranchAsync(Node parent, bool atLsn)

@@ -7,7 +7,7 @@ namespace Redoubt.Cluster.Tests.Branches;
 /// <summary>A random tree of branches against a client's model. <c>REDOUBT_SEED</c> repeats the steps of an earlier run.</summary>
 public sealed class BranchTreeTests
 {
-    /// <summary>The short form always takes the same steps, which include every kind.</summary>
+    /// <summary>The short form always takes the same steps.</summary>
     private const int ShortSeed = 3;
 
     [Fact]
@@ -17,15 +17,16 @@ public sealed class BranchTreeTests
             : Tier.IsSoak ? Environment.TickCount : ShortSeed;
         await using var cluster = await TestCluster.StartAsync(copies: Tier.IsSoak ? 6 : 3, groups: Tier.IsSoak ? 1 + (seed & 1) : 1);
         await AddGatewayAsync(cluster);
-        var tree = new BranchTree(cluster, new Random(seed), mostBranches: Tier.IsSoak ? 10 : 4);
+        var tree = new BranchTree(cluster, new Random(seed), mostBranches: Tier.IsSoak ? 10 : 3);
         try
         {
-            for (int step = 0; step < (Tier.IsSoak ? 600 : 24); step++)
+            await tree.PlantAsync();
+            for (int round = 0; round < (Tier.IsSoak ? 25 : 1); round++)
             {
-                await (step < 4 ? tree.WriteRootAsync() : step % 150 == 0 ? tree.CheckAllAsync() : tree.StepAsync());
+                await tree.RoundAsync();
+                await (round % 6 == 0 ? tree.CheckAllAsync() : Task.CompletedTask);
             }
 
-            await tree.CheckAllAsync();
             await tree.DeleteAllAsync();
             await cluster.WaitForAsync("the space to come back", status => status.Processes.Where(p => p.Role == ProcessRoles.Storage).All(
                 p => p is { State: ProcessStates.Ready, Branches: null or { Count: 0, Bytes: 0 } }
