@@ -31,7 +31,7 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
         }
     }
 
-    /// <summary>Gives the cluster tables and a first branch.</summary>
+    /// <summary>Gives the cluster tables, a branch, and a branch of that.</summary>
     public async Task PlantAsync()
     {
         for (int change = 0; change < 4; change++)
@@ -40,6 +40,8 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
         }
 
         await BranchAsync(Root, atLsn: false);
+        await WriteAsync(_nodes[1]);
+        await BranchAsync(_nodes[1], atLsn: false);
     }
 
     /// <summary>Compares every database with its model, through a compute that has nothing cached.</summary>
