@@ -6,6 +6,7 @@ using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Rocks;
@@ -25,6 +26,9 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
 
     /// <summary>A rebuild is so much ahead of its rate before it pauses, and makes up for no longer a delay.</summary>
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Each attempt of a branch that runs out of space makes the root's disk low for a while.</summary>
+    private static readonly TimeSpan BranchRetryAfter = TimeSpan.FromSeconds(30);
     private readonly string _folder = StoreFolders.Rebuild(context.Folder);
     private volatile Shortage? _shortage;
 
@@ -40,6 +44,11 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     /// <exception cref="StoreCorruptException">It sent nothing, or what is damaged: another one should be asked.</exception>
     public async Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation)
     {
+        if (context.Space is BranchSpace && _shortage is { } last && context.Time.GetElapsedTime(last.At) < BranchRetryAfter)
+        {
+            throw new StoreCorruptException("the rebuild has run out of space, and is tried again soon");
+        }
+
         ledger.Repairing = $"rebuilding from {source.Name}";
         context.Logger.RebuildBegun(context.Group, source.Name, new Lsn(ledger.Scl));
         long free = context.Space.Room.Free;
@@ -71,7 +80,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         {
             // Also of a disk that is full: files that the source has merged away since would keep it so.
             StoreFolders.Remove(_folder);
-            _shortage = e is IOException { HResult: NoSpace } or RocksDbException { IsNoSpace: true } ? new Shortage(ledger.Applied, free) : null;
+            _shortage = e is IOException { HResult: NoSpace } or RocksDbException { IsNoSpace: true } ? new Shortage(ledger.Applied, free, context.Time.GetTimestamp()) : null;
             string failure = $"rebuilding from {source.Name} failed and starts over: {e.Message}";
             ledger.Repairing = failure;
             throw new StoreCorruptException(failure);
@@ -105,6 +114,11 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             cancellation.ThrowIfCancellationRequested();
             var data = chunk.Length <= buffer.Length ? buffer.AsSpan(0, (int)chunk.Length) : throw new IOException($"a chunk of {chunk.Length} bytes is not valid");
             channel.ReceiveExactly(data);
+            if (context.Space is BranchSpace { HasSpace: false })
+            {
+                throw new IOException("the free space that is left is reserved for the cluster", NoSpace);
+            }
+
             if (ledger.Applied == 0)
             {
                 // No store of its own needs the ballast.
@@ -143,5 +157,5 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         return (store.ReadApplied(), SlotRetention.NeededFrom(store, peersLogFrom));
     }
 
-    private sealed record Shortage(ulong Applied, long Free);
+    private sealed record Shortage(ulong Applied, long Free, long At);
 }

@@ -2,7 +2,10 @@ using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Hosting;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
@@ -113,6 +116,25 @@ public sealed class ParentRepairTests
         await writer.OpenAsync([0, 1, 2], at, at);
         var key = TestBranch.Key(1);
         Assert.Equal(await PageTests.ReadAsync(volume, 1, root.Writer, at, key), await PageTests.ReadAsync(branch, 0, writer, at, key));
+    }
+
+    [Fact]
+    public async Task The_rebuild_of_a_branch_leaves_the_root_its_space()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var source = await TestBranch.RootAsync(volume);
+        using var copy = new TestLedger();
+        var options = copy.Context.Options with { Volume = volume.Root };
+        var space = new BranchSpace(options, new DiskSpace(options, () => (10L << 30, 100 << 20)));
+        using var peers = new PeerSet(volume.Root, [new Peer(1, volume.Options(0).Segments[0], null, new DrillState())]);
+        var rebuild = new StoreRebuild(copy.Context with { Options = options, Space = space }, copy.Ledger, copy.Slot, peers);
+        foreach (string said in new[] { "reserved for the cluster", "tried again soon" })
+        {
+            var failed = await Assert.ThrowsAsync<StoreCorruptException>(
+                () => rebuild.RunAsync(peers.All[0], () => Task.CompletedTask, 0, TestContext.Current.CancellationToken));
+            Assert.Contains(said, failed.Message, StringComparison.Ordinal);
+            Assert.False(Directory.Exists(StoreFolders.Rebuild(copy.Folder)));
+        }
     }
 
     private static Segment SegmentOf(TestBranch branch) => branch.Volume.Server(0).Host is var host && branch.Id == branch.Volume.Root
