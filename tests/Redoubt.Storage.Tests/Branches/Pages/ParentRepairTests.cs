@@ -112,6 +112,9 @@ public sealed class ParentRepairTests
 
         await TestVolume.Until(async () => (await volume.StateAsync(0)).PinsHeld == 1, "the copy holds the pin");
         Assert.True(GenerationOf(root) > generation);
+
+        // A failed opening is remembered for a moment.
+        await TestVolume.Until(async () => await Record.ExceptionAsync(() => branch.StateAsync(0)) is null, "the branch opens");
         await using var writer = new TestWriter(branch, 1);
         await writer.OpenAsync([0, 1, 2], at, at);
         var key = TestBranch.Key(1);
