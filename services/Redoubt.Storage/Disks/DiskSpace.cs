@@ -94,6 +94,16 @@ public class DiskSpace
         }
     }
 
+    /// <summary>As <see cref="Room"/>, but measured now.</summary>
+    internal DiskRoom MeasureNow()
+    {
+        lock (_gate)
+        {
+            _measuredAt = long.MinValue / 2;
+            return Room;
+        }
+    }
+
     /// <summary>Brings the ballast to its size, as far as there is space.</summary>
     internal void RefillBallast() => Ballast?.Refill(BallastSize(Room.Total));
 
@@ -102,6 +112,9 @@ public class DiskSpace
 
     /// <summary>Bytes of all page stores, as they were noted.</summary>
     private protected long StoreBytes => _storeBytes.Sum();
+
+    /// <summary>Why no page may be written now, although the file system would take it; null: it may.</summary>
+    internal virtual string? StoreRefusal => null;
 
     /// <summary>Whether WAL is taken while the volume is full; null: as far as its allowance goes.</summary>
     internal virtual bool? AdmitsWhenFull(bool isFromWriter) => null;

@@ -157,7 +157,10 @@ internal sealed class LogFile : IDisposable
             uint format = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
             if (format > FormatVersion)
             {
-                throw new LogFormatException($"log file {path} has format {format}; this program reads up to {FormatVersion}: use a newer one");
+                throw new LogFormatException($"log file {path} has format {format}; this program reads up to {FormatVersion}: use a newer one")
+                {
+                    IsOtherFormat = true,
+                };
             }
 
             return new LogFile(disk, path, BinaryPrimitives.ReadUInt64LittleEndian(header[16..]), handle, checked((int)size), format);

@@ -5,4 +5,7 @@ public sealed class LogFormatException(string message, bool isDamage = false) : 
 {
     /// <summary>True for a log file that is damaged, and neither foreign nor newer: its entries come back from peers.</summary>
     public bool IsDamage => isDamage;
+
+    /// <summary>True for a sound file that another release can read.</summary>
+    internal bool IsOtherFormat { get; init; }
 }

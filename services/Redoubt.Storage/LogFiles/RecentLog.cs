@@ -30,6 +30,15 @@ internal sealed class RecentLog(int capacity)
         }
     }
 
+    /// <summary>Frees its memory: the log is closed, and nothing is added any more.</summary>
+    public void Clear()
+    {
+        lock (_gate)
+        {
+            (_ring, _end) = ([], 0);
+        }
+    }
+
     /// <summary>Copies bytes that came from a position on; false when not all of them are there.</summary>
     public bool TryRead(long at, Span<byte> destination)
     {

@@ -118,6 +118,7 @@ internal sealed partial class SegmentLog
             }
 
             _writer.Dispose();
+            _recent.Clear();
             foreach (var file in _files.Values.Concat(_retired))
             {
                 file.Dispose();

@@ -2,8 +2,8 @@ namespace Redoubt.Storage.Rocks;
 
 /// <summary>How a branch's databases differ: there may be many, most are tiny, and they must not take the root's space.</summary>
 /// <param name="buffers">Shared by all branches.</param>
-/// <param name="hasSpace">False when the rest of the disk is the root's.</param>
-internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<bool> hasSpace)
+/// <param name="refusal">Why nothing may be written now, beginning with "No space left"; null: it may.</param>
+internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<string?> refusal)
 {
     /// <summary>Changes a <c>rocksdb_options_t</c>.</summary>
     public void Configure(nint options)
@@ -23,9 +23,9 @@ internal sealed unsafe class BranchStoreOptions(WriteBuffers buffers, Func<bool>
     /// <exception cref="RocksDbException">As for a full disk.</exception>
     public void RequireSpace()
     {
-        if (!hasSpace())
+        if (refusal() is { } why)
         {
-            throw new RocksDbException("No space left for branches: expand the storage volumes or delete a branch");
+            throw new RocksDbException(why);
         }
     }
 }

@@ -114,7 +114,9 @@ internal sealed partial class Segment : IDisposable
         }
         catch
         {
-            // The process goes on after a branch has failed, and opens the folder again.
+            // The process goes on after a branch has failed, and opens the folder again. The log goes first: one that is half open must
+            // not get the ledger's last mark, for which a new file could replace one that has not been read yet.
+            _ledger.Log.Dispose();
             _ledger.Dispose();
             _applier?.Dispose();
             _slot?.Dispose();

@@ -208,7 +208,10 @@ internal sealed record SegmentFile
 
         if (format is < OldestFormat or > Format)
         {
-            throw new LogFormatException($"{path} has format {format}; this program reads {OldestFormat} to {Format}: use {(format > Format ? "a newer" : "the older")} one.");
+            throw new LogFormatException($"{path} has format {format}; this program reads {OldestFormat} to {Format}: use {(format > Format ? "a newer" : "the older")} one.")
+            {
+                IsOtherFormat = true,
+            };
         }
 
         if (header[2] != Crc32C.Compute(bytes.AsSpan(newline + 1)).ToString("x8", CultureInfo.InvariantCulture))

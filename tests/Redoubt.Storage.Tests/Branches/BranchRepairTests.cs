@@ -106,6 +106,24 @@ public sealed class BranchRepairTests
     }
 
     [Fact]
+    public async Task A_folder_of_a_newer_format_is_refused_and_left_as_it_is()
+    {
+        await using var volume = await TestVolume.StartAsync(3);
+        await using var root = await TestBranch.RootAsync(volume);
+        await using var branch = await root.BranchAsync("a");
+        await branch.OpenAsync();
+        await volume.StopAsync(1);
+        string file = Path.Combine(branch.Folder(1), "group-0", SegmentFile.FileName);
+        string newer = "redoubt-segment 99 " + File.ReadAllText(file).Split(' ', 3)[2];
+        File.WriteAllText(file, newer);
+        await volume.StartAsync(1);
+
+        var refused = await Assert.ThrowsAsync<RpcException>(() => branch.Volume.StateAsync(1));
+        Assert.Contains("has format 99", refused.Status.Detail, StringComparison.Ordinal);
+        Assert.Equal(newer, File.ReadAllText(file));
+    }
+
+    [Fact]
     public async Task A_visit_finds_and_repairs_corruption_in_a_closed_branch()
     {
         await using var volume = await TestVolume.StartAsync(3);

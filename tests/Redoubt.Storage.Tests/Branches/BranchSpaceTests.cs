@@ -186,6 +186,20 @@ public sealed class BranchSpaceTests
         Assert.False(root.Writer.IsTight(0));
     }
 
+    [Fact]
+    public void Far_over_its_limit_a_branch_writes_no_page_until_the_limit_is_raised()
+    {
+        var root = new DiskSpace(TestOptions.Of(), () => (1L << 40, 1L << 39));
+        var space = new BranchSpace(TestOptions.Of(), root) { Limit = 8 * MiB };
+        space.NoteStore(0, 50 * MiB);
+        Assert.Equal((DiskState.Full, null), (space.Room.State, space.StoreRefusal));
+        space.NoteStore(0, 100 * MiB);
+        Assert.Contains("limit of 8 MiB", space.StoreRefusal, StringComparison.Ordinal);
+        Assert.False(space.AdmitsWhenFull(isFromWriter: true));
+        space.Limit = 1024 * MiB;
+        Assert.Null(space.StoreRefusal);
+    }
+
     /// <summary>Writes until a batch is not acknowledged.</summary>
     private static async Task FillAsync(TestBranch branch, uint block, int atMostMib)
     {

@@ -19,7 +19,7 @@ namespace Redoubt.Storage.Branches.Hosting;
 internal sealed class BranchOpener : IDisposable
 {
     /// <summary>For all branches together.</summary>
-    private const long AllWriteBufferBytes = 32 << 20;
+    public const long AllWriteBufferBytes = 32 << 20;
     private const long WriteBufferBytes = 8 << 20;
     private const long LogRetentionBytes = 128 << 20;
 
@@ -78,7 +78,8 @@ internal sealed class BranchOpener : IDisposable
         _buffers.Dispose();
     }
 
-    private static bool IsDamage(Exception e) => e is LogFormatException or JsonException or StoreCorruptException { IsStore: true };
+    private static bool IsDamage(Exception e) =>
+        e is LogFormatException { IsOtherFormat: false } or JsonException or StoreCorruptException { IsStore: true };
 
     private static VolumeHost Start(VolumeHost volume)
     {
@@ -117,7 +118,7 @@ internal sealed class BranchOpener : IDisposable
         return new VolumeParts
         {
             Options = options,
-            Cache = new RocksCache(_root.Cache, new BranchStoreOptions(_buffers, () => space.HasSpace)) { OpenFiles = _openFiles },
+            Cache = new RocksCache(_root.Cache, new BranchStoreOptions(_buffers, () => space.StoreRefusal)) { OpenFiles = _openFiles },
             Hot = _root.Hot,
             WriteBufferBytes = WriteBufferBytes,
             Metrics = new StorageMetrics(),

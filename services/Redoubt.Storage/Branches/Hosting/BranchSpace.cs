@@ -12,6 +12,7 @@ internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : Disk
 {
     /// <summary>Deleting takes WAL and new page store files before it frees any.</summary>
     private const long SmallestMargin = 32 << 20;
+    private const long MeasureAlwaysBelow = 1L << 30;
     private const int MeasureEveryMs = 10;
     private readonly Lock _gate = new();
     private long _limit = long.MaxValue / 4;
@@ -60,6 +61,14 @@ internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : Disk
         }
     }
 
+    /// <inheritdoc/>
+    internal override string? StoreRefusal => !HasSpaceForPages()
+        ? "No space left for branches: expand the storage volumes or delete a branch"
+        : IsFarOverLimit ? $"No space left within the branch's limit of {Limit >> 20} MiB: raise the limit, or reset the branch"
+        : null;
+
+    private bool IsFarOverLimit => Room.State == DiskState.Full && Used > 2 * Ceiling;
+
     /// <summary>Where acknowledgements stop.</summary>
     private long Ceiling => Limit + Math.Max(Limit / 4, SmallestMargin);
 
@@ -68,7 +77,7 @@ internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : Disk
     /// epoch, so something must also bound a writer that keeps opening epochs.
     /// </summary>
     internal override bool? AdmitsWhenFull(bool isFromWriter) =>
-        !HasSpace ? false : !isFromWriter ? true : Used > 2 * Ceiling ? false : null;
+        !HasSpace ? false : !isFromWriter ? true : IsFarOverLimit ? false : null;
 
     /// <summary>The highest state whose bound a value has passed. A state is left a little later than it is entered.</summary>
     private static DiskState Judge(DiskState was, long value, long low, long tight, long full)
@@ -86,6 +95,13 @@ internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : Disk
     {
         var (low, tight) = root.Thresholds(disk.Total);
         return disk.Free - ((low + tight) / 2);
+    }
+
+    /// <summary>Pages come faster than the disk is usually measured, and those in write buffers are still to be written.</summary>
+    private bool HasSpaceForPages()
+    {
+        var disk = Spare(root.Room) < MeasureAlwaysBelow ? root.MeasureNow() : root.Room;
+        return Spare(disk) > 0 && disk.Free > root.Thresholds(disk.Total).Tight + BranchOpener.AllWriteBufferBytes;
     }
 
     private DiskRoom Measure()
