@@ -12,7 +12,7 @@ public sealed class BranchScheduleTests
     [Theory]
     [InlineData(3, 1)]
     [InlineData(6, 2)]
-    public void A_branch_opens_with_a_zone_down_and_the_zone_catches_up_by_itself(int copies, int groups) => Run(copies, groups, 2, script =>
+    public void A_branch_opens_with_a_zone_down_that_catches_up_by_itself(int copies, int groups) => Run(copies, groups, 2, script =>
     {
         var zone = script.Nodes.Take(copies / 3).ToList();
         zone.ForEach(node => node.Crash(power: true));
@@ -34,7 +34,8 @@ public sealed class BranchScheduleTests
         var branch = script.Create();
         script.Nodes[0].Crash(power: false);
         var writer = script.Commit(branch);
-        script.Until(() => script.Nodes.Skip(1).All(n => n.CopiesOf(branch.Volume)[0].Ledger.LogStart > branch.Truth.Origin), "WAL is removed");
+        var others = script.Nodes.Skip(1);
+        script.Until(() => others.All(n => n.CopiesOf(branch.Volume)[0].Ledger.LogStart > branch.Truth.Origin), "WAL is removed");
         script.Create(branch);
         writer.Die();
         script.UntilClosed();
@@ -201,8 +202,9 @@ public sealed class BranchScheduleTests
     {
         // A disk that joined the root under generation 2 is a founder, and would miss what was committed under generation 1.
         static bool VotesUnder(ulong generation) => BranchVoice.Of(
-            new RootSeat("disk", new VolumeConfiguration { Generation = generation }, Votes: true, Since: 0, ""), BranchStanding.None, made: 2)
-            .Votes;
+            new RootSeat("disk", new VolumeConfiguration { Generation = generation }, Votes: true, Since: 0, ""),
+            BranchStanding.None,
+            made: 2).Votes;
 
         Assert.False(VotesUnder(1));
         Assert.True(VotesUnder(2));

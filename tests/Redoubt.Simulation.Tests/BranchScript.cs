@@ -28,7 +28,7 @@ internal sealed class BranchScript(Schedule schedule)
     }
 
     public void Until(Func<bool> condition, string what) =>
-        Assert.True(schedule.RunUntil(condition, seconds: 30), $"seed {schedule.Seed}: {schedule.Violation ?? "it never holds that " + what}");
+        Assert.True(schedule.RunUntil(condition, seconds: 30), $"seed {schedule.Seed}: {schedule.Violation ?? "in vain: " + what}");
 
     public ModelBranch Create(ModelBranch? parent = null)
     {

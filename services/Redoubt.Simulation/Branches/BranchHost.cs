@@ -171,8 +171,8 @@ internal sealed class BranchHost
         {
             try
             {
-                BranchSeeding.Seed(
-                    options, group, Disk, $"{options.DataDir}/group-{group}", link, path => PageStore.Open(path, new MemoryRows(Disk, path)));
+                string folder = $"{options.DataDir}/group-{group}";
+                BranchSeeding.Seed(options, group, Disk, folder, link, path => PageStore.Open(path, new MemoryRows(Disk, path)));
             }
             catch (SegmentNotReadyException)
             {
@@ -223,8 +223,11 @@ internal sealed class BranchHost
         if (pin is { DeletedUnixMs: 0, IsHeld: false })
         {
             string volume = parent.Context.Options.Volume;
-            _ = _processes.Configured.Select(n => n.CopiesOf(volume).ElementAtOrDefault(parent.Group)?.State())
-                .Any(s => s is { Joined: true } && s.PinsHeld == s.Pins && s.Pins > parent.State().PinsHeld) && parent.Ledger.SuspectStore();
+            var states = _processes.Configured.Select(n => n.CopiesOf(volume).ElementAtOrDefault(parent.Group)?.State());
+            if (states.Any(s => s is { Joined: true } && s.PinsHeld == s.Pins && s.Pins > parent.State().PinsHeld))
+            {
+                parent.Ledger.SuspectStore();
+            }
         }
     }
 

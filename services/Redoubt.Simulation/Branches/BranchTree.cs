@@ -7,7 +7,7 @@ using Redoubt.Storage.Branches.Catalog;
 
 namespace Redoubt.Simulation.Branches;
 
-/// <summary>The client's side of a root's branches: its requests to the catalog, the model that follows from the answers, and writers.</summary>
+/// <summary>The client's side of branches: its requests to the catalog, the model that follows from the answers, and writers.</summary>
 /// <param name="world">The schedule's.</param>
 /// <param name="root">The root's model.</param>
 internal sealed class BranchTree(World world, Truth root)
@@ -232,8 +232,8 @@ internal sealed class BranchTree(World world, Truth root)
         {
             var truth = world.Processes.Truths[made.Volume] = parent.Fork(made.Lsn);
             var durability = new DurabilityWatch(world.Shape, world.Processes, world.Issuer, truth, made.Volume);
-            _branches.Add(
-                new ModelBranch(made.Volume, made.Name, made.ParentVolume, truth, new Watch(world.Processes, durability, truth, made.Volume)));
+            var watch = new Watch(world.Processes, durability, truth, made.Volume);
+            _branches.Add(new ModelBranch(made.Volume, made.Name, made.ParentVolume, truth, watch));
             return _branches[^1];
         }
         catch (SimulationException e)
@@ -260,7 +260,8 @@ internal sealed class BranchTree(World world, Truth root)
             catch (RpcException e)
             {
                 world.Say($"the catalog of storage-{node.Index} says: {e.Status.Detail}");
-                if (attempt == attempts || world.Time.Now > givesUpAt || e.StatusCode is not (StatusCode.Unavailable or StatusCode.Internal))
+                bool isFinal = e.StatusCode is not (StatusCode.Unavailable or StatusCode.Internal);
+                if (isFinal || attempt == attempts || world.Time.Now > givesUpAt)
                 {
                     return null;
                 }

@@ -81,8 +81,8 @@ internal sealed class SimulatedSegment(
 
     private SegmentState Watched(SegmentState state)
     {
-        bool isOutdated = processes.Configured[Copy].Groups is [var holder, ..] && holder.Ledger is { Vote: not null, Configuration: { Next.Count: 0 } now }
-            && now.Members[Copy].Disks[group] != state.Disk;
+        bool isOutdated = processes.All.Any(node => node.Groups is [var other, ..] && other.Ledger.Configuration is { Next.Count: 0 } now
+            && now.Generation > state.Membership && now.Members[Copy].Disks[group] != state.Disk);
         processes.Probes.Reach(Goal.ReplacedDiskVoted, state.Vote is not null && isOutdated);
         processes.Probes.Reach(Goal.LearnerAnswered, state is { Vote: null, Configuration: not null });
         processes.Probes.Reach(Goal.DamagedCopyAnswered, state is { Vote: not null, Joined: false });

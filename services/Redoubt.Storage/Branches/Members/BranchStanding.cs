@@ -27,6 +27,6 @@ internal sealed record BranchStanding
     public static ulong WantedGeneration(Dictionary<string, BranchStanding>? standings) =>
         standings is { Count: > 0 } ? standings.Values.Max(s => s.RejoinsFrom) : 0;
 
-    /// <summary>The folder is gone. A writer may still count its acknowledgements and grants until it hears of a newer generation.</summary>
+    /// <summary>The folder is gone. A writer may still count its votes until it hears of a newer generation.</summary>
     public BranchStanding Lost(RootSeat root) => this with { Folder = null, RejoinsFrom = root.Generation + 1 };
 }

@@ -18,7 +18,7 @@ internal static class BranchStates
     public static uint DigestOf(IEnumerable<SnapshotPin> pins) =>
         pins.Where(p => p.IsInForce()).Aggregate(0u, (sum, pin) => unchecked(sum + Crc32C.Compute(Encoding.UTF8.GetBytes(pin.Id))));
 
-    /// <summary>True when a copy can get something from a peer: a VDL, WAL that no truncation voids, or a truncation that it obeys.</summary>
+    /// <summary>True when a peer has something for a copy: a VDL, WAL that is not void, or a truncation that it obeys.</summary>
     public static bool IsBehind(this BranchState mine, BranchState peer) => peer.TruncationEpoch > 0
         && (peer.GroupVdl > mine.GroupVdl
             || (peer.TruncationEpoch < mine.TruncationEpoch ? Math.Min(peer.Scl, mine.TruncatedAt) : peer.Scl) > mine.Scl

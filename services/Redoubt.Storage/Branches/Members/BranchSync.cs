@@ -49,9 +49,10 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
 
                 var pause = isJoining ? retry : usual * (0.75 + (context.Random.NextDouble() / 2));
                 retry = !isJoining ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+                var whileIdle = isJoining ? pause : pause * IdleSlowdown;
                 await (catalog.Entries.Count == 0 && group.Root.Standings is null
                     ? _wanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation)
-                    : context.Budget.WaitAsync(_wanted, pause, isJoining ? pause : pause * IdleSlowdown, cancellation)).ConfigureAwait(false);
+                    : context.Budget.WaitAsync(_wanted, pause, whileIdle, cancellation)).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
@@ -93,7 +94,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
     /// </summary>
     private void Join(IEnumerable<string> unjoined, Quorum quorum, List<BranchStatesReply> replies)
     {
-        var untouched = replies.SelectMany(r => r.Untouched.Select(volume => (Volume: volume, r.Vote))).ToLookup(v => v.Volume, v => v.Vote);
+        var untouched = replies.SelectMany(r => r.Untouched.Select(id => (Volume: id, r.Vote))).ToLookup(v => v.Volume, v => v.Vote);
         var opened = replies.SelectMany(r => r.Opened.Select(state => (state.Volume, r.Vote))).ToLookup(v => v.Volume, v => v.Vote);
         var unused = new List<string>();
         foreach (string volume in unjoined)
