@@ -65,7 +65,7 @@ public enum Goal
     /// <summary>A branch was made of one that never had a writer.</summary>
     BranchOfUnopened,
 
-    /// <summary>A branch was made of a snapshot or a past LSN.</summary>
+    /// <summary>A branch was made of a snapshot.</summary>
     BranchOfPast,
 
     /// <summary>A branch was reset.</summary>

@@ -67,7 +67,7 @@ internal sealed class BranchTree(World world, Truth root)
     /// <summary>Creates a branch, with retries under one volume id.</summary>
     /// <param name="parent">Null: the root.</param>
     /// <param name="replaces">The branch to reset; null: none.</param>
-    /// <param name="past">The snapshot (or, without a name, the LSN) to begin at; null: now.</param>
+    /// <param name="past">The snapshot to begin at; null: now.</param>
     /// <param name="attempts">Then the client gives up.</param>
     /// <returns>Null: it was refused, or nobody knows.</returns>
     public async Task<ModelBranch?> CreateAsync(

@@ -7,7 +7,8 @@ namespace Redoubt.Simulation.Volume;
 /// After every event: what a writer has acknowledged or recovered, and what a snapshot has pinned, is on a write quorum of the members
 /// of the newest configuration. It reads the disks and counts by itself, without the production's quorum code.
 /// </summary>
-internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth, string volume = StorageNodes.Root)
+internal sealed class DurabilityWatch(
+    VolumeShape shape, StorageNodes processes, Issuer issuer, Truth truth, string volume = StorageNodes.Root)
 {
     /// <exception cref="SimulationException">Too few members have it.</exception>
     public void Look()
@@ -29,7 +30,8 @@ internal sealed class DurabilityWatch(VolumeShape shape, StorageNodes processes,
             if (holders < shape.WriteQuorum)
             {
                 var held = processes.All.Select(node => $"process {node.Number} has {node.Holding(group, volume).Scl:X}");
-                throw new SimulationException($"{volume} group {group} is called durable up to {end:X}, which {holders} members of configuration "
+                throw new SimulationException(
+                    $"{volume} group {group} is called durable up to {end:X}, which {holders} members of configuration "
                     + $"{issuer.Newest!.Generation} have: {string.Join(", ", held)}");
             }
         }

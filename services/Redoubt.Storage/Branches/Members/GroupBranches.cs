@@ -158,7 +158,12 @@ internal sealed class GroupBranches
             var gone = Root.Standings?.Keys.Where(IsRemoved).ToList() ?? [];
             if (gone.Count > 0)
             {
-                Root.ChangeStandings(standings => gone.Count(standings.Remove) > 0);
+                Root.ChangeStandings(standings =>
+                {
+                    int before = standings.Count;
+                    gone.ForEach(volume => standings.Remove(volume));
+                    return standings.Count < before;
+                });
             }
 
             foreach (string volume in _closed.Keys.Concat(_behind.Keys).Where(_catalog.IsGone))
