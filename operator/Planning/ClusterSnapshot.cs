@@ -35,6 +35,9 @@ public sealed record ClusterSnapshot
     /// <summary>The cluster's own branches.</summary>
     public IReadOnlyList<DatabaseBranch> Branches { get; init; } = [];
 
+    /// <summary>False until the branches have been listed: <see cref="Branches"/> and <see cref="SourceBranch"/> may lack some.</summary>
+    public bool KnowsBranches { get; init; } = true;
+
     /// <summary>Whether what branches share was ever made for the cluster. It stays, so that nothing changes with each last branch.</summary>
     public bool HadBranches { get; init; }
 

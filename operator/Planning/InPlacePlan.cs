@@ -234,7 +234,7 @@ internal static class InPlacePlan
         : draft.IsFollowing ? "it is a standby cluster; promote it first"
         : !draft.WasOpened ? "it has no database yet"
         : draft.Restore is { Copied: false } ? "it is still copying pages from its restore source; wait until status.restore.copied is true"
-        : BranchHostPlan.AgainstAnotherVolume(draft);
+        : BranchHostPlan.AgainstAnotherVolume(draft) ?? BranchHostPlan.AgainstDeciding(draft);
 
     private static RestoreStatus? InArchive(PlanDraft draft, RestoreToSpec wanted)
     {

@@ -30,6 +30,19 @@ internal static class RestorePlan
             return TakeFollower(draft);
         }
 
+        // A branch that has reopened since those volumes were made has commits that they lack.
+        if (draft is { Origin: VolumeOrigin.Snapshot { IsOfBranch: true } detached, OldStatus.Restore: null, Claims.Count: > 0 }
+            && draft.Snapshot is { SourceBranch.Status.VolumeId: not null } or { KnowsBranches: false })
+        {
+            draft.Problems.Add(new Problem(
+                Failed,
+                $"The volumes of an earlier {draft.Name} exist, and may lack commits of DatabaseBranch {detached.Name}. "
+                + $"Choose another name for the cluster, or delete them: kubectl delete pvc -l {Names.ClusterLabel}={draft.Name}",
+                Blocks: true));
+            draft.CheckAgain(TimeSpan.FromSeconds(5));
+            return false;
+        }
+
         // Volumes that an earlier cluster left are what they are.
         draft.Restore = draft.OldStatus.Restore ?? (draft.VolumeId == draft.Cluster.Metadata.Uid || draft.Claims.Count == 0 ? null : new RestoreStatus { VolumeId = draft.VolumeId, Copied = true });
         if (draft.Restore is null)

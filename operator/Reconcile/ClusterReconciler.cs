@@ -51,12 +51,14 @@ public sealed class ClusterReconciler(
         activity?.SetTag("redoubt.cluster", key.ToString());
         var pods = caches.Pods.OwnedBy(key);
         var source = VolumeOrigin.Of(cluster) is VolumeOrigin.Snapshot { IsInPlace: false, IsOfBranch: false } from ? caches.Snapshots.Get(new ObjectKey(key.Namespace, from.Name)) : null;
+        bool knowsBranches = caches.Branches.Synced.IsCompletedSuccessfully;
         var branch = ObjectCaches.DetachedFrom(cluster) is { } detached ? caches.Branches.Get(detached) : null;
         var snapshot = new ClusterSnapshot
         {
             SourceSnapshot = source,
             SourceCluster = SourceOf(cluster, source, branch),
             SourceBranch = branch,
+            KnowsBranches = knowsBranches,
             Branches = caches.Branches.OwnedBy(key),
             HadBranches = caches.ServiceAccounts.Get(key with { Name = BranchNames.Shared(key.Name) })?.Metadata.Label(Names.ClusterLabel) == key.Name,
             Snapshots = caches.Snapshots.Synced.IsCompletedSuccessfully ? caches.Snapshots.OwnedBy(key) : null,

@@ -788,7 +788,7 @@ spec:
                         - rule: has(self.providerLocale) == (has(self.localeProvider) && self.localeProvider != 'libc')
                           message: spec.bootstrap.initdb.providerLocale goes with localeProvider icu or builtin; write both or remove both
                     branch:
-                      description: Detach a DatabaseBranch into this cluster. The branch stops and refuses clients while this cluster exists. Delete the branch when status.restore.copied is true.
+                      description: Detach a DatabaseBranch into this cluster. The branch stops and refuses clients while this cluster exists. Delete the branch when its phase is Detached.
                       type: object
                       required: [name]
                       properties:

@@ -58,6 +58,18 @@ public static class BranchHostPlan
         return stored > 0 ? $"its storage still holds {Plural.Of(stored, "branch volume")}; see kubectl get dbb" : null;
     }
 
+    /// <summary>Why it is too early to say that the cluster has no branches, as after the operator's start; null: it is not.</summary>
+    internal static string? AgainstDeciding(PlanDraft draft)
+    {
+        if (draft.Snapshot is not { HadBranches: true, KnowsBranches: false } || draft.Copies.Any(c => c.Report?.Storage is not null))
+        {
+            return null;
+        }
+
+        draft.CheckAgain(TimeSpan.FromSeconds(1));
+        return "the operator has not listed its branches yet";
+    }
+
     /// <summary>Whether a copy that serves has to stay, because another one lacks a branch.</summary>
     internal static bool AwaitsOthers(PlanDraft draft, CopyState copy)
     {

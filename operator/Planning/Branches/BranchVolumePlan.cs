@@ -25,6 +25,7 @@ internal static class BranchVolumePlan
         if (draft.Status.VolumeId is { } volume)
         {
             Keep(draft, Find(draft, volume));
+            CompareScript(draft, volume);
         }
 
         if (draft.Status is { VolumeId: null, CreatedAt: not null, Next: null } && !NextVolumePlan.IsCalledFor(draft))
@@ -118,6 +119,22 @@ internal static class BranchVolumePlan
         if (stored.Message.Length > 0)
         {
             draft.Problems.Add(new Problem("StorageDegraded", PlannedEvent.Capital(stored.Message)));
+        }
+    }
+
+    /// <summary>A reset that was withdrawn leaves its script in the spec, where it looks as if it had masked the data.</summary>
+    private static void CompareScript(BranchDraft draft, string volume)
+    {
+        if (draft.Spec.Script is not { } wanted || draft.Status.Next is not null || NextVolumePlan.IsCalledFor(draft))
+        {
+            return;
+        }
+
+        var scripts = NextVolumePlan.ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, volume)));
+        var own = scripts?.Scripts.FirstOrDefault(s => s.Id == volume);
+        if (own is null ? scripts is not null || draft.Status.Scripts is null or 0 : own.Sql != (wanted.Sql ?? own.Sql))
+        {
+            draft.Problems.Add(new Problem("ScriptNotRun", $"spec.script has not run in this branch; reset it: {draft.ResetAdvice}"));
         }
     }
 

@@ -41,7 +41,7 @@ internal static class NextVolumePlan
 
         var recorded = draft.Status.Next;
         draft.Status = draft.Status with { Next = null };
-        if (!IsCalledFor(draft) || draft.Cluster.Spec.GatewayInForce() is null)
+        if (!(IsCalledFor(draft) || IsUnderWay(draft, recorded)) || draft.Cluster.Spec.GatewayInForce() is null)
         {
             return;
         }
@@ -58,7 +58,7 @@ internal static class NextVolumePlan
         {
             VolumeId = recorded?.VolumeId ?? "",
             ParentVolumeId = parent?.VolumeId ?? draft.Cluster.Status!.VolumeId!,
-            Reset = draft.Spec.Reset,
+            Reset = IsCalledFor(draft) ? draft.Spec.Reset : recorded!.Reset,
             Scripts = (parent?.Scripts ?? 0) + (draft.Spec.Script is null ? 0 : 1),
         };
         bool isSpent = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }))?.Code
@@ -85,6 +85,11 @@ internal static class NextVolumePlan
             return null;
         }
     }
+
+    /// <summary>Storage may still carry out a request that it has not refused, so such a reset cannot be withdrawn.</summary>
+    private static bool IsUnderWay(BranchDraft draft, NextVolumeStatus? next) =>
+        next is not null && draft.Old.Phase != BranchPhases.Failed
+        && draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId)) is not null;
 
     private static string Phase(BranchDraft draft) => draft.Status.CreatedAt is null ? BranchPhases.Creating : BranchPhases.Resetting;
 

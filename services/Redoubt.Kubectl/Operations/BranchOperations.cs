@@ -15,7 +15,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     public async Task CreateAsync(string name, DatabaseCluster cluster, DatabaseBranchSpec spec)
     {
         cluster.RequireGateway();
-        await new RestoreTarget(spec.Snapshot, null, null).CheckSnapshotAsync(api, cluster);
+        await RequireOriginAsync($"{name} cannot be created", cluster, spec);
         try
         {
             await api.CreateAsync(DatabaseBranch.Plural, new DatabaseBranch { Metadata = new V1ObjectMeta { Name = name }, Spec = spec });
@@ -41,12 +41,8 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     /// <param name="script">Takes the place of its script; null: that stays.</param>
     public async Task ResetAsync(string name, BranchScriptSpec? script)
     {
-        if ((await api.BranchAsync(name)).Spec.Parent is { } parent
-            && await api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, parent) is null)
-        {
-            throw new PluginException($"{name} cannot be reset, because its parent {parent} was deleted; create another branch.");
-        }
-
+        var spec = (await api.BranchAsync(name)).Spec;
+        await RequireOriginAsync($"{name} cannot be reset", await api.ClusterAsync(spec.Cluster), spec);
         string id = string.Create(CultureInfo.InvariantCulture, $"kubectl-{DateTime.UtcNow:yyyyMMdd-HHmmss}-{Guid.NewGuid():N}");
         var change = new JsonObject { ["reset"] = id };
         if (script is not null)
@@ -134,6 +130,23 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
 
     private static string Progress(DatabaseBranch branch) => branch.Status?.Message ?? "The operator has not reported on it yet";
 
+    /// <summary>The operator would wait for a parent or a snapshot that will not come.</summary>
+    private async Task RequireOriginAsync(string refusal, DatabaseCluster cluster, DatabaseBranchSpec spec)
+    {
+        await new RestoreTarget(spec.Snapshot, null, null).CheckSnapshotAsync(api, cluster);
+        string? why = spec.Parent is null ? null : await api.FindAsync<DatabaseBranch>(DatabaseBranch.Plural, spec.Parent) switch
+        {
+            null or { Metadata.DeletionTimestamp: not null } => "was deleted; create another branch",
+            { Status.Phase: BranchPhases.Expired } => "has expired; reset the parent first",
+            { Status.Phase: BranchPhases.Lost } => "is lost; reset the parent first",
+            _ => null,
+        };
+        if (why is not null)
+        {
+            throw new PluginException($"{refusal}, because its parent {spec.Parent} {why}.");
+        }
+    }
+
     private Task<DatabaseBranch> ForAsync(Wait wait, string name, Func<DatabaseBranch, bool> isDone) =>
         wait.ForAsync(() => api.BranchAsync(name), isDone, b => Ready(b)?.Message ?? "Waiting for the operator");
 
@@ -145,7 +158,7 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
         try
         {
             var branch = await patient.BranchAsync(name);
-            if (branch.Spec.Reset != id || branch.Status?.Reset == id)
+            if (branch.Spec.Reset != id || branch.Status?.Reset == id || (branch.Status?.Next is not null && !IsRefused(branch)))
             {
                 return $"The operator continues; see kubectl get dbb {name} -o wide";
             }

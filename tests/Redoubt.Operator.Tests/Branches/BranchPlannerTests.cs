@@ -144,6 +144,53 @@ public sealed class BranchPlannerTests
         Assert.Empty(plan.Acts());
     }
 
+    [Fact]
+    public void No_restore_begins_before_the_branches_are_known()
+    {
+        var seen = GatewayCases.Of("ready") with { Snapshots = [], HadBranches = true, KnowsBranches = false };
+        seen = seen with { Reports = seen.Reports.Where(r => r.Value.Storage is null).ToDictionary() };
+        seen.Cluster.Spec.RestoreTo = new RestoreToSpec { Id = "back", Snapshot = "yesterday" };
+        string status = KubernetesJson.Serialize(ClusterPlanner.Plan(seen).Status);
+        Assert.Contains("has not listed its branches", status, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Volumes_of_an_earlier_detach_do_not_count_as_the_branch_s_data()
+    {
+        var seen = Observations.Of("ready") with { SourceBranch = Idle().Branch, Pods = [] };
+        seen.Cluster.Spec.Bootstrap.Branch = new BranchSourceSpec { Name = "pr-1" };
+        (seen.Cluster.Metadata.Uid, seen.Cluster.Status) = (Guid.NewGuid().ToString(), null);
+        var status = ClusterPlanner.Plan(seen).Status!;
+        Assert.Null(status.Restore);
+        Assert.Contains("may lack commits of DatabaseBranch pr-1", status.Message, StringComparison.Ordinal);
+        Assert.True(ClusterPlanner.Plan(seen with { SourceBranch = null }).Status!.Restore!.Copied);
+    }
+
+    [Fact]
+    public void A_reset_that_storage_was_asked_for_goes_on_when_it_is_withdrawn()
+    {
+        var view = Idle();
+        view.Branch.Spec = view.Branch.Spec with { Reset = "now" };
+        view.Branch.Status = BranchPlanner.Plan(view).Status;
+        string next = view.Branch.Status!.Next!.VolumeId;
+        var scripts = BranchPlanner.Plan(view).Steps.Select(s => (s as PlanStep.Apply)?.Object ?? (s as PlanStep.Create)?.Object)
+            .OfType<V1Secret>().Single(s => s.Metadata.Label(Names.VolumeLabel) == next);
+
+        view.Branch.Spec = view.Branch.Spec with { Reset = null };
+        Assert.Null(BranchPlanner.Plan(view).Status!.Next);
+        var plan = BranchPlanner.Plan(view with { Secrets = [.. view.Secrets, scripts] });
+        Assert.Equal((next, "now"), (plan.Status!.Next!.VolumeId, plan.Status.Next.Reset));
+        Assert.IsType<StorageCall.Create>(plan.Call);
+    }
+
+    [Fact]
+    public void A_script_that_a_withdrawn_reset_left_in_the_spec_is_reported()
+    {
+        var view = Idle();
+        view.Branch.Spec = view.Branch.Spec with { Script = new BranchScriptSpec { Sql = "DELETE FROM cards" } };
+        Assert.Equal("ScriptNotRun", BranchPlanner.Plan(view).Status!.Conditions![1].Reason);
+    }
+
     [Theory]
     [InlineData("upgrade-begins")]
     [InlineData("storage-volume-deleting")]
