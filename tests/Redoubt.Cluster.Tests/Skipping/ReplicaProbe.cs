@@ -34,7 +34,18 @@ internal sealed class ReplicaProbe(TestCluster cluster, string name)
         return await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");
     }
 
-    public Task<bool> HasReplayedAsync(string lsn) => QueryAsync<bool>($"SELECT pg_last_wal_replay_lsn() >= '{lsn}'");
+    public async Task<bool> HasReplayedAsync(string lsn)
+    {
+        try
+        {
+            return await QueryAsync<bool>($"SELECT pg_last_wal_replay_lsn() >= '{lsn}'");
+        }
+        catch (Npgsql.PostgresException e) when (e.SqlState == Npgsql.PostgresErrorCodes.SerializationFailure)
+        {
+            // The question has a snapshot too, which the replay may cancel.
+            return false;
+        }
+    }
 
     public async Task CatchUpAsync()
     {

@@ -32,8 +32,12 @@ public sealed class SkippingTests
         await UnreadPagesAreNotFetchedAsync(cluster, replica);
         await HalvesOfRecordsAreSkippedAsync(cluster, replica);
         await SkippedRecordsCancelOldSnapshotsAsync(cluster, replica);
-        await QueriesEndWhileReplayIsPausedAsync(cluster, replica);
+
+        // Without a delay, the statement that resumes the replay is cancelled by it.
         await cluster.SetParametersAsync(Parameters(delayMs: -1));
+        await TestCluster.UntilAsync(
+            async () => await replica.QueryAsync<string>("SHOW max_standby_streaming_delay") == "-1", "the reload");
+        await QueriesEndWhileReplayIsPausedAsync(cluster, replica);
         await CursorsOutliveVacuumAsync(cluster, replica);
         await PromotedReplicaIsRightAsync(cluster, replica);
     }
@@ -163,8 +167,6 @@ public sealed class SkippingTests
     /// <summary>The replay waits for the cursor, which goes on through pages whose deletions were skipped.</summary>
     private static async Task CursorsOutliveVacuumAsync(TestCluster cluster, ReplicaProbe replica)
     {
-        await TestCluster.UntilAsync(
-            async () => await replica.QueryAsync<string>("SHOW max_standby_streaming_delay") == "-1", "the reload");
         await using var reader = await cluster.ConnectAsync(process: replica.Name);
         await RunAsync(reader, "BEGIN; DECLARE c CURSOR FOR SELECT id FROM held; MOVE 1 IN c");
         double skipped = await replica.SkippedAsync();
