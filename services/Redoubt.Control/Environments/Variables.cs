@@ -78,4 +78,12 @@ public static class Variables
     public const string LinkListen = "REDOUBT_LINK_LISTEN";
     public const string GatewayPeers = "REDOUBT_GATEWAY_PEERS";
     public const string GatewayDomains = "REDOUBT_GATEWAY_DOMAINS";
+
+    // Change stream, and its reader
+    public const string StreamDefinition = "REDOUBT_STREAM";
+    public const string StreamPrimary = "REDOUBT_STREAM_PRIMARY";
+    public const string StreamGateway = "REDOUBT_STREAM_GATEWAY";
+    public const string StreamDrop = "REDOUBT_STREAM_DROP";
+    public const string KafkaSecretsDir = "REDOUBT_KAFKA_SECRETS_DIR";
+    public const string ReaderSocket = "REDOUBT_READER_SOCKET";
 }

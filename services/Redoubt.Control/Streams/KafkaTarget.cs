@@ -1,0 +1,38 @@
+namespace Redoubt.Control.Streams;
+
+/// <summary>How a change stream reaches Kafka. Credentials are files in <c>REDOUBT_KAFKA_SECRETS_DIR</c>.</summary>
+public sealed record KafkaTarget
+{
+    /// <summary>PEM certificates of the CAs that sign the brokers'; without the file, the system's are trusted.</summary>
+    public const string AuthoritiesFile = "ca.crt";
+
+    /// <summary>The client's PEM certificate, for mutual TLS.</summary>
+    public const string CertificateFile = "tls.crt";
+
+    /// <summary>The PEM key of <see cref="CertificateFile"/>.</summary>
+    public const string KeyFile = "tls.key";
+
+    /// <summary>The SASL user.</summary>
+    public const string UserFile = "username";
+
+    /// <summary>The SASL password.</summary>
+    public const string PasswordFile = "password";
+
+    /// <summary>The values of <see cref="SaslMechanism"/>.</summary>
+    public static IReadOnlyList<string> SaslMechanisms { get; } = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
+
+    /// <summary>Bootstrap servers, each <c>HOST:PORT</c>.</summary>
+    public required IReadOnlyList<string> Brokers { get; init; }
+
+    /// <summary>Whether connections use TLS, with the broker's name verified.</summary>
+    public bool Tls { get; init; }
+
+    /// <summary>One of <see cref="SaslMechanisms"/>; null: no SASL.</summary>
+    public string? SaslMechanism { get; init; }
+
+    /// <summary>Partitions of a topic that the stream creates; null: the broker's default.</summary>
+    public int? Partitions { get; init; }
+
+    /// <summary>The largest event that is sent, in bytes; null: 1 MiB, which brokers take by default.</summary>
+    public int? MaxEventBytes { get; init; }
+}

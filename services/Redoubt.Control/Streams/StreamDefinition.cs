@@ -1,0 +1,38 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Streams;
+
+/// <summary>What a change stream publishes, and where. Its process gets it as JSON in <c>REDOUBT_STREAM</c>.</summary>
+public sealed record StreamDefinition
+{
+    /// <summary>The user's name for it.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Tells it from an earlier stream of the same name.</summary>
+    public required Guid Id { get; init; }
+
+    /// <summary>The database whose changes it publishes.</summary>
+    public required string Database { get; init; }
+
+    /// <summary>Names as in SQL, with or without a schema. Empty: all tables, also those created later.</summary>
+    public IReadOnlyList<string> Tables { get; init => field = value ?? []; } = [];
+
+    /// <summary>Topics are named <c>PREFIX.SCHEMA.TABLE</c>.</summary>
+    public required string TopicPrefix { get; init; }
+
+    /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
+    public bool IncludeSchema { get; init; }
+
+    /// <summary>The folder that gets the events; null with <see cref="Kafka"/>.</summary>
+    public string? Folder { get; init; }
+
+    /// <summary>The brokers that get the events; null with <see cref="Folder"/>.</summary>
+    public KafkaTarget? Kafka { get; init; }
+
+    /// <summary>The name of its replication slot, its publication and its pin.</summary>
+    [JsonIgnore]
+    public string Slot => $"{SlotPrefix}{Id:N}";
+
+    /// <summary>How every <see cref="Slot"/> begins.</summary>
+    public const string SlotPrefix = "redoubt_stream_";
+}

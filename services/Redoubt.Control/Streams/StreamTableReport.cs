@@ -1,0 +1,17 @@
+namespace Redoubt.Control.Streams;
+
+/// <summary>A table of a change stream.</summary>
+public sealed record StreamTableReport
+{
+    /// <summary>Schema and name, as in SQL.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Where its events go; null when it is excluded.</summary>
+    public string? Topic { get; init; }
+
+    /// <summary><c>Pending</c>, <c>Snapshotting</c>, <c>Streaming</c> or <c>Excluded</c>.</summary>
+    public required string State { get; init; }
+
+    /// <summary>The snapshot's progress, or why it is excluded.</summary>
+    public string? Message { get; init; }
+}

@@ -1,0 +1,33 @@
+using System.Buffers;
+
+namespace Redoubt.Streaming.Sinks;
+
+/// <summary>The events of one commit to a destination, in order, as UTF-8 JSON without line breaks in one buffer that is used again.</summary>
+internal sealed class EventBatch
+{
+    private readonly List<BatchedEvent> _events = [];
+    private int _end;
+
+    /// <summary>Takes an event's key and then its value, which <see cref="Add"/> makes an event.</summary>
+    public ArrayBufferWriter<byte> Bytes { get; } = new(64 << 10);
+
+    public IReadOnlyList<BatchedEvent> Events => _events;
+
+    /// <summary>Makes an event of all that was written since the last one; its first <paramref name="keyLength"/> bytes are the key.</summary>
+    public void Add(string topic, EventPosition position, int keyLength)
+    {
+        _events.Add(new BatchedEvent(topic, position, _end, keyLength, Bytes.WrittenCount - _end - keyLength));
+        _end = Bytes.WrittenCount;
+    }
+
+    public ReadOnlyMemory<byte> KeyOf(in BatchedEvent item) => Bytes.WrittenMemory.Slice(item.Offset, item.KeyLength);
+
+    public ReadOnlyMemory<byte> ValueOf(in BatchedEvent item) => Bytes.WrittenMemory.Slice(item.Offset + item.KeyLength, item.ValueLength);
+
+    public void Clear()
+    {
+        _events.Clear();
+        Bytes.ResetWrittenCount();
+        _end = 0;
+    }
+}
