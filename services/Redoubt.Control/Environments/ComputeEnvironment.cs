@@ -101,6 +101,9 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Branches.BranchScripts"/>.</summary>
     public string? BranchScriptsFile { get; init; }
 
+    /// <summary>Unix socket on which a replica's agent takes a change stream's orders; see <see cref="Streams.ReaderSocketPath"/>.</summary>
+    public string? ReaderSocket { get; init; }
+
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>
     public IEnumerable<KeyValuePair<string, string>>? InitDb { get; init; }
 
@@ -147,5 +150,6 @@ public sealed record ComputeEnvironment
         { Variables.GatewayFile, GatewayFile },
         { Variables.Branch, Branch },
         { Variables.BranchScriptsFile, BranchScriptsFile },
+        { Variables.ReaderSocket, ReaderSocket },
     }.Concat(InitDb ?? []);
 }

@@ -1,0 +1,28 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Redoubt.Control.Streams;
+
+/// <summary>Where a reader's socket can be. Its PostgreSQL listens in a folder beside it, and a socket's path has at most 107 bytes.</summary>
+public static class ReaderSocketPath
+{
+    /// <summary>What <see cref="IsValid"/> asks for.</summary>
+    public const string Rule = "it must be an absolute path of at most 100 bytes, in a folder of at most 76 bytes without , : or \"";
+
+    private const string Name = "reader.sock";
+    private const string SharedMemory = "/dev/shm";
+
+    /// <summary>Whether a reader can listen there.</summary>
+    public static bool IsValid(string path) =>
+        Path.IsPathRooted(path) && Path.GetFileName(path).Length > 0 && Encoding.UTF8.GetByteCount(path) <= 100
+        && Path.GetDirectoryName(path) is { } folder && Encoding.UTF8.GetByteCount(folder) <= 76 && folder.AsSpan().IndexOfAny(",:\"") < 0;
+
+    /// <summary>A valid path for the reader with this data folder: in that folder if possible, otherwise in shared memory.</summary>
+    public static string For(string dataDir)
+    {
+        dataDir = Path.GetFullPath(dataDir);
+        string inside = Path.Combine(dataDir, Name);
+        string own = "redoubt_reader-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(dataDir)))[..16];
+        return IsValid(inside) ? inside : Path.Combine(Directory.Exists(SharedMemory) ? SharedMemory : "/tmp", own, Name);
+    }
+}
