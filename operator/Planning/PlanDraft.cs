@@ -205,7 +205,7 @@ public sealed class PlanDraft
 
     public void Apply(IKubernetesObject<V1ObjectMeta> value, bool optional = false) => Steps.Add(new PlanStep.Apply(value, optional)
     {
-        ReadVersion = value is V1Secret ? Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == value.Metadata.Name)?.Metadata.ResourceVersion : null,
+        Read = value is V1Secret ? Snapshot.Secrets.FirstOrDefault(s => s.Metadata.Name == value.Metadata.Name)?.Metadata : null,
     });
 
     /// <param name="value">The object.</param>

@@ -28,8 +28,8 @@ public abstract record PlanStep(string Why)
     /// <param name="Optional">Whether the cluster gets on without it when the server does not know the kind.</param>
     public sealed record Apply(IKubernetesObject<V1ObjectMeta> Object, bool Optional = false) : PlanStep("")
     {
-        /// <summary>Of a Secret: the resource version that the plan has read. The cache may have a newer one by the time of the step.</summary>
-        public string? ReadVersion { get; init; }
+        /// <summary>Of a Secret: the one that the plan has read. It may be changed or deleted by the time of the step.</summary>
+        public V1ObjectMeta? Read { get; init; }
     }
 
     /// <summary>Create the object if there is none of its name.</summary>

@@ -210,10 +210,14 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         {
             await IsOursAsync(cluster, type, key, cancel);
         }
-        else if (value is V1Secret)
+
+        if (value is V1Secret && (step.Read ?? existing?.Metadata) is { } read)
         {
             // Its passwords are what was read: one that somebody has just changed must not be written over. It conflicts, and the next plan has the new one.
-            value.Metadata.ResourceVersion = step.ReadVersion ?? existing.Metadata.ResourceVersion;
+            value.Metadata.ResourceVersion = read.ResourceVersion;
+
+            // An apply ignores the version when it creates. Without the UID it would bring back keys that were deleted to replace them.
+            value.Metadata.Uid = read.Uid;
         }
 
         try

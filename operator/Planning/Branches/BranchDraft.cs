@@ -86,7 +86,7 @@ internal sealed class BranchDraft(BranchView view)
 
     /// <summary>Creates a Secret, or brings the one that was read up to date.</summary>
     public void Put(V1Secret secret) => Steps.Add(Secret(secret.Metadata.Name) is { } read
-        ? new PlanStep.Apply(secret) { ReadVersion = read.Metadata.ResourceVersion }
+        ? new PlanStep.Apply(secret) { Read = read.Metadata }
         : new PlanStep.Create(secret, "the branch needs it"));
 
     public void DeletePod(V1Pod pod, string why)
