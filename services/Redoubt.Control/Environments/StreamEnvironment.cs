@@ -1,0 +1,53 @@
+using System.Text.Json;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Control.Environments;
+
+/// <summary>The settings of a change stream's process. A null member leaves its variable unset.</summary>
+public sealed record StreamEnvironment
+{
+    /// <summary>What it publishes, and where.</summary>
+    public required StreamDefinition Definition { get; init; }
+
+    /// <summary><c>host:port</c> of the primary, the same after a failover.</summary>
+    public required string Primary { get; init; }
+
+    /// <summary><c>host:port</c> of a gateway, which wakes a sleeping cluster.</summary>
+    public string? Gateway { get; init; }
+
+    /// <summary>File with the superuser's password.</summary>
+    public string? SuperuserPasswordFile { get; init; }
+
+    /// <summary>Folder whose <c>ca.crt</c> verifies the primary.</summary>
+    public string? ServerTlsDir { get; init; }
+
+    /// <summary>Where its reader takes orders.</summary>
+    public required string ReaderSocket { get; init; }
+
+    /// <summary>Folder with the files that <see cref="KafkaTarget"/> names.</summary>
+    public string? KafkaSecretsDir { get; init; }
+
+    /// <summary><c>host:port</c> for status and metrics.</summary>
+    public required string HttpListen { get; init; }
+
+    /// <summary><c>json</c> for one JSON object a line.</summary>
+    public string? LogFormat { get; init; }
+
+    /// <summary>True: it drops its slot, publication and pin, and publishes nothing.</summary>
+    public bool? Drop { get; init; }
+
+    /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every stream.</summary>
+    public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
+    {
+        { Variables.StreamDefinition, JsonSerializer.Serialize(Definition, StreamJson.Default.StreamDefinition) },
+        { Variables.StreamPrimary, Primary },
+        { Variables.StreamGateway, Gateway },
+        { Variables.SuperuserPasswordFile, SuperuserPasswordFile },
+        { Variables.ServerTlsDir, ServerTlsDir },
+        { Variables.ReaderSocket, ReaderSocket },
+        { Variables.KafkaSecretsDir, KafkaSecretsDir },
+        { Variables.HttpListen, HttpListen },
+        { Variables.LogFormat, LogFormat },
+        { Variables.StreamDrop, Drop switch { true => "1", false => "", null => null } },
+    };
+}

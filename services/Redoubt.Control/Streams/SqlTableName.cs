@@ -1,0 +1,142 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Control.Streams;
+
+/// <summary>A table's schema and name as the catalogs have them, read from and written as SQL.</summary>
+/// <param name="Schema">Without quotes.</param>
+/// <param name="Name">Without quotes.</param>
+public sealed record SqlTableName(string Schema, string Name)
+{
+    /// <summary>The schema of a name that gives none. A <c>search_path</c> could change, and with it the table that is published.</summary>
+    public const string DefaultSchema = "public";
+
+    /// <summary>NAMEDATALEN - 1 (<c>pg_config_manual.h</c>).</summary>
+    public const int LongestIdentifierBytes = 63;
+
+    /// <summary>Both parts in double quotes, for statements.</summary>
+    public string Quoted => $"{Quote(Schema)}.{Quote(Name)}";
+
+    /// <summary>Reads <c>NAME</c> or <c>SCHEMA.NAME</c>. Parts without double quotes are folded to lower case, as PostgreSQL does.</summary>
+    /// <exception cref="FormatException">It is no such name; the message is one sentence without a final period.</exception>
+    public static SqlTableName Parse(string text)
+    {
+        int at = 0;
+        var table = Read(text, ref at);
+        return at == text.Length ? table : throw Invalid(text, "it goes on after the name; put a name with such characters in double quotes");
+    }
+
+    /// <summary>As <see cref="Parse"/>; false for what is no name.</summary>
+    public static bool TryParse(string text, [NotNullWhen(true)] out SqlTableName? table)
+    {
+        try
+        {
+            table = Parse(text);
+            return true;
+        }
+        catch (FormatException)
+        {
+            table = null;
+            return false;
+        }
+    }
+
+    /// <summary>Reads one or more names with commas between them. A comma inside double quotes is part of a name.</summary>
+    /// <exception cref="FormatException">One is no name.</exception>
+    public static IReadOnlyList<SqlTableName> ParseList(string text)
+    {
+        var tables = new List<SqlTableName>();
+        for (int at = 0; ; at++)
+        {
+            tables.Add(Read(text, ref at));
+            if (at == text.Length)
+            {
+                return tables;
+            }
+
+            if (text[at] != ',')
+            {
+                throw Invalid(text, "it goes on after a name; separate tables by commas, and put a name with such characters in double quotes");
+            }
+        }
+    }
+
+    /// <summary>With its schema, and in double quotes only where <see cref="Parse"/> needs them.</summary>
+    public override string ToString() => $"{QuoteIfNeeded(Schema)}.{QuoteIfNeeded(Name)}";
+
+    private static SqlTableName Read(string text, ref int at)
+    {
+        string first = ReadPart(text, ref at);
+        if (at == text.Length || text[at] != '.')
+        {
+            return new SqlTableName(DefaultSchema, first);
+        }
+
+        at++;
+        string second = ReadPart(text, ref at);
+        return at < text.Length && text[at] == '.' ? throw Invalid(text, "it has more than two parts; write SCHEMA.TABLE")
+            : new SqlTableName(first, second);
+    }
+
+    private static string ReadPart(string text, ref int at)
+    {
+        SkipSpace(text, ref at);
+        string part = at < text.Length && text[at] == '"' ? ReadQuoted(text, ref at) : ReadPlain(text, ref at);
+        SkipSpace(text, ref at);
+        return part.Length == 0 ? throw Invalid(text, "a name is missing; write TABLE or SCHEMA.TABLE")
+            : part.Contains('\0', StringComparison.Ordinal) ? throw Invalid(text, "it has a NUL character")
+            : Encoding.UTF8.GetByteCount(part) > LongestIdentifierBytes
+                ? throw Invalid(text, $"PostgreSQL's names have at most {LongestIdentifierBytes} bytes")
+            : part;
+    }
+
+    private static string ReadQuoted(string text, ref int at)
+    {
+        var part = new StringBuilder();
+        for (at++; at < text.Length; at++)
+        {
+            if (text[at] == '"' && (++at == text.Length || text[at] != '"'))
+            {
+                return part.ToString();
+            }
+
+            part.Append(text[at]);
+        }
+
+        throw Invalid(text, "a double quote is not closed");
+    }
+
+    private static string ReadPlain(string text, ref int at)
+    {
+        var part = new StringBuilder();
+        for (; at < text.Length && IsPlain(text[at], isFirst: part.Length == 0); at++)
+        {
+            part.Append(char.IsAsciiLetterUpper(text[at]) ? char.ToLowerInvariant(text[at]) : text[at]);
+        }
+
+        return part.Length == 0 && at < text.Length && text[at] is not ('.' or ',')
+            ? throw Invalid(text, $"a name cannot begin with {UserText.Quote(text[at].ToString())} unless it is in double quotes")
+            : part.ToString();
+    }
+
+    /// <summary><c>ident_start</c> and <c>ident_cont</c> of PostgreSQL's <c>scan.l</c>.</summary>
+    private static bool IsPlain(char c, bool isFirst) =>
+        char.IsAsciiLetter(c) || c == '_' || !char.IsAscii(c) || (!isFirst && (char.IsAsciiDigit(c) || c == '$'));
+
+    private static void SkipSpace(string text, ref int at)
+    {
+        while (at < text.Length && text[at] is ' ' or '\t' or '\n' or '\r' or '\f')
+        {
+            at++;
+        }
+    }
+
+    private static string Quote(string part) => $"\"{part.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    private static string QuoteIfNeeded(string part) =>
+        part.Length > 0 && !char.IsAsciiDigit(part[0]) && part.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
+            ? part : Quote(part);
+
+    private static FormatException Invalid(string text, string why) => new($"{UserText.Quote(text)} is not a table name as in SQL: {why}");
+}

@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Control.Streams;
+
+/// <summary>
+/// What a <see cref="StreamDefinition"/> must satisfy, as far as that can be told without its database and its destination.
+/// Each method returns null, or one sentence without a final period.
+/// </summary>
+public static class StreamRules
+{
+    /// <summary>The most characters of a stream's name: a DNS label's.</summary>
+    public const int LongestName = 63;
+
+    /// <summary>The most characters of a prefix. With a schema and a table it stays within the 249 of a Kafka topic.</summary>
+    public const int LongestPrefix = 100;
+
+    /// <summary>The most partitions of a topic that a stream creates.</summary>
+    public const int MostPartitions = 10_000;
+
+    /// <summary>The lowest <see cref="KafkaTarget.MaxEventBytes"/>.</summary>
+    public const int LowestEventLimit = 1024;
+
+    /// <summary>The highest <see cref="KafkaTarget.MaxEventBytes"/>.</summary>
+    public const int HighestEventLimit = 512 << 20;
+
+    /// <summary>The first thing that is wrong with a definition.</summary>
+    public static string? ProblemOf(StreamDefinition stream) =>
+        NameProblem(stream.Name) ?? DatabaseProblem(stream.Database) ?? PrefixProblem(stream.TopicPrefix) ?? TablesProblem(stream.Tables)
+        ?? (stream.Id == Guid.Empty ? "The stream has no id" : null)
+        ?? (stream.Folder, stream.Kafka) switch
+        {
+            (null, { } kafka) => KafkaProblem(kafka),
+            ({ } folder, null) => Path.IsPathRooted(folder) && !folder.Contains('\0', StringComparison.Ordinal) ? null
+                : $"{UserText.Quote(folder)} is not an absolute path of a folder",
+            _ => "A stream has exactly one destination, Kafka or a folder",
+        };
+
+    /// <summary>For a stream's name.</summary>
+    public static string? NameProblem(string name) =>
+        name is { Length: > 0 and <= LongestName } and not (['-', ..] or [.., '-'])
+        && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-') ? null
+        : $"{UserText.Quote(name ?? "")} is not a valid stream name; use at most {LongestName} lower-case letters, digits and inner '-'";
+
+    /// <summary>For the name of a database, which is taken as it is.</summary>
+    public static string? DatabaseProblem(string database) =>
+        database is { Length: > 0 } && !database.Contains('\0', StringComparison.Ordinal)
+        && Encoding.UTF8.GetByteCount(database) <= SqlTableName.LongestIdentifierBytes ? null
+        : $"{UserText.Quote(database ?? "")} is not a valid database name; it has 1 to {SqlTableName.LongestIdentifierBytes} bytes";
+
+    /// <summary>For what the topics' names begin with.</summary>
+    public static string? PrefixProblem(string prefix) =>
+        prefix is { Length: > 0 and <= LongestPrefix } && char.IsAsciiLetterOrDigit(prefix[0])
+        && prefix.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') ? null
+        : $"{UserText.Quote(prefix ?? "")} is not a valid topic prefix; use at most {LongestPrefix} letters, digits, '.', '_' and '-', "
+            + "beginning with a letter or a digit";
+
+    /// <summary>For <c>HOST:PORT</c>, with an IPv6 address in brackets.</summary>
+    public static string? BrokerProblem(string broker)
+    {
+        int colon = broker?.LastIndexOf(':') ?? -1;
+        return colon > 0 && IsHost(broker![..colon])
+            && ushort.TryParse(broker.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0 ? null
+
+            // What has an '@' may have a password before it.
+            : broker?.Contains('@', StringComparison.Ordinal) == true ? "A broker's address takes no user or password; write HOST:PORT"
+            : $"{UserText.Quote(broker ?? "")} is not a broker's address; write HOST:PORT, such as kafka:9092";
+    }
+
+    /// <summary>For <see cref="StreamDefinition.Tables"/>.</summary>
+    public static string? TablesProblem(IEnumerable<string> tables)
+    {
+        try
+        {
+            return tables.Select(table => SqlTableName.Parse(table ?? "")).GroupBy(table => table).FirstOrDefault(same => same.Count() > 1)
+                is { } twice ? $"The table {UserText.Quote(twice.Key.ToString())} is named twice" : null;
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>For <see cref="StreamDefinition.Kafka"/>.</summary>
+    public static string? KafkaProblem(KafkaTarget kafka) => kafka switch
+    {
+        { Brokers: null or [] } => "A stream to Kafka needs at least one broker",
+        _ when kafka.Brokers.Select(BrokerProblem).FirstOrDefault(problem => problem is not null) is { } problem => problem,
+        { SaslMechanism: { } mechanism } when !KafkaTarget.SaslMechanisms.Contains(mechanism) =>
+            $"{UserText.Quote(mechanism)} is not a supported SASL mechanism; use {string.Join(", ", KafkaTarget.SaslMechanisms)}",
+        { Partitions: < 1 or > MostPartitions } => $"A topic has 1 to {MostPartitions} partitions",
+        { MaxEventBytes: < LowestEventLimit or > HighestEventLimit } =>
+            $"The limit of an event's size is {LowestEventLimit} to {HighestEventLimit} bytes",
+        _ => null,
+    };
+
+    private static bool IsHost(string host) => host is ['[', .. var address, ']']
+        ? IPAddress.TryParse(address, out var parsed) && parsed.AddressFamily == AddressFamily.InterNetworkV6
+        : host.Length <= 253 && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_') && char.IsAsciiLetterOrDigit(host[0]);
+}
