@@ -1,0 +1,16 @@
+namespace Redoubt.Streaming.Events;
+
+/// <summary>The first byte of a pgoutput message of protocol version 1 (<c>LogicalRepMsgType</c> in logicalproto.h).</summary>
+internal enum PgOutputKind : byte
+{
+    Begin = (byte)'B',
+    Commit = (byte)'C',
+    Origin = (byte)'O',
+    Relation = (byte)'R',
+    Type = (byte)'Y',
+    Insert = (byte)'I',
+    Update = (byte)'U',
+    Delete = (byte)'D',
+    Truncate = (byte)'T',
+    Message = (byte)'M',
+}

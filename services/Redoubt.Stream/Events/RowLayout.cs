@@ -1,0 +1,20 @@
+using System.Text;
+using Redoubt.Streaming.Events.Values;
+
+namespace Redoubt.Streaming.Events;
+
+/// <summary>The members of a row's JSON object, or of its key's.</summary>
+/// <param name="columns">The table's columns.</param>
+/// <param name="keyOnly">
+/// Whether it is the key. Its columns keep the table's order, which the WAL tells, while an index's order is gone with the index.
+/// </param>
+internal sealed class RowLayout(IReadOnlyList<ColumnShape> columns, bool keyOnly)
+{
+    /// <summary>Each with its place in the table, and with the bytes before its value: a comma, its name and a colon.</summary>
+    public (ColumnShape Shape, int Place, byte[] Lead)[] Columns { get; } =
+    [
+        .. columns.Index()
+            .Where(column => column.Item.IsKey || !keyOnly)
+            .Select((c, i) => (c.Item, c.Index, Encoding.UTF8.GetBytes($"{(i == 0 ? "" : ",")}{JsonText.Quote(c.Item.Name)}:"))),
+    ];
+}

@@ -1,0 +1,129 @@
+using Npgsql;
+using NpgsqlTypes;
+
+namespace Redoubt.Streaming.Events;
+
+/// <summary>
+/// Describes tables, alike for a snapshot and for changes. A decoder's catalog is newer than the change that it decodes, so all that a
+/// Relation message says is taken from there. Not thread-safe.
+/// </summary>
+internal sealed class TableCatalog
+{
+    // A deferrable primary key is no key: within a transaction two rows may share it, and their events would overwrite each other.
+    // PostgreSQL 17 publishes no generated column, and 18 publishes the stored ones.
+    private const string ColumnsSql = """
+        SELECT n.nspname::text, c.relname::text, a.attname::text, a.atttypid, a.atttypmod, a.attisdropped,
+               EXISTS (SELECT FROM pg_catalog.pg_index i
+                       WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
+                         AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
+                         AND a.attnum = ANY ((i.indkey::pg_catalog.int2[])[0:i.indnkeyatts - 1])),
+               a.attgenerated = '' OR a.attgenerated = 's' AND pg_catalog.current_setting('server_version_num')::int >= 180000,
+               c.relreplident = 'f'
+        FROM pg_catalog.pg_class c
+        JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+        LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
+        WHERE c.oid = $1
+        ORDER BY a.attnum
+        """;
+
+    private readonly TypeCatalog _types = new();
+    private readonly Dictionary<uint, string[]> _lastKeys = [];
+
+    public void Learn(TypeMessage type) => _types.Learn(type);
+
+    /// <summary>The table as the connection sees it; null if there is none.</summary>
+    public async Task<TableShape?> DescribeAsync(NpgsqlConnection connection, uint relation, CancellationToken cancellationToken)
+    {
+        if (await ReadAsync(connection, relation, cancellationToken) is not { } table)
+        {
+            return null;
+        }
+
+        RelationColumn[] columns = [.. table.Columns.Where(column => !column.IsDropped).Select(column => column.Column)];
+        return await ShapeAsync(connection, new RelationMessage(relation, table.Schema, table.Name, 'd', columns), cancellationToken);
+    }
+
+    /// <summary>The table as it was at the changes that follow the message. It may have been altered or dropped since.</summary>
+    public async Task<TableShape> DescribeAsync(NpgsqlConnection connection, RelationMessage relation, CancellationToken cancellationToken)
+    {
+        if (relation.ReplicaIdentity == 'f')
+        {
+            var table = await ReadAsync(connection, relation.Id, cancellationToken);
+            string[] key = (table is null ? null : PrimaryKey(relation, table)) ?? LastKey(relation);
+            relation = relation with { Columns = [.. relation.Columns.Select(c => c with { IsIdentity = key.Contains(c.Name) })] };
+        }
+
+        return await ShapeAsync(connection, relation, cancellationToken);
+    }
+
+    /// <summary>What the message calls the columns of the catalog's key; null if the catalog no longer tells.</summary>
+    private static string[]? PrimaryKey(RelationMessage relation, CatalogTable table)
+    {
+        List<string> key = [];
+        foreach (var (place, (column, _)) in table.Columns.Index().Where(entry => entry.Item.Column.IsIdentity))
+        {
+            // A renamed column has kept its place, unless one before it was dropped at an unknown time.
+            if (relation.Columns.Any(old => old.Name == column.Name))
+            {
+                key.Add(column.Name);
+            }
+            else if (place < relation.Columns.Count && relation.Columns[place].Type == column.Type
+                && !table.Columns.Take(place).Any(earlier => earlier.IsDropped))
+            {
+                key.Add(relation.Columns[place].Name);
+            }
+            else
+            {
+                return null;
+            }
+        }
+
+        return key.Count > 0 || table.IsIdentityFull ? [.. key] : null;
+    }
+
+    private static async Task<CatalogTable?> ReadAsync(NpgsqlConnection connection, uint relation, CancellationToken cancellationToken)
+    {
+        await using var command = new NpgsqlCommand(ColumnsSql, connection);
+        command.Parameters.Add(new NpgsqlParameter { NpgsqlDbType = NpgsqlDbType.Oid, Value = relation });
+        await using var rows = await command.ExecuteReaderAsync(cancellationToken);
+        CatalogTable? table = null;
+        bool isKeyWhole = true;
+        while (await rows.ReadAsync(cancellationToken))
+        {
+            table ??= new CatalogTable(rows.GetString(0), rows.GetString(1), rows.GetBoolean(8), []);
+            if (rows[2] is not string name)
+            {
+                continue;
+            }
+
+            var column = new RelationColumn(name, rows.GetFieldValue<uint>(3), rows.GetInt32(4), rows.GetBoolean(6));
+            if (rows.GetBoolean(7))
+            {
+                table.Columns.Add((column, rows.GetBoolean(5)));
+            }
+            else
+            {
+                isKeyWhole &= !column.IsIdentity;
+            }
+        }
+
+        // The published part of a key is not unique.
+        return isKeyWhole || table is null
+            ? table
+            : table with { Columns = [.. table.Columns.Select(c => (c.Column with { IsIdentity = false }, c.IsDropped))] };
+    }
+
+    private string[] LastKey(RelationMessage relation) =>
+        _lastKeys.TryGetValue(relation.Id, out string[]? key) && key.All(name => relation.Columns.Any(c => c.Name == name)) ? key : [];
+
+    private async Task<TableShape> ShapeAsync(NpgsqlConnection connection, RelationMessage relation, CancellationToken cancellationToken)
+    {
+        await _types.LoadAsync(connection, relation.Columns.Select(column => column.Type), cancellationToken);
+        _lastKeys[relation.Id] = [.. relation.Columns.Where(column => column.IsIdentity).Select(column => column.Name)];
+        var columns = relation.Columns.Select(c => new ColumnShape(c.Name, _types.Resolve(c.Type, c.Modifier, c.IsIdentity), c.IsIdentity));
+        return new TableShape(relation.Id, relation.Schema, relation.Name, [.. columns]);
+    }
+
+    private sealed record CatalogTable(
+        string Schema, string Name, bool IsIdentityFull, List<(RelationColumn Column, bool IsDropped)> Columns);
+}

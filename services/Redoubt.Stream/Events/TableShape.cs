@@ -1,0 +1,26 @@
+using System.Globalization;
+
+namespace Redoubt.Streaming.Events;
+
+/// <summary>What the events of a table are made of.</summary>
+/// <param name="Id">Its OID.</param>
+/// <param name="Schema">Its schema.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Columns">The published columns, in the table's order.</param>
+internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnlyList<ColumnShape> Columns)
+{
+    /// <summary>The statement that returns the rows of some blocks for <see cref="EventEncoder.WriteRows"/>.</summary>
+    /// <param name="firstBlock">The first block.</param>
+    /// <param name="endBlock">The block after the last; null: up to the table's end.</param>
+    public string CopyCommand(long firstBlock, long? endBlock)
+    {
+        string columns = string.Concat(Columns.Select(column => $", {Quote(column.Name)}"));
+        string range = Bound(">=", firstBlock) + (endBlock is { } end ? $" AND {Bound("<", end)}" : "");
+        return $"COPY (SELECT ctid{columns} FROM ONLY {Quote(Schema)}.{Quote(Name)} WHERE {range}) TO STDOUT";
+    }
+
+    private static string Bound(string comparison, long block) =>
+        string.Create(CultureInfo.InvariantCulture, $"ctid {comparison} '({block},0)'");
+
+    private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+}

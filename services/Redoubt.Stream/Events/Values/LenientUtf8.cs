@@ -1,0 +1,37 @@
+using System.Buffers;
+using System.Text;
+
+namespace Redoubt.Streaming.Events.Values;
+
+/// <summary>
+/// Reads the text of a SQL_ASCII database, which may be any bytes. A byte that is no UTF-8 becomes the private-use character U+EF00 plus
+/// its value. The replacement character would lose it, and would make different keys equal.
+/// </summary>
+internal static class LenientUtf8
+{
+    private const int FirstSubstitute = 0xEF00;
+
+    /// <summary>Takes the first character off a text that is not empty.</summary>
+    public static Rune Take(ref ReadOnlySpan<byte> text)
+    {
+        if (Rune.DecodeFromUtf8(text, out var rune, out int length) != OperationStatus.Done)
+        {
+            (rune, length) = (new Rune(FirstSubstitute + text[0]), 1);
+        }
+
+        text = text[length..];
+        return rune;
+    }
+
+    public static string Decode(ReadOnlySpan<byte> text)
+    {
+        var decoded = new StringBuilder(text.Length);
+        Span<char> units = stackalloc char[2];
+        while (!text.IsEmpty)
+        {
+            decoded.Append(units[..Take(ref text).EncodeToUtf16(units)]);
+        }
+
+        return decoded.ToString();
+    }
+}

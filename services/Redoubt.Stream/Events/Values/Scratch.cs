@@ -1,0 +1,20 @@
+namespace Redoubt.Streaming.Events.Values;
+
+/// <summary>An empty buffer that is borrowed from its thread until it is disposed of. Conversions nest, so a thread may have several.</summary>
+internal readonly ref struct Scratch
+{
+    [ThreadStatic]
+    private static Stack<ByteBuffer>? _free;
+
+    private Scratch(ByteBuffer buffer) => Buffer = buffer;
+
+    public ByteBuffer Buffer { get; }
+
+    public static Scratch Borrow() => new(_free is { Count: > 0 } free ? free.Pop() : new ByteBuffer());
+
+    public void Dispose()
+    {
+        Buffer.Clear();
+        (_free ??= []).Push(Buffer);
+    }
+}

@@ -1,0 +1,36 @@
+namespace Redoubt.Streaming.Events.Values;
+
+/// <summary>The representations of values: the rows of the table of types in docs/reference/change-events.md.</summary>
+internal enum ValueKind
+{
+    String,
+    Json,
+    Xml,
+    Uuid,
+    Ltree,
+    Enum,
+    Boolean,
+    Int16,
+    Int32,
+    Int64,
+    Float32,
+    Float64,
+    Decimal,
+    VariableDecimal,
+    Money,
+    Date,
+    Time,
+    Timestamp,
+    ZonedTime,
+    ZonedTimestamp,
+    Interval,
+    Bytes,
+    Bit,
+    Bits,
+    Point,
+    Hstore,
+    Array,
+
+    /// <summary>A type that was dropped, and whose representation cannot be told any more. Its values take the text form.</summary>
+    Unknown,
+}
