@@ -8,6 +8,7 @@ using Redoubt.Compute;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Http;
 using Redoubt.Compute.Life;
+using Redoubt.Compute.Reader;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
 using Redoubt.Hosting;
@@ -44,6 +45,7 @@ var storage = options.IsReplica ? ReplicaAgent.FindStorage(options) : [];
 var status = new AgentStatus
 {
     IsReplica = options.IsReplica,
+    IsReader = options.ReaderSocket is not null,
     IsBranch = options.Branch is not null,
     OrderNonce = options is { RoleFile: not null, Tls: not null } ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null,
 };
@@ -102,8 +104,9 @@ catch (IOException e)
 }
 
 using var stop = new CancellationTokenSource();
-IAgent agent = options.IsReplica
-    ? new ReplicaAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
+IAgent agent = options.ReaderSocket is not null
+    ? new ReaderAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
+    : options.IsReplica ? new ReplicaAgent(options, account, storage, metrics, status, logger, loggers.CreateLogger(Server))
     : new PrimaryAgent(options, account, metrics, status, logger, loggers.CreateLogger(Server));
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);

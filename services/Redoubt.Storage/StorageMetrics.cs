@@ -265,7 +265,7 @@ public sealed class StorageMetrics
         /// <summary>Pins of snapshots as they are now.</summary>
         internal void Pins(IReadOnlyList<SnapshotPin> pins)
         {
-            var inForce = pins.Where(p => p.IsInForce() && !p.IsOfBranch()).ToArray();
+            var inForce = pins.Where(p => p.IsInForce() && !p.IsOfBranch() && !p.IsOfStream()).ToArray();
             m._pins.WithLabels(group).Set(inForce.Length);
             m._pinsHeld.WithLabels(group).Set(inForce.Count(p => p.IsHeld));
             m._pinOldest.WithLabels(group).Set(inForce.Length == 0 ? 0 : inForce.Min(p => p.At));

@@ -29,6 +29,39 @@ public sealed partial class ControlState
             throw new ArgumentException($"The snapshot is not whole at {Lsn}.", nameof(snapshot));
         }
 
+        return BeginStandbyBefore(first, xids, now);
+    }
+
+    /// <summary>True for a record that says which transactions run: an <c>xl_running_xacts</c>, or a shutdown checkpoint.</summary>
+    public static bool CanBeginStandby(in WalRecord record) =>
+        (record.Rmgr, record.Info & 0xF0) is (RmgrId.Standby, StandbySnapshot.RunningXacts) or (RmgrId.Xlog, CheckpointShutdown);
+
+    /// <summary>Has one standby replay from an earlier record on (docs/decisions/0147). It does not learn of the locks that were held there.</summary>
+    /// <param name="record">One for which <see cref="CanBeginStandby"/> is true.</param>
+    /// <param name="now">For a checkpoint that is made.</param>
+    /// <returns>As <see cref="BeginStandbyWith"/>; none when the record is a checkpoint itself.</returns>
+    /// <exception cref="ArgumentException">It is another record, or ends after <see cref="Lsn"/>.</exception>
+    public MadeRecord[] BeginStandbyFrom(in WalRecord record, DateTimeOffset now)
+    {
+        if (!CanBeginStandby(record) || record.End > Lsn)
+        {
+            throw new ArgumentException($"A standby as of {Lsn} cannot begin with the record at {record.Start}.", nameof(record));
+        }
+
+        if (record.Rmgr == RmgrId.Xlog)
+        {
+            CheckPointOf(record).CopyTo(_lastOnline);
+            LastOnlineCheckpointStart = record.Start;
+            return [];
+        }
+
+        var data = Data(record);
+        data.Take(12);
+        return BeginStandbyBefore(new MadeRecord(record.Start, record.End, record.Bytes.ToArray()), (data.UInt32(), data.UInt32()), now);
+    }
+
+    private MadeRecord[] BeginStandbyBefore(MadeRecord first, (uint Next, uint OldestRunning) xids, DateTimeOffset now)
+    {
         Lsn start = CheckpointStartBefore(first.Start);
         byte[] checkPoint = MakeCheckPoint(start, now, xids.OldestRunning);
 

@@ -40,6 +40,12 @@ public static class KeptFile
     public static string? SlotOf(string path) =>
         path.StartsWith(Slots, StringComparison.Ordinal) && path.EndsWith("/state", StringComparison.Ordinal) ? path[Slots.Length..^"/state".Length] : null;
 
+    /// <summary>The file with a slot's state.</summary>
+    public static string PathOfSlot(string slot) => $"{Slots}{slot}/state";
+
+    /// <summary>True for what PostgreSQL takes as the name of a slot (<c>ReplicationSlotValidateName</c>, slot.c).</summary>
+    public static bool IsSlotName(string name) => name.Length is > 0 and < 64 && name.All(c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_');
+
     /// <summary>From where on a slot needs the log.</summary>
     /// <param name="state">Its file (<c>ReplicationSlotOnDisk</c>, slot.c).</param>
     /// <returns>Invalid when it needs none: it is new, or PostgreSQL has given it up.</returns>

@@ -16,6 +16,9 @@ public sealed class StandbySnapshot
     // catalog/pg_control.h, storage/standbydefs.h
     internal const byte RestorePoint = 0x70;
     internal const byte RunningXacts = 0x10;
+    private const byte Lock = 0x00;
+    private const int LockLength = 12; // xl_standby_lock: xid, database, relation
+    private const uint FirstNormalObjectId = 16384; // access/transam.h
 
     /// <summary>Where it ends; invalid until all of it was seen.</summary>
     public Lsn End { get; private set; }
@@ -37,6 +40,26 @@ public sealed class StandbySnapshot
 
         RecordParts.Parse(record, out RecordParts parts);
         return parts.MainData[8] != 0;
+    }
+
+    /// <summary>True for an <c>xl_standby_locks</c> with an exclusive lock on a system catalog, as a rewrite of one holds.</summary>
+    public static bool LocksCatalog(in WalRecord record)
+    {
+        if ((record.Rmgr, record.Info & 0xF0) is not (RmgrId.Standby, Lock))
+        {
+            return false;
+        }
+
+        RecordParts.Parse(record, out RecordParts parts);
+        for (var locks = parts.MainData[sizeof(int)..]; locks.Length >= LockLength; locks = locks[LockLength..])
+        {
+            if (BinaryPrimitives.ReadUInt32LittleEndian(locks[8..]) < FirstNormalObjectId)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Looks at the log's next whole record.</summary>

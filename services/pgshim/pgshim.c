@@ -48,6 +48,8 @@
  *   REDOUBT_SHIM_CACHE       file shared with the agent (struct cache_page); missing: the disk is never full and nothing is evicted
  *   REDOUBT_SHIM_USAGE       file shared with the agent (struct usage_ring); missing: the use of pages is not reported
  *   REDOUBT_SHIM_MARKS       file shared with a replica's agent (struct marks in skip.h); missing: every record is replayed
+ *   REDOUBT_SHIM_WAL_SOCKET  unix socket at which a reader's agent gives WAL to decoders (wal.c); missing: they read the log files
+ *   REDOUBT_SHIM_WAL_FROM    LSN, in decimal, from which on the log files of that reader are the volume's
  *   REDOUBT_SHIM_MEMORY      folder of the agent for POSIX shared memory, which goes with it; missing: where libc puts it
  *   REDOUBT_SHIM_NO_ROOM     what error messages say for ENOSPC while storage lets no relation grow; missing: what libc says
  *   REDOUBT_SHIM_DATA        the data directory, for programs that PostgreSQL starts; missing: they must work in it
@@ -95,6 +97,7 @@
 #include <unistd.h>
 
 #include "skip.h"
+#include "wal.h"
 
 /* The shim runs in images that are older than the one it is compiled on: glibc 2.34 gave dlsym, and 2.33 fstat, a new version. */
 #if defined(__x86_64__)
@@ -345,7 +348,7 @@ static int remember(int fd, const char *path)
     if (!path) return fd;
     rel = tracked_path(path);
     if ((log_page || cache) && !rel && (start = log_file_start(path)) != 0) rel = path, kind = TRACKED_LOG;
-    if (cache && !rel && is_scratch_path(path)) rel = path, kind = TRACKED_SCRATCH;
+    if (cache && !rel && (is_scratch_path(path) || wal_is_spill_path(path))) rel = path, kind = TRACKED_SCRATCH;
     if (!rel) return fd;
     if (fd >= MAX_FDS || (!start && strlen(rel) >= MAX_PATH_LEN))
     {
@@ -685,6 +688,11 @@ static ssize_t log_read(int fd, void *buf, size_t count, off_t off)
     int earlier, comes, is_header = off == 0 && count <= PAGE;
     memcpy(&start, paths[fd], sizeof start);
     at = start + (uint64_t) off;
+    if (wal_local_from && client && *client)
+    {
+        if (at >= wal_local_from && ((got = read_kept(fd, buf, count, off, at)) >= 0 || errno != ENODATA)) return got;
+        return wal_read(buf, count, at, timeout_ms);
+    }
     if (at >= first) return read_kept(fd, buf, count, off, at);
     do
     {
@@ -1462,6 +1470,13 @@ static ssize_t shim_write(int fd, const void *buf, size_t count)
     off_t off;
     ssize_t done;
     if (!is_tracked(fd) && !is_log(fd)) return sys_write(fd, buf, count);
+    if (is_scratch(fd) && wal_is_spill_path(paths[fd]))
+    {
+        /* Logical decoding only appends, and the page at the end of a file goes only once it is whole. */
+        if (!has_room()) return -1;
+        take_room(count);
+        return sys_write(fd, buf, count);
+    }
     if (fcntl(fd, F_GETFL) & O_APPEND || (off = sys_lseek(fd, 0, SEEK_CUR)) < 0) return sys_write(fd, buf, count);
     done = shim_pwrite(fd, buf, count, off);
     if (done > 0 && sys_lseek(fd, off + done, SEEK_SET) < 0) return -1;
@@ -2137,6 +2152,7 @@ __attribute__((constructor)) static void start(void)
     if (shared && *shared) map_cache(shared);
     if (ring && *ring) map_usage(ring);
     if (marked && *marked) marks_map(marked), skip_start();
+    wal_start(getenv("REDOUBT_SHIM_WAL_SOCKET"), getenv("REDOUBT_SHIM_WAL_FROM"));
     find_interrupts();
     find_log_functions();
     if (!data || !realpath(data, data_folder)) *data_folder = 0;

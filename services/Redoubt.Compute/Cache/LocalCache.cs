@@ -28,8 +28,10 @@ internal sealed class LocalCache : IDisposable
         Locks = new FileLocks(files.Locks);
         _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted);
         _prefetchBytes = (long)options.CacheSizeMb << 20;
-        _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled);
-        _evictor = new Evictor(Page, Locks, new LocalFiles(options.PgData), _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
+        bool decodes = files.DecodedLocallyFrom.IsValid;
+        _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = decodes };
+        var local = new LocalFiles(options.PgData) { MovesDecodedChanges = decodes };
+        _evictor = new Evictor(Page, Locks, local, _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
         {
             Left = left,
             Log = _log,

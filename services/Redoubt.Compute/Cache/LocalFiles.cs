@@ -29,6 +29,9 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>The data directory.</summary>
     public string Root => root;
 
+    /// <summary>True where pgshim takes the spill files of logical decoding for temporary files (<c>wal_is_spill_path</c>, wal.c).</summary>
+    public bool MovesDecodedChanges { get; init; }
+
     /// <summary>Bytes on the disk, at the last look.</summary>
     public long Allocated { get; private set; }
 
@@ -62,6 +65,10 @@ internal sealed partial class LocalFiles(string root)
             && (path.Contains("/pgsql_tmp", StringComparison.Ordinal) || (path.Length > name + 1 && path[name] == 't' && char.IsAsciiDigit(path[name + 1])));
     }
 
+    /// <summary>A spill file of logical decoding.</summary>
+    internal static bool IsDecodedChanges(string path) =>
+        path.StartsWith(KeptFile.Slots, StringComparison.Ordinal) && path.EndsWith(".spill", StringComparison.Ordinal);
+
     private void Walk(string folder)
     {
         try
@@ -83,9 +90,9 @@ internal sealed partial class LocalFiles(string root)
                         Relations.Add(new RelationFile(path, first, inode, length, allocated));
                     }
                 }
-                else if (allocated > 0 && IsTemporary(path[(root.Length + 1)..]))
+                else if (allocated > 0 && path[(root.Length + 1)..] is var name && (IsTemporary(name) || (MovesDecodedChanges && IsDecodedChanges(name))))
                 {
-                    Relations.Add(new RelationFile(path, default, inode, length, allocated, path[(root.Length + 1)..]));
+                    Relations.Add(new RelationFile(path, default, inode, length, allocated, name));
                 }
             }
         }

@@ -19,6 +19,9 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
     private readonly string _folder = Path.Combine(root, "pg_wal");
     private Lsn _gone;
 
+    /// <summary>True where slots hold no log here, because their decoders get it from storage again.</summary>
+    public bool IgnoresSlots { get; init; }
+
     /// <summary>Frees what the files have, the oldest first.</summary>
     /// <param name="wanted">Bytes.</param>
     /// <param name="kept">So many bytes of the newest log stay, for standbys that have no slot.</param>
@@ -38,7 +41,7 @@ internal sealed class LocalLog(string root, CachePage page, FileLocks locks, Log
             return 0;
         }
 
-        if (!evenOfSlots && NeededBySlots() is var needed && needed < upTo)
+        if (!evenOfSlots && !IgnoresSlots && NeededBySlots() is var needed && needed < upTo)
         {
             upTo = WalAddress.PageStart(needed);
         }

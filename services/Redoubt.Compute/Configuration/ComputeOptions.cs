@@ -2,6 +2,7 @@ using System.Net;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
+using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -44,6 +45,9 @@ public sealed record ComputeOptions
 
     /// <summary>File with the scripts that run before a branch admits anybody; null: there are none.</summary>
     public string? BranchScriptsFile { get; init; }
+
+    /// <summary>Socket on which it takes the orders of a change stream, and runs no PostgreSQL without one; null: it is no reader.</summary>
+    public string? ReaderSocket { get; init; }
 
     public required string Volume { get; init; }
     public required string DataDir { get; init; }
@@ -183,6 +187,7 @@ public sealed record ComputeOptions
             FollowFile = followFile,
             Follow = followFile is null || Configuration.RoleFile.Follows(followFile) ? FollowedArchive.Read(s) : null,
             Branch = branch,
+            ReaderSocket = ReadReaderSocket(s, isReplica),
             BranchScriptsFile = s.ExistingFile(Variables.BranchScriptsFile),
             CopyId = (s.Optional(Variables.CopyId) ?? (branch is null ? null : volume.Volume)) is not { } copy ? null
                 : Guid.TryParse(copy, out var id) ? id : throw new ConfigurationException($"REDOUBT_COPY_ID must be a UUID, not '{copy}'."),
@@ -225,6 +230,21 @@ public sealed record ComputeOptions
             HorizonAgeMs = s.Number("REDOUBT_HORIZON_AGE_MS", 1_000, 86_400_000, 60_000),
             ShipmentsInFlight = s.Number("REDOUBT_SHIPMENTS_IN_FLIGHT", 1, 1024, 2),
         };
+    }
+
+    private static string? ReadReaderSocket(Settings s, bool isReplica)
+    {
+        if (s.Optional(Variables.ReaderSocket) is not { } path)
+        {
+            return null;
+        }
+
+        string? other = Array.Find([Variables.RoleFile, Variables.AsOf, Variables.Follow, Variables.FollowFile], v => s.Optional(v) is not null);
+        string? problem = !ReaderSocketPath.IsValid(path) ? $"is {UserText.Quote(path)}; {ReaderSocketPath.Rule}"
+            : other is not null ? $"is set with {other}; a change stream's reader has no other role, so leave that out"
+            : !isReplica ? $"is set for a primary; set {Variables.Role} to 'replica'"
+            : null;
+        return problem is null ? path : throw new ConfigurationException($"{Variables.ReaderSocket} {problem}.");
     }
 
     private static string? ReadBranch(Settings s, bool mayBeReplica)

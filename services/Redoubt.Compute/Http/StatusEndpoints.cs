@@ -22,7 +22,7 @@ public static class StatusEndpoints
     }
 
     private static bool IsReady(AgentStatus status) =>
-        IsSleeping(status) || (status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true));
+        status.IsReader || IsSleeping(status) || (status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true));
 
     /// <summary>Also while it falls asleep, and while it wakes in the usual time.</summary>
     private static bool IsSleeping(AgentStatus status) =>
@@ -32,7 +32,7 @@ public static class StatusEndpoints
         IsSleeping(status) ? string.Join("; ", Problems(status, parameters).Where(m => m.Length > 0))
         : status.State != ProcessStates.Ready ? string.Join("; ", new[] { status.Message, status.Follow?.Problem ?? "" }.Where(m => m.Length > 0))
         : Waiting(status) is { } waiting ? waiting
-        : status.Replica is null && status.Writer?.HasWriteQuorum != true ? "commits cannot reach a write quorum"
+        : !status.IsReader && status.Replica is null && status.Writer?.HasWriteQuorum != true ? "commits cannot reach a write quorum"
         : string.Join("; ", Problems(status, parameters)
             .Append(status.Writer?.MayGrow == false ? $"{status.WhyFull}: tables cannot grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
 

@@ -13,6 +13,9 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>Whether it answers reads only.</summary>
     public bool IsReplica { get; set; }
 
+    /// <summary>Whether it is a change stream's reader, which is ready for orders whatever its PostgreSQL does.</summary>
+    public bool IsReader { get; init; }
+
     /// <summary>One of <see cref="Control.Status.PromotionStates"/>; null while none applies.</summary>
     public string? Promotion => Agent?.Promotion;
 

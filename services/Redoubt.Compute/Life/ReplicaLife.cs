@@ -63,6 +63,9 @@ internal sealed class ReplicaLife(
     private ReplicaProgress? _progress;
     private CatalogNames? _names;
 
+    /// <summary>What a change stream's reader does otherwise; null for a replica that serves clients.</summary>
+    public IReplicaPurpose? Purpose { get; init; }
+
     /// <summary>When PostgreSQL answered; 0 before.</summary>
     public long ReadyAt { get; private set; }
 
@@ -76,8 +79,8 @@ internal sealed class ReplicaLife(
         ReplicaStart start;
         try
         {
-            start = options.AsOf is { } moment
-                ? await new PastPoint(_volume, logger).FindAsync(moment, stop).ConfigureAwait(false)
+            start = Purpose is not null ? await Purpose.FindStartAsync(_volume, stop).ConfigureAwait(false)
+                : options.AsOf is { } moment ? await new PastPoint(_volume, logger).FindAsync(moment, stop).ConfigureAwait(false)
                 : await new StartingPoint(_volume, status, isAgain, logger).FindAsync(stop).ConfigureAwait(false);
         }
         catch (OutdatedReplicaException e)
@@ -101,7 +104,8 @@ internal sealed class ReplicaLife(
             _files.SocketFolder, account, receiver => new WalSenderSession(receiver, start, options.PgVersion, from => new LogTail(_volume, from, logger), progress, _facts!, PagesOfReplay(), minimums), logger);
         _files.WriteConfiguration(_directory, settings, Parameters());
         status.Set(ProcessStates.Recovering, "starting postgres");
-        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null).ConfigureAwait(false);
+        var switches = Purpose?.Switches(_files, Parameters());
+        _server = await PostgresServer.StartAsync(options, account, _files, options.JsonLogs ? serverLog : null, switches).ConfigureAwait(false);
         status.PostgresPid = _server.Pid;
         await AwaitPostgresAsync(progress, stop).ConfigureAwait(false);
         if (_files.SaysReady)
@@ -117,6 +121,7 @@ internal sealed class ReplicaLife(
             status.Login = login;
             _checkpoints = new AgentStatement("CHECKPOINT", login, logger);
             status.Set(ProcessStates.Ready);
+            Purpose?.Serve(login);
             logger.ReplicaReady(_server.Pid, options.Port, _clock.TotalMs, _clock.ToString());
             if (options is { WarmsCache: true, AsOf: null })
             {
@@ -338,6 +343,7 @@ internal sealed class ReplicaLife(
         byte[] controlFile = _control!.MakeStandbyControlFile(options.PgVersion, _control.Lsn);
         _directory.WriteFile("global/pg_control", controlFile);
         _directory.WriteFile("standby.signal", []);
+        Purpose?.Complete(data, _directory, _files);
         await settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
         minimums.Begin(_control, data.Prepared.Count, data.Origins.Count, settings.InForce);
         _names = new CatalogNames(options.PgData, fetcher);

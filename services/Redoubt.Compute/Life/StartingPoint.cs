@@ -89,13 +89,16 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
     }
 
     /// <summary>The counters at the VDL, which is not before a snapshot that was seen.</summary>
-    private async Task<ControlState> ControlAsync(CancellationToken cancellationToken)
+    private Task<ControlState> ControlAsync(CancellationToken cancellationToken) => ControlAsync(volume, status, _snapshot.End, cancellationToken);
+
+    /// <summary>The counters at the VDL, once that has reached a position.</summary>
+    public static async Task<ControlState> ControlAsync(VolumeWatch volume, AgentStatus status, Lsn atLeast, CancellationToken cancellationToken)
     {
         while (true)
         {
             await volume.LookAsync(cancellationToken).ConfigureAwait(false);
             ulong vdl = volume.Vdl;
-            if (vdl >= Math.Max(VdlRecovery.FirstRecord, _snapshot.End.Value) && await volume.ControlAsync(vdl, cancellationToken).ConfigureAwait(false) is { } control)
+            if (vdl >= Math.Max(VdlRecovery.FirstRecord, atLeast.Value) && await volume.ControlAsync(vdl, cancellationToken).ConfigureAwait(false) is { } control)
             {
                 if (control.Lsn.Value < vdl)
                 {

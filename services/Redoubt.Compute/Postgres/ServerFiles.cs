@@ -4,6 +4,7 @@ using System.Text;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Processes;
+using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -70,6 +71,12 @@ public sealed class ServerFiles
     /// <summary>The page server's socket.</summary>
     public string PageSocket => Path.Combine(SocketFolder, "pages.sock");
 
+    /// <summary>Where pgshim asks for the WAL that a logical decoder reads.</summary>
+    public string WalSocket => Path.Combine(SocketFolder, "wal.sock");
+
+    /// <summary>The local WAL is not the volume's below it, so decoders ask at <see cref="WalSocket"/>; invalid: nobody answers there.</summary>
+    public Lsn DecodedLocallyFrom { get; set; }
+
     /// <summary>True when the postmaster says in its lock file that it accepts connections (line 8, <c>PM_STATUS_READY</c>, utils/pidfile.h).</summary>
     public bool SaysReady
     {
@@ -127,6 +134,8 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_CACHE"] = CachePage,
         ["REDOUBT_SHIM_USAGE"] = _options.WarmsCache ? UsageRing : "",
         ["REDOUBT_SHIM_MARKS"] = SkipMarks ?? "",
+        ["REDOUBT_SHIM_WAL_SOCKET"] = DecodedLocallyFrom.IsValid ? WalSocket : "",
+        ["REDOUBT_SHIM_WAL_FROM"] = DecodedLocallyFrom.Value.ToString(CultureInfo.InvariantCulture),
         ["REDOUBT_SHIM_NO_ROOM"] = _options.Branch is null ? "" : BranchIsFull,
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,

@@ -92,6 +92,12 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>Whether enough copies of every group answer for this replica to commit as the primary.</summary>
     public bool HearsWriteQuorum => _copies.All(g => g.Count(c => c.IsHeard) >= _options.Shape.WriteQuorum);
 
+    /// <summary>No acknowledged record of group 0 ends above it, whatever the VDL says; null: too few copies can tell.</summary>
+    public ulong? AcknowledgedAtMost =>
+        _copies[0].Where(c => c.IsHeard && c.State!.Joined).ToArray() is var heard && heard.Length > Copies - _options.Shape.WriteQuorum
+            ? heard.Max(c => c.State!.RecordEnd)
+            : null;
+
     /// <summary>Completes, with the reason, when storage keeps no versions any more that this replica needs.</summary>
     public Task<string> TooLate => _tooLate.Task;
 
@@ -109,6 +115,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 
     /// <summary>End of the group's last durable record, as far as any copy knows.</summary>
     public ulong DurableEnd(int group) => _copies[group].Max(c => c.State?.GroupVdl ?? 0);
+
+    /// <summary>True only when every copy of some group says that its log begins after a position.</summary>
+    public bool HasLost(Lsn position) => _copies.Any(g => g.All(c => c.IsHeard && c.State!.LogStart > position.Value));
 
     /// <summary>Reads begin at an LSN: the bootstrap's.</summary>
     public void Begin(IReadOnlyList<GroupPosition> points)

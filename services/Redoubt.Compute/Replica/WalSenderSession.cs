@@ -97,6 +97,7 @@ internal sealed partial class WalSenderSession(
         foreach (var record in origin.LeadIn.Where(r => r.End > from))
         {
             image.Add(record.Start, record.End, record.Bytes);
+            progress.LacksSubtransactions |= StandbySnapshot.IsOverflowed(new WalRecord(record.Start, record.End, record.Bytes));
             needed = record.End;
         }
 

@@ -58,6 +58,9 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
 
     public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context) => Task.FromResult(context.Segment(request.Segment).Attend(request));
 
+    public override Task<GetSlotReply> GetSlot(GetSlotRequest request, ServerCallContext context) =>
+        context.Segment(request.Segment).SlotAsync(request, context.CancellationToken);
+
     public override Task<SpillReply> PutSpill(PutSpillRequest request, ServerCallContext context)
     {
         try

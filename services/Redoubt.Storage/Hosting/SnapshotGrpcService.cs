@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Hosting;
 
@@ -8,17 +9,23 @@ internal sealed class SnapshotGrpcService : SnapshotService.SnapshotServiceBase
 {
     public override Task<Snapshot> Create(CreateSnapshotRequest request, ServerCallContext context)
     {
-        return context.Volume(request.Volume).Snapshots.CreateAsync(request.Name, request.Of, request.NeededBy, context.CancellationToken);
+        var snapshots = context.Volume(request.Volume).Snapshots;
+        return request.Stream.Length > 0
+            ? snapshots.PinForStreamAsync(request.Stream, context.CancellationToken)
+            : snapshots.CreateAsync(request.Name, request.Of, request.NeededBy, context.CancellationToken);
     }
 
     public override async Task<ListSnapshotsReply> List(ListSnapshotsRequest request, ServerCallContext context)
     {
-        return Reply(await context.Volume(request.Volume).Snapshots.ListAsync(context.CancellationToken).ConfigureAwait(false));
+        var snapshots = context.Volume(request.Volume).Snapshots;
+        return Reply(await snapshots.ListAsync(context.CancellationToken, request.Stream).ConfigureAwait(false));
     }
 
     public override async Task<ListSnapshotsReply> Delete(DeleteSnapshotRequest request, ServerCallContext context)
     {
-        return Reply(await context.Volume(request.Volume).Snapshots.DeleteAsync(request.Name, context.CancellationToken).ConfigureAwait(false));
+        var snapshots = context.Volume(request.Volume).Snapshots;
+        string name = request.Stream.Length > 0 ? SnapshotPin.StreamPrefix + request.Stream : request.Name;
+        return Reply(await snapshots.DeleteAsync(name, context.CancellationToken, request.Stream).ConfigureAwait(false));
     }
 
     public override Task<LocateLsnReply> LocateLsn(LocateLsnRequest request, ServerCallContext context) =>

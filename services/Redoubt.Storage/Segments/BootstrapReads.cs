@@ -30,6 +30,25 @@ internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledge
         }
     }
 
+    /// <summary>The state file of a replication slot at a read point; empty: there is no such slot.</summary>
+    /// <exception cref="SegmentNotReadyException">Not complete, or not applied.</exception>
+    public async Task<ByteString> ReadSlotAsync(GetSlotRequest request, CancellationToken cancellation)
+    {
+        await reads.BeginAsync(request.Epoch, request.ReadPoint, request.CompleteAt, cancellation).ConfigureAwait(false);
+        try
+        {
+            using var lease = reads.Acquire(request.CompleteAt);
+            byte[] name = Encoding.UTF8.GetBytes(KeptFile.PathOfSlot(request.Name) + '\0');
+            return lease.Store.Newest(StoreKeys.SmallFile, name, request.ReadPoint, out _) is [1, ..] value
+                ? ByteString.CopyFrom(value.AsSpan(1))
+                : ByteString.Empty;
+        }
+        finally
+        {
+            ledger.EndRead(request.ReadPoint);
+        }
+    }
+
     private List<BootstrapChunk> Read(ulong at, ulong completeAt)
     {
         using var lease = reads.Acquire(completeAt);

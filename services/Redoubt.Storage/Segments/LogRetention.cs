@@ -35,6 +35,10 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
         }
     }
 
+    /// <summary>Bytes of log that replication slots may hold, at most.</summary>
+    public long OfSlots =>
+        disk.Room is { State: < DiskState.Tight } room ? Math.Max(Budget, room.Total / VolumeParts / options.Shape.Groups) : Budget;
+
     /// <summary>So much log is not applied durably, at most, before the page store is flushed: until then it stays.</summary>
     public long FlushAfter => Math.Max(options.LogFileBytes, Math.Min(Budget, LargestUnflushed));
 
@@ -52,8 +56,7 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     public Func<ulong, long> Limits(ulong slots = ulong.MaxValue)
     {
         long budget = Budget, usual = Math.Min((long)UsualFiles * options.LogFileBytes, budget);
-        var room = disk.Room;
-        long ofSlots = room.State < DiskState.Tight ? Math.Max(budget, room.Total / VolumeParts / options.Shape.Groups) : budget;
+        long ofSlots = OfSlots;
         ulong wanted = peersHave();
         lock (_gate)
         {

@@ -44,6 +44,7 @@ internal sealed partial class Segment : IDisposable
     private readonly Action _hurry;
     private readonly FreeSpaceReads _freeSpace;
     private readonly BootstrapReads _bootstrap;
+    private readonly LogRetention _retention;
     private readonly LogForPeers _logForPeers;
     private readonly StoreForPeers _storeForPeers;
     private readonly Joining _joining;
@@ -98,7 +99,7 @@ internal sealed partial class Segment : IDisposable
             _packed = new PackedReads(_context, _ledger, _reads);
             _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
             _bootstrap = new BootstrapReads(_context, _ledger, _reads);
-            var retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
+            var retention = _retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
             _logForPeers = new LogForPeers(_ledger);
             _pinned = new PinnedPages(_context, _ledger, _reads);
             _storeForPeers = new StoreForPeers(_context, _slot, retention);
@@ -297,6 +298,13 @@ internal sealed partial class Segment : IDisposable
 
     /// <inheritdoc cref="BootstrapReads.ReadAsync"/>
     public Task<List<BootstrapChunk>> BootstrapAsync(GetBootstrapRequest request, CancellationToken cancellation) => _bootstrap.ReadAsync(request, cancellation);
+
+    /// <inheritdoc cref="BootstrapReads.ReadSlotAsync"/>
+    public async Task<GetSlotReply> SlotAsync(GetSlotRequest request, CancellationToken cancellation) => new()
+    {
+        State = await _bootstrap.ReadSlotAsync(request, cancellation).ConfigureAwait(false),
+        LimitBytes = (ulong)(_retention.OfSlots * _context.Options.Shape.Groups),
+    };
 
     /// <inheritdoc cref="LogForPeers.ReadAsync"/>
     public IAsyncEnumerable<LogChunk> FetchLogAsync(FetchLogRequest request, CancellationToken cancellation) => _logForPeers.ReadAsync(request, cancellation);

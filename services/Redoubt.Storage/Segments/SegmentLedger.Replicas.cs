@@ -51,7 +51,8 @@ internal sealed partial class SegmentLedger
         lock (_gate)
         {
             // Pins of bases and restores go when their work is done.
-            bool showsSnapshot = request.Moment != 0 && _file.Pins.Exists(p => p.At == request.Moment && p.Holds() && p.NeededBy.Length == 0);
+            bool showsSnapshot = request.Moment != 0
+                && _file.Pins.Exists(p => p.At == request.Moment && p.Holds() && (p.NeededBy.Length == 0 || p.IsOfStream()));
             if (request.ReadPoint != 0 && !showsSnapshot)
             {
                 _pins.Hold(request.Replica, request.ReadPoint, request.Xmin);

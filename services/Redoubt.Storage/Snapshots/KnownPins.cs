@@ -7,11 +7,16 @@ namespace Redoubt.Storage.Snapshots;
 /// <param name="groups">Groups of the volume.</param>
 /// <param name="answers">Of copies.</param>
 /// <param name="withBranches">False: the pins of branches are left out, which an older program tells whether asked or not.</param>
-internal sealed class KnownPins(int groups, IReadOnlyCollection<(int Copy, uint Group, SyncPinsReply Value)> answers, bool withBranches = false)
+/// <param name="stream">Only the pin of the change stream with this slot counts; empty: no stream's does.</param>
+internal sealed class KnownPins(
+    int groups, IReadOnlyCollection<(int Copy, uint Group, SyncPinsReply Value)> answers, bool withBranches = false, string stream = "")
 {
     private readonly ILookup<string, (uint Group, Pin Pin)> _byId = answers
         .SelectMany(a => a.Value.Pins, (a, pin) => (a.Group, Pin: pin))
         .Where(p => withBranches || !p.Pin.Name.StartsWith(SnapshotPin.BranchPrefix, StringComparison.Ordinal))
+        .Where(p => stream.Length > 0
+            ? p.Pin.Name == SnapshotPin.StreamPrefix + stream
+            : !p.Pin.Name.StartsWith(SnapshotPin.StreamPrefix, StringComparison.Ordinal))
         .ToLookup(p => p.Pin.Id);
 
     /// <summary>Pins that may be on a write quorum of every group, and that no copy knows to be deleted; one of each.</summary>

@@ -49,6 +49,16 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             throw new SnapshotException(Refusal.Malformed, $"'{name}' is not a valid snapshot name; use lower-case letters, digits and '-', at most 63");
         }
 
+        return await MakeAsync(name, of, neededBy, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>As <see cref="CreateAsync"/>, a pin that is no snapshot: only calls that name the stream's slot see it.</summary>
+    public async Task<Snapshot> PinForStreamAsync(string slot, CancellationToken cancellation) => KeptFile.IsSlotName(slot)
+        ? await MakeAsync(SnapshotPin.StreamPrefix + slot, "", "a change stream", cancellation).ConfigureAwait(false)
+        : throw new SnapshotException(Refusal.Malformed, "a stream's pin needs the name of a replication slot");
+
+    private async Task<Snapshot> MakeAsync(string name, string of, string neededBy, CancellationToken cancellation)
+    {
         var begun = time.GetTimestamp();
         var pin = new Pin { Id = Guid.NewGuid().ToString("D"), Name = name, NeededBy = neededBy, CreatedUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
         var (epoch, pins) = of.Length > 0
@@ -85,20 +95,20 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
         _ = await PutAsync(epoch - 1, pins, null, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Snapshots in force, oldest first.</summary>
+    /// <summary>Snapshots in force, oldest first; or the pin of the change stream with a slot.</summary>
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
-    public async Task<List<Snapshot>> ListAsync(CancellationToken cancellation)
+    public async Task<List<Snapshot>> ListAsync(CancellationToken cancellation, string stream = "")
     {
-        var known = await KnownAsync(cancellation).ConfigureAwait(false);
+        var known = await KnownAsync(cancellation, stream: stream).ConfigureAwait(false);
         return [.. known.InForce(shape).Select(p => ToSnapshot(p, known.Holders(p.Id))).OrderBy(s => s.Lsn).ThenBy(s => s.CreatedUnixMs)];
     }
 
-    /// <summary>Deletes the snapshot of a name.</summary>
+    /// <summary>Deletes the snapshot of a name. A change stream's pin is found only with its slot.</summary>
     /// <returns>What was deleted.</returns>
     /// <exception cref="SnapshotException">There is none, or too few copies answer: then it may be deleted or not.</exception>
-    public async Task<List<Snapshot>> DeleteAsync(string name, CancellationToken cancellation)
+    public async Task<List<Snapshot>> DeleteAsync(string name, CancellationToken cancellation, string stream = "")
     {
-        var known = await KnownAsync(cancellation).ConfigureAwait(false);
+        var known = await KnownAsync(cancellation, stream: stream).ConfigureAwait(false);
         var named = known.AnywhereInForce(name).ToArray();
         if (named.Length == 0)
         {
@@ -249,7 +259,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
 
     /// <summary>What a blocking set of copies knows of snapshots, and of the pins of branches if asked.</summary>
     /// <exception cref="SnapshotException">Too few copies answer, not even soon: a pin might be on those that do not.</exception>
-    public async Task<KnownPins> KnownAsync(CancellationToken cancellation, bool withBranches = false)
+    public async Task<KnownPins> KnownAsync(CancellationToken cancellation, bool withBranches = false, string stream = "")
     {
         int needed = shape.Copies - shape.WriteQuorum + 1;
         for (long begun = time.GetTimestamp(); ;)
@@ -263,7 +273,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
                 ListPatience).ConfigureAwait(false);
             if (answers.Fewest >= needed)
             {
-                return new KnownPins(shape.Groups, answers.Values, withBranches);
+                return new KnownPins(shape.Groups, answers.Values, withBranches, stream);
             }
 
             if (time.GetElapsedTime(begun) > CallTimeout)

@@ -10,6 +10,9 @@ internal sealed record SnapshotPin
     /// <summary>Begins the name of a branch's pin. No snapshot's name has a colon.</summary>
     public const string BranchPrefix = "branch:";
 
+    /// <summary>Begins the name of a change stream's pin; its slot follows.</summary>
+    public const string StreamPrefix = "stream:";
+
     /// <summary>UUID; the pins of all groups and copies that are one snapshot have the same.</summary>
     public required string Id { get; init; }
 
@@ -43,6 +46,8 @@ internal sealed record SnapshotPin
     public BranchData? Branch { get; init; }
 
     public bool IsOfBranch() => Name.StartsWith(BranchPrefix, StringComparison.Ordinal);
+
+    public bool IsOfStream() => Name.StartsWith(StreamPrefix, StringComparison.Ordinal);
 
     public bool IsInForce() => DeletedUnixMs == 0;
 

@@ -1,0 +1,140 @@
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Life;
+using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Replica;
+using Redoubt.Compute.Volume;
+using Redoubt.Control.Status;
+using Redoubt.Control.Streams;
+using Redoubt.Processes;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Reader;
+
+/// <summary>Runs a reader's PostgreSQL, for one order at a time.</summary>
+internal sealed class ReaderServer : IDisposable
+{
+    /// <summary>A start that finds the primary's parameters raised tells the next one so.</summary>
+    private const int MostStarts = 3;
+    private static readonly TimeSpan KeepDiscarded = TimeSpan.FromMinutes(10);
+
+    private readonly ComputeOptions _options;
+    private readonly OsAccount _account;
+    private readonly StreamPins _pins;
+    private readonly AgentStatus _status;
+    private readonly ILogger _logger;
+    private readonly ServerSettings _settings;
+    private readonly Func<Moment?, ReaderPurpose, ReplicaLife> _makeLife;
+    private readonly string _socketFolder;
+    private readonly SemaphoreSlim _one = new(1);
+    private TaskCompletionSource? _replaced;
+
+    public ReaderServer(
+        ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, StreamPins pins, AgentMetrics metrics,
+        AgentStatus status, ILogger logger, ILogger serverLog)
+    {
+        // Nobody reaches it by TCP, and what it reads says nothing of the pages that clients use.
+        _options = options with { ListenAddresses = "", HbaFile = null, ServerTlsDir = null, WarmsCache = false };
+        (_account, _pins, _status, _logger) = (account, pins, status, logger);
+        _settings = new ServerSettings(_options, account, status, logger);
+        _socketFolder = Path.Combine(Path.GetDirectoryName(options.ReaderSocket)!, "pg");
+        var minimums = new StandbyMinimums(options.PgVersion);
+        _makeLife = (asOf, purpose) =>
+            new(_options with { AsOf = asOf }, account, storage, metrics, status, _settings, minimums, isAgain: false, logger, serverLog)
+            {
+                Purpose = purpose,
+            };
+    }
+
+    /// <summary>Ends the server that runs, starts another, and returns when that has ended.</summary>
+    /// <param name="slot">The stream's.</param>
+    /// <param name="pin">Where a snapshot is read; null: it decodes.</param>
+    /// <param name="answer">Called once, when it takes connections.</param>
+    /// <param name="cancellationToken">Ends it.</param>
+    /// <returns>Why it has ended.</returns>
+    /// <exception cref="GoneException">The slot, its WAL or the pin does not exist.</exception>
+    public async Task<string> RunAsync(string slot, Lsn? pin, Func<ReaderAnswer, Task> answer, CancellationToken cancellationToken)
+    {
+        var replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _replaced, replaced)?.TrySetResult();
+        await _one.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            for (int starts = 1; ; starts++)
+            {
+                await using ReaderPurpose purpose = pin is { } at
+                    ? new SnapshotPurpose(slot, at, _pins, _socketFolder, _settings, _logger)
+                    : new DecoderPurpose(slot, _options, _account, _status, _socketFolder, _settings, _logger);
+                string reason = await LiveAsync(purpose, pin, answer, replaced.Task, cancellationToken).ConfigureAwait(false);
+                if (purpose.Served.IsCompleted || replaced.Task.IsCompleted || starts == MostStarts)
+                {
+                    return reason;
+                }
+            }
+        }
+        finally
+        {
+            FreeDisk();
+            _status.Set(ProcessStates.Ready);
+            _one.Release();
+        }
+    }
+
+    /// <summary>Gives up what an earlier server has left; none may run.</summary>
+    public void FreeDisk()
+    {
+        try
+        {
+            var directory = new DataDirectory(_options.PgData, _options.PgVersion, _account);
+            directory.Discard(_options.PgData);
+            directory.DeleteDiscarded(KeepDiscarded);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The next start tries again, and says why it cannot.
+        }
+    }
+
+    public void Dispose() => _one.Dispose();
+
+    private async Task<string> LiveAsync(
+        ReaderPurpose purpose, Lsn? pin, Func<ReaderAnswer, Task> answer, Task replaced, CancellationToken cancellationToken)
+    {
+        if (Directory.Exists(_socketFolder))
+        {
+            Directory.Delete(_socketFolder, recursive: true);
+        }
+
+        Directory.CreateDirectory(_socketFolder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        NativeFile.ChangeOwner(_socketFolder, _account);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await using var life = _makeLife(pin is null ? null : new Moment(pin, default), purpose);
+        var running = Task.Run(() => life.RunAsync(end.Token), CancellationToken.None);
+        var answering = AnswerAsync(purpose, answer, end.Token);
+        try
+        {
+            if (await Task.WhenAny(running, replaced, answering).ConfigureAwait(false) == answering)
+            {
+                await answering.ConfigureAwait(false);
+                await Task.WhenAny(running, replaced).ConfigureAwait(false);
+            }
+
+            return running.IsCompleted ? await running.ConfigureAwait(false) : "a later order has replaced it";
+        }
+        finally
+        {
+            await end.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(running, answering).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task AnswerAsync(ReaderPurpose purpose, Func<ReaderAnswer, Task> answer, CancellationToken cancellationToken)
+    {
+        // The login finds a superuser that was renamed.
+        var login = await purpose.Served.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await (await login.OpenAsync(cancellationToken).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        await answer(new ReaderAnswer
+        {
+            Volume = _options.Volume, Lsn = purpose.Lsn.ToString(), SocketFolder = _socketFolder, Port = _options.Port, User = login.Role,
+        }).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,48 @@
+using Redoubt.Compute.Cache;
+using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Replica;
+using Redoubt.Compute.Volume;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Compute.Reader;
+
+/// <summary>Answers <see cref="ReaderVerbs.Inspect"/>. It holds nothing in storage, and leaves idle storage idle.</summary>
+internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StorageProcess> storage)
+{
+    private const string KeepSize = "max_slot_wal_keep_size";
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <exception cref="OrderFailedException">Storage cannot tell.</exception>
+    public async Task<ReaderAnswer> MakeAsync(string name, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(Timeout);
+        await using var volume = new VolumeWatch(options, storage);
+        try
+        {
+            var slot = await StoredSlot.ReadAsync(volume, name, limit.Token).ConfigureAwait(false);
+            return new ReaderAnswer
+            {
+                Volume = options.Volume,
+                Lsn = slot.End.ToString(),
+                SlotHeldBytes = slot.WhyGone(volume) is null ? (long)(slot.End.Value - Math.Min(slot.Restart.Value, slot.End.Value)) : null,
+                SlotLimitBytes = Math.Min(slot.LimitBytes, PrimaryLimit()),
+            };
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new OrderFailedException("too few copies of storage can tell where the WAL ends");
+        }
+    }
+
+    /// <summary>What the primary keeps for a slot, given that it has the reader's parameters and as much disk.</summary>
+    private long PrimaryLimit()
+    {
+        var user = ParametersFile.Read(File.Exists(options.ParametersFile) ? File.ReadAllText(options.ParametersFile) : "").Parameters;
+        long disk = new DiskBudget(options.DataDir, options.DiskSizeFile, options.DiskKeepFreePercent).Size;
+        string? size = user.GetValueOrDefault(KeepSize) ?? LogOnDisk.Parameters(user, disk).FirstOrDefault(p => p.Name == KeepSize).Value;
+        return ParameterValue.Mib(size) is >= 0 and var mib ? Math.Min(disk, (long)(mib * (1 << 20))) : disk;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Redoubt.Compute.Replica;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Reader;
+
+/// <summary>A replication slot of the primary as storage has it.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="End">End of the durable WAL, at which it was read.</param>
+/// <param name="State">Its file; empty: there is no such slot.</param>
+/// <param name="LimitBytes">The most WAL that storage keeps for slots.</param>
+internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> State, long LimitBytes)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>From where on it needs the WAL; invalid when it is missing or invalidated.</summary>
+    public Lsn Restart => KeptFile.RestartOf(State.Span);
+
+    /// <summary>Waits until storage can tell. A slot counts as missing only at an LSN that covers all that was acknowledged before the call.</summary>
+    public static async Task<StoredSlot> ReadAsync(VolumeWatch volume, string name, CancellationToken cancellationToken)
+    {
+        (ulong Epoch, ulong End)? acknowledged = null;
+        for (long began = Stopwatch.GetTimestamp(); ;)
+        {
+            await volume.LookAsync(cancellationToken).ConfigureAwait(false);
+            if (acknowledged?.Epoch != volume.Epoch && volume.AcknowledgedAtMost is { } end)
+            {
+                // A recovery may cut off what was only on its way.
+                acknowledged = (volume.Epoch, end);
+            }
+
+            if (await AskAsync(volume, name, cancellationToken).ConfigureAwait(false) is { } slot
+                && (!slot.State.IsEmpty || slot.End.Value >= acknowledged?.End))
+            {
+                return slot;
+            }
+
+            var pause = FirstPause + (Stopwatch.GetElapsedTime(began) / 4);
+            await Task.Delay(pause < LongestPause ? pause : LongestPause, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Why nobody can decode from it any more; null: that is possible, as far as is known.</summary>
+    public string? WhyGone(VolumeWatch volume) =>
+        State.IsEmpty ? $"replication slot {Name} does not exist"
+        : !Restart.IsValid ? $"PostgreSQL has invalidated replication slot {Name}"
+        : volume.HasLost(Restart) ? $"storage no longer has the WAL from {Restart} on, which replication slot {Name} needs"
+        : null;
+
+    private static async Task<StoredSlot?> AskAsync(VolumeWatch volume, string name, CancellationToken cancellationToken)
+    {
+        ulong vdl = volume.Vdl;
+        if (vdl < VdlRecovery.FirstRecord || await volume.LocateAsync(vdl, cancellationToken).ConfigureAwait(false) is not [var at, ..])
+        {
+            return null;
+        }
+
+        foreach (var copy in volume.Candidates(0, at).Select(c => c.Segment))
+        {
+            try
+            {
+                var reply = await copy.Process.Client.GetSlotAsync(
+                    new GetSlotRequest { Segment = copy.Id, Epoch = volume.Epoch, ReadPoint = at.At, CompleteAt = at.GroupEnd, Name = name },
+                    deadline: DateTime.UtcNow + CallTimeout,
+                    cancellationToken: cancellationToken).ConfigureAwait(false);
+                return new StoredSlot(name, new Lsn(vdl), reply.State.Memory, (long)reply.LimitBytes);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+            {
+                throw new OrderFailedException($"{copy.Name} runs a release without change streams; upgrade storage first");
+            }
+            catch (RpcException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,23 @@
+/* Between pgshim.c and wal.c. Nothing here is exported. */
+#ifndef PGSHIM_WAL_H
+#define PGSHIM_WAL_H
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#pragma GCC visibility push(hidden)
+
+/* The log files are the volume's WAL from this LSN on; 0: this server is no change stream's decoder. */
+extern uint64_t wal_local_from;
+
+void wal_start(const char *socket, const char *from);
+
+/* Reads the volume's WAL at an LSN from the agent: at least one byte, or -1 with errno. */
+ssize_t wal_read(void *buf, size_t count, uint64_t at, int timeout_ms);
+
+/* True for a spill file of logical decoding in a change stream's decoder, which may move to storage as a temporary file does. */
+int wal_is_spill_path(const char *relative);
+
+#pragma GCC visibility pop
+
+#endif
