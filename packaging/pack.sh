@@ -29,11 +29,12 @@ archive() { tar -czf "$files/$1" --sort=name --owner=0 --group=0 --numeric-owner
 
 # The layout of lib is that of services/Redoubt.Cli/Packaging/Installation.cs.
 collect_programs() {
-  cp -RL "$programs"/Redoubt.{Cli,Storage,Compute,Gateway} "$lib/"
+  cp -RL "$programs"/Redoubt.{Cli,Storage,Compute,Gateway,Stream} "$lib/"
   rm -f "$lib/Redoubt.Cli/Redoubt.Cli" "$lib"/*/librocksdb-*.so "$lib"/*/*.staticwebassets.*
   find "$lib" -name '*.dll' -exec chmod 644 {} +
   TARGETARCH=$machine "$root/images/pgshim.sh" "$lib/pgshim/pgshim.so"
   cp "$root"/{LICENSE,CHANGELOG.md} "$root/packaging/THIRD-PARTY-NOTICES.txt" "$top/"
+  cp "$lib/Redoubt.Stream/librdkafka-LICENSES.txt" "$top/THIRD-PARTY-NOTICES-LIBRDKAFKA.txt"
   [ ! -f "$runtime/ThirdPartyNotices.txt" ] || cp "$runtime/ThirdPartyNotices.txt" "$top/THIRD-PARTY-NOTICES-DOTNET.txt"
 }
 
@@ -59,7 +60,7 @@ newest() { (cd "$runtime" && printf '%s\n' "$1"/10.* | sort -V | tail -n 1); }
 
 pack_tarball() {
   local parts=(dotnet "$(newest host/fxr)") framework
-  # The release build needs the base framework only, the development build ASP.NET Core too.
+  # The command line needs the base framework, the stream ASP.NET Core too.
   while read -r framework; do
     parts+=("$(newest "shared/$framework")")
   done < <(grep -hoE 'Microsoft\.[A-Za-z]+\.App' "$lib"/*/*.runtimeconfig.json | sort -u)

@@ -9,7 +9,7 @@ kind=${1:-} home=${2:-}
 fail() { echo "$1" >&2; exit "${2:-1}"; }
 
 case $kind:$home in
-  development:?*) out=$home/bin compiled=assembly what="compiling storage, compute, the gateway and the command line" ;;
+  development:?*) out=$home/bin compiled=assembly what="compiling storage, compute, the gateway, the stream and the command line" ;;
   release:?*) out=$home/bin.release compiled=native what="compiling the release build's native programs, which takes minutes" ;;
   *) fail "Usage: build.sh development|release HOME" 2 ;;
 esac

@@ -3,6 +3,7 @@ using Redoubt.Archive;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Cli.Streams;
 using Redoubt.Control.Restores;
 using Redoubt.Wal;
 
@@ -51,6 +52,7 @@ internal static class InPlaceRestore
         {
             write(made);
             await DownCommand.RunAsync(paths, destroy: false, force: false, cancellation);
+            StreamCompatibility.Copy(paths, made);
             Console.WriteLine($"The previous state of {name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(name)}, then ./redoubt up --name {kept} --dir {folder}");
             Console.WriteLine($"The snapshots stay with {kept}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
             Directory.Move(paths.Folder, folder);
@@ -75,5 +77,6 @@ internal static class InPlaceRestore
 
         // It archives no more: what it is told from now on is nobody's past. Beside the restored cluster it is a copy.
         (ClusterSpec.Load(new ClusterPaths(folder).Spec)! with { Name = kept, Archive = null, CopyId = Guid.NewGuid() }).Save(new ClusterPaths(folder).Spec);
+        StreamCompatibility.HandOver(new ClusterPaths(folder), paths);
     }
 }

@@ -67,6 +67,7 @@ internal static class ClusterStart
         _ = RepositoryLayout.Service("Redoubt.Storage");
         _ = RepositoryLayout.Service("Redoubt.Compute");
         _ = spec.Gateway is null ? null : RepositoryLayout.Service("Redoubt.Gateway");
+        _ = new Cli.Streams.StreamFolder(paths).Names() is [] ? null : RepositoryLayout.Service("Redoubt.Stream");
     }
 
     private static async Task<int> DetachAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
@@ -265,6 +266,7 @@ internal static class ClusterStart
         }
 
         PrintWarnings(status, Console.Error);
+        Streams.StreamText.PrintWarnings(status.Streams ?? [], Console.Error);
         foreach (var parameter in status.Processes.SelectMany(p => p.ParametersRejected ?? []).Distinct())
         {
             Console.Error.WriteLine($"Not applied: {parameter}");

@@ -61,7 +61,7 @@ internal static class StatusCommand
         while (true)
         {
             var status = await read();
-            string line = $"{status.Phase}{(status.Message is { } message ? $": {message}" : "")}";
+            string line = $"{status.Phase}{(status.Message is { } message ? $": {message}" : "")}" + string.Concat(StoppedStreams(status).Select(s => $"\n{s}"));
             if (line != last)
             {
                 Console.WriteLine(last = line);
@@ -70,6 +70,9 @@ internal static class StatusCommand
             await Task.Delay(status.Phase == ClusterPhases.Sleeping ? SleepingRefreshMs : 500, cancellation);
         }
     }
+
+    private static IEnumerable<string> StoppedStreams(ClusterStatus status) =>
+        (status.Streams ?? []).Where(s => s.State == Control.Streams.StreamStates.Stopped).Select(s => $"Stream {s.Name} is {s.Summary}");
 
     private static async Task<ClusterStatus> ReadAsync(ClusterPaths paths, CancellationToken cancellation)
     {
@@ -83,6 +86,7 @@ internal static class StatusCommand
         return new ClusterStatus
         {
             Name = spec.Name, Phase = ClusterPhases.Stopped, Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,
+            Streams = new Cli.Streams.StreamFolder(paths).DescribeAll(spec.Name) is [_, ..] streams ? streams : null,
         };
     }
 
@@ -96,6 +100,10 @@ internal static class StatusCommand
 
         AnsiConsole.Write(Table(status));
         ClusterStart.PrintWarnings(status, Console.Out);
+        if (status.Streams is { } streams)
+        {
+            Streams.StreamText.PrintTable(streams);
+        }
     }
 
     private static Table Table(ClusterStatus status)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Manifests;
+using Redoubt.Cli.Streams;
 using Redoubt.Cli.Up;
 using Redoubt.Control.Values;
 
@@ -69,6 +70,11 @@ internal static class UpCommand
         var existing = ClusterSpec.Load(paths.Spec);
         request = ManifestBootstrap.AssignKeys(request);
         var spec = DesiredSpec.Of(existing, request);
+        if (request.Manifest is not null)
+        {
+            StreamCompatibility.Require(request.Manifest, spec, paths);
+        }
+
         if (existing?.Gateway is not null && spec.Gateway is null)
         {
             await BranchCalls.RequireNoneAsync(paths, spec.Name, "do without its gateway", cancellation);

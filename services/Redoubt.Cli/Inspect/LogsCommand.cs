@@ -15,7 +15,8 @@ internal static class LogsCommand
         var (name, dir) = (ClusterOptions.Name(), ClusterOptions.Dir());
         var process = new Argument<string?>("PROCESS")
         {
-            Description = "compute, replica-N, storage-N, gateway, branch-NAME or supervisor (default: all, in time order).",
+            Description = "compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or supervisor "
+                + "(default: all, in time order).",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new lines until Ctrl-C." };

@@ -30,7 +30,8 @@ internal static class ClusterFiles
         Replace(paths.Declared, spec.Declared ?? "{}");
         Replace(paths.CacheSize, $"{spec.CacheSizeMb}");
         Replace(paths.Hba, spec.Hba + LocalTrust);
-        string parameters = ParametersFile.Write(spec.Parameters) + (spec.Hba is null ? "" : $"# with pg_hba.conf {Hash(spec.Hba)}\n");
+        string parameters = ParametersFile.Write(Streams.WalLevel.In(spec, paths))
+            + (spec.Hba is null ? "" : $"# with pg_hba.conf {Hash(spec.Hba)}\n");
         Replace(paths.Parameters, parameters);
         return Hash(parameters);
     }

@@ -32,6 +32,11 @@ internal static partial class ClusterFolder
             && !((entry == paths.Logs || ProcessFolder().IsMatch(Path.GetFileName(entry))) && IsEmptyFolder(entry));
     }
 
+    /// <summary>Whether an entry of that name in a cluster's folder is, or may become, the cluster's own.</summary>
+    public static bool IsReserved(string name) =>
+        name is "cluster.json" or "logs" or "tls" or "branches" or "streams" or "needed-by"
+        || ProcessFolder().IsMatch(name) || ClusterFile().IsMatch(name);
+
     /// <summary>Deletes what Redoubt has made in the folder, and the folder if nothing else is in it.</summary>
     /// <returns>What stays: mount points, emptied, and the names of entries that are not Redoubt's.</returns>
     /// <exception cref="IOException">Something cannot be deleted.</exception>
@@ -43,6 +48,7 @@ internal static partial class ClusterFolder
             .. Delete(paths.Logs, LogFileName()),
             .. Delete(paths.Tls, TlsEntry()),
             .. Delete(paths.Branches, BranchEntry()),
+            .. new Streams.StreamFolder(paths).Destroy(),
             .. Directory.Exists(paths.NeededBy) ? Folders.Delete(paths.NeededBy) : [],
             .. DeleteEntries(paths.Folder, ProcessFolder()),
             .. DeleteEntries(paths.Folder, ClusterFile()),
@@ -97,8 +103,8 @@ internal static partial class ClusterFolder
     [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
     private static partial Regex ProcessFolder();
 
-    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|branch-[a-z0-9-]+|certificates|gateway|membership|restore|supervisor)"
-        + @"\.log(\.1)?\z")]
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|(branch|stream)-[a-z0-9-]+"
+        + @"|certificates|gateway|membership|restore|supervisor)\.log(\.1)?\z")]
     private static partial Regex LogFileName();
 
     [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.(json|detach)(\.new)?)?\z")]

@@ -37,6 +37,12 @@ public sealed partial record ClusterPaths(string Folder)
     /// <summary>The branches' passwords and scripts, and the files of their computes.</summary>
     public string Branches => Path.Combine(Folder, "branches");
 
+    /// <summary>The change streams' definitions and credentials, and the files of their processes.</summary>
+    public string Streams => Path.Combine(Folder, "streams");
+
+    /// <summary>Holds the default destination of each change stream.</summary>
+    public string Events => Path.Combine(Folder, "events");
+
     /// <summary>Folder of certificates and keys: only its owner can enter.</summary>
     public string Tls => Path.Combine(Folder, "tls");
 

@@ -48,6 +48,9 @@ public sealed record ClusterStatus
     /// <summary>Null while there is no branch.</summary>
     public Branches.BranchesStatus? Branches { get; init; }
 
+    /// <summary>Null while there is no change stream.</summary>
+    public IReadOnlyList<Streams.ListedStream>? Streams { get; init; }
+
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }
 
@@ -80,7 +83,7 @@ public sealed record ClusterStatus
         /// <summary>Such as <c>storage-0</c>.</summary>
         public required string Name { get; init; }
 
-        /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>, <c>gateway</c>; <c>branch</c> in <see cref="ClusterStatus.Branches"/>.</summary>
+        /// <summary><c>primary</c>, <c>replica</c>, <c>storage</c>, <c>gateway</c>, <c>stream</c>, <c>reader</c>; <c>branch</c> in <see cref="ClusterStatus.Branches"/>.</summary>
         public required string Role { get; init; }
 
         /// <summary>Zone of storage.</summary>

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local.Gateway;
+using Redoubt.Cli.Streams;
 
 namespace Redoubt.Cli.Local;
 
@@ -68,6 +69,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
                 "wake" => await DoneAsync(_supervisor.WakeAsync()),
                 "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!)),
+                "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
                 "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
                 _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
             };
@@ -107,14 +109,16 @@ internal sealed class ControlServer : IAsyncDisposable
 /// <summary>What the command line asks the supervisor.</summary>
 /// <param name="Command">
 /// status, starting (status as far as a waiting up needs it, answered once it has something to say), down, reload, replace (a storage process by a new one), replica add, replica remove, failover,
-/// switchover, promote, gateway, sleep, wake, branch, or a drill.
+/// switchover, promote, gateway, sleep, wake, branch, stream, or a drill.
 /// </param>
 /// <param name="Target">Of replace or a drill; the replica that is removed or becomes the primary; the moment that an added one shows.</param>
 /// <param name="Amount">Of a drill.</param>
 /// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
 /// <param name="Branch">Of branch.</param>
+/// <param name="Stream">Of stream.</param>
 internal sealed record ControlRequest(
-    string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null);
+    string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
+    StreamRequest? Stream = null);
 
 /// <summary>What it answers.</summary>
 /// <param name="Error">Why not; null when done.</param>
@@ -122,13 +126,16 @@ internal sealed record ControlRequest(
 /// <param name="Status">Of "status".</param>
 /// <param name="Done">What was done, in words.</param>
 /// <param name="Branches">Of "branch".</param>
-internal sealed record ControlAnswer(string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null);
+/// <param name="Streams">Of "stream".</param>
+internal sealed record ControlAnswer(
+    string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null);
 
 /// <summary>Serializers made at compile time: reflection would cost every command's start.</summary>
 [JsonSerializable(typeof(ControlRequest))]
 [JsonSerializable(typeof(ControlAnswer))]
 [JsonSerializable(typeof(ClusterSpec))]
 [JsonSerializable(typeof(BranchRecord))]
+[JsonSerializable(typeof(StreamRecord))]
 internal sealed partial class ControlJson : JsonSerializerContext
 {
     /// <summary>One line a document.</summary>

@@ -7,6 +7,7 @@ using Redoubt.Cli.Local.Gateway;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
+using Redoubt.Control.Streams;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Local;
@@ -81,6 +82,10 @@ internal sealed class StatusReader : IDisposable
 
     /// <summary>A gateway's status; null: it does not answer.</summary>
     public Task<GatewayReport?> AskGatewayAsync(ManagedProcess process) => AskAsync(process, StatusJson.Gateway);
+
+    /// <summary>A change stream's status; null: it does not answer.</summary>
+    public async Task<ChangeStreamReport?> AskStreamAsync(ManagedProcess process) =>
+        await IsListeningAsync(process) ? await AskAsync(process, StreamJson.Default.ChangeStreamReport) : null;
 
     /// <summary>Milliseconds that a replica is behind; null: it is not ready.</summary>
     public async Task<double?> LagMsAsync(ManagedProcess replica) =>

@@ -60,6 +60,7 @@ internal sealed partial class Supervisor
             // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
             await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Branches.Computes.MoveAsync(next.Environment[Variables.Segments]);
+            await Streams.FollowClusterAsync();
             try
             {
                 await BranchRepair.WaitAsync(successor, _status, _stop.Token);

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cli.Snapshots;
+using Redoubt.Cli.Streams;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
 
@@ -53,6 +54,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _sleep = new PrimarySleep(spec.Name, () => _processes[^1], _status);
         Branches = new LocalBranches(
             new BranchHost(spec, paths, _spawner, _status, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
+        Streams = new LocalStreams(new StreamHost(
+            paths, _spawner, _status, () => _spec, () => _processes[^1], () => Replicas, () => _gateway.Process, WakeAsync, _changing));
         _log = new LogFile(paths.LogOf("certificates"));
         _logs.Add(_log);
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
@@ -75,6 +78,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>The cluster's branches.</summary>
     public LocalBranches Branches { get; }
+
+    /// <summary>The cluster's change streams.</summary>
+    public LocalStreams Streams { get; }
 
     /// <summary>Starts everything.</summary>
     /// <exception cref="CliException">Another supervisor has this cluster.</exception>
@@ -101,6 +107,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await supervisor._gateway.ApplyAsync(spec.Gateway);
         await Task.WhenAll(supervisor._processes.Concat(supervisor._replicas).Select(process => process.StartAsync()));
         supervisor.Branches.Start();
+        await supervisor.Streams.StartAsync();
         if (spec.Replacing is not null)
         {
             await supervisor._replacing.WaitAsync();
@@ -117,7 +124,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public async Task<ClusterStatus> StatusAsync()
     {
         var branches = Branches.StatusAsync();
-        return await WithPortsAsync(await _status.ReadAsync(_spec, _processes, Replicas, _port)) with { Branches = await branches };
+        var status = await WithPortsAsync(await _status.ReadAsync(_spec, _processes, Replicas, _port));
+        return await Streams.AddToAsync(status with { Branches = await branches });
     }
 
     /// <summary>The cluster as far as one who waits for its start needs it: answers when it is ready or failed, or after a while.</summary>
@@ -177,6 +185,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         {
             _changing.Release();
         }
+
+        await Streams.FollowClusterAsync();
     }
 
     /// <summary>Returns when the primary sleeps.</summary>
@@ -198,7 +208,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>Does a drill.</summary>
     /// <param name="kind">kill, stop, start, wipe, corrupt, partition, heal, slow, flap, fill or archive.</param>
-    /// <param name="target">compute, storage-N, gateway, branch-NAME, zone-a; of archive the fault.</param>
+    /// <param name="target">compute, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader, zone-a; of archive the fault.</param>
     /// <param name="amount">Bytes to corrupt, milliseconds to be slow by, or from one flap to the next.</param>
     /// <exception cref="CliException">No such target, or the process refused.</exception>
     public async Task<string> DrillAsync(string kind, string target, long amount)
@@ -232,7 +242,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             case "corrupt":
                 var victim = Only(targets, ProcessRoles.Storage, kind);
                 return $"{Corruption.Flip(victim.Is.DataDir, amount)} of {victim.Is.Name}";
-            case "partition" or "heal" when targets.Exists(t => t.Is.Role is ProcessRoles.Replica or ProcessRoles.Gateway or BranchCompute.Role):
+            case "partition" or "heal" when targets.Exists(t => t.Is.Role is not (ProcessRoles.Primary or ProcessRoles.Storage)):
                 throw new CliException($"drill {kind} takes compute, storage or a zone; ./redoubt drill stop {target} takes a {targets[0].Is.Role} away.", CliException.WrongUsage);
             case "partition" or "heal":
                 // Storage keeps the switch: compute is cut off when no copy hears it.
@@ -256,6 +266,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Stops everything, compute first: what it has acknowledged is on the quorum, and it may still write a shutdown checkpoint.</summary>
     public async ValueTask DisposeAsync()
     {
+        await Streams.DisposeAsync();
         await _reads.DisposeAsync();
         var branches = Branches.DisposeAsync().AsTask();
         await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()).Append(branches));
@@ -320,7 +331,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private List<ManagedProcess> Find(string target)
     {
         var all = _processes.Concat(Replicas).Append(_gateway.Process).Concat(Branches.Computes.All.Select(branch => branch.Process))
-            .OfType<ManagedProcess>().ToList();
+            .Concat(Streams.Processes).OfType<ManagedProcess>().ToList();
         var found = ZonePattern().Match(target) is { Success: true } zone
             ? _processes.Where(p => p.Is.Zone == zone.Groups[1].Value).ToList()
             : all.FindAll(p => p.Is.Name == target);

@@ -11,7 +11,8 @@ internal sealed class ProgramCopy : IDisposable
     private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>A NuGet package has no file modes.</summary>
-    private static readonly string[] Executables = ["Redoubt.Storage", "Redoubt.Compute", "Redoubt.Gateway", "dotnet", "createdump"];
+    private static readonly string[] Executables =
+        ["Redoubt.Storage", "Redoubt.Compute", "Redoubt.Gateway", "Redoubt.Stream", "dotnet", "createdump"];
 
     /// <summary>Shared by all users of the copy. Whoever gets it exclusively may delete the copy.</summary>
     private readonly FileStream _lock;

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
+using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Inspect;
 using Redoubt.Cli.Packaging;
 using Redoubt.Control.Values;
@@ -48,6 +49,7 @@ internal static class CommandTree
             FailoverCommand.Create("failover", "Kill the primary and promote a replica on the same port."),
             FailoverCommand.Create("switchover", "Shut the primary down cleanly and promote a replica on the same port."),
             BranchCommand.Create(),
+            StreamCommand.Create(),
             SnapshotCommand.Create(),
             ArchiveCommand.Create(),
             RestoreCommand.Create(),

@@ -1,0 +1,145 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.Unicode;
+using Redoubt.Cli.Streams;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Cli.Commands.Streams;
+
+/// <summary>The options of a stream to Kafka. A bad value is a <see cref="CliException"/> for wrong usage, and never shows a secret.</summary>
+internal sealed class KafkaOptions
+{
+    /// <summary>A password as an argument would be in the list of processes and in the shell's history.</summary>
+    public const string PasswordVariable = "REDOUBT_KAFKA_PASSWORD";
+
+    private const int MostFileBytes = 1 << 20;
+
+    private readonly Option<int?> _partitions = new Option<int?>("--partitions")
+    {
+        Description = "Partitions of each topic that the stream creates (default: the broker's).",
+    }.Within(1, StreamRules.MostPartitions);
+
+    private readonly Option<int?> _maxEventBytes = new Option<int?>("--max-event-bytes")
+    {
+        Description = "A larger event stops the stream. The topics must take this size (default: 1048576).",
+    }.Within(StreamRules.LowestEventLimit, StreamRules.HighestEventLimit);
+
+    private readonly Option<string?> _tls = new("--tls")
+    {
+        Description = "Use TLS to the brokers. Alone it means on (default: off).",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string?> _authorities = new("--ca-file")
+    {
+        Description = "PEM certificates of the CAs that sign the brokers'; implies --tls (default: the system's).",
+    };
+
+    private readonly Option<string?> _certificate = new("--cert-file") { Description = "PEM certificate for mutual TLS; implies --tls." };
+    private readonly Option<string?> _key = new("--key-file") { Description = "Unencrypted PEM key of --cert-file." };
+    private readonly Option<string?> _sasl = new("--sasl") { Description = "SASL mechanism (default: none)." };
+    private readonly Option<string?> _user = new("--user") { Description = "SASL user." };
+
+    private readonly Option<string?> _password = new("--password-file")
+    {
+        Description = $"File with the SASL password. Without it, --user takes the password from {PasswordVariable}.",
+    };
+
+    public KafkaOptions()
+    {
+        _tls.AcceptOnlyFromAmong("on", "off");
+        _sasl.AcceptOnlyFromAmong([.. KafkaTarget.SaslMechanisms, StreamChange.NoSasl]);
+    }
+
+    public Option[] All => [_partitions, _maxEventBytes, _tls, _authorities, _certificate, _key, _sasl, _user, _password];
+
+    /// <summary>What the given options say, with the contents of their files.</summary>
+    public StreamChange Read(ParseResult parsed)
+    {
+        var secrets = new Dictionary<string, string>();
+        ReadCertificates(parsed, secrets);
+        bool hasCertificates = secrets.Count > 0;
+        if (parsed.GetValue(_user) is { } user)
+        {
+            secrets[KafkaTarget.UserFile] = user;
+        }
+
+        string? password = ReadFile(parsed, _password)?.TrimEnd('\r', '\n')
+            ?? (parsed.IsGiven(_user) && Environment.GetEnvironmentVariable(PasswordVariable) is [_, ..] given ? given : null);
+        if (password is not null)
+        {
+            secrets[KafkaTarget.PasswordFile] = password.Length > 0 && password.AsSpan().IndexOfAny("\0\r\n") < 0 ? password
+                : throw Wrong("The SASL password is empty, or has more than one line; give it alone on one line.");
+        }
+
+        return new StreamChange
+        {
+            Partitions = parsed.GetValue(_partitions),
+            MaxEventBytes = parsed.GetValue(_maxEventBytes),
+            Tls = parsed.IsGiven(_tls) ? parsed.GetValue(_tls) != "off" : hasCertificates ? true : null,
+            Sasl = parsed.GetValue(_sasl),
+            Secrets = secrets.Count > 0 ? secrets : null,
+        };
+    }
+
+    private void ReadCertificates(ParseResult parsed, Dictionary<string, string> secrets)
+    {
+        if (ReadFile(parsed, _authorities) is { } authorities)
+        {
+            secrets[KafkaTarget.AuthoritiesFile] = Holds(() => X509Certificate2.CreateFromPem(authorities)) ? authorities
+                : throw Wrong($"--ca-file {UserText.Quote(parsed.GetValue(_authorities)!)} holds no PEM certificate.");
+        }
+
+        switch (ReadFile(parsed, _certificate), ReadFile(parsed, _key))
+        {
+            case ({ } certificate, { } key) when Holds(() => X509Certificate2.CreateFromPem(certificate, key)):
+                (secrets[KafkaTarget.CertificateFile], secrets[KafkaTarget.KeyFile]) = (certificate, key);
+                break;
+            case (not null, not null):
+                throw Wrong("--cert-file and --key-file are not a PEM certificate and its unencrypted key.");
+            case (not null, null) or (null, not null):
+                throw Wrong("--cert-file and --key-file belong together; give both.");
+        }
+
+        static bool Holds(Func<X509Certificate2> read)
+        {
+            try
+            {
+                read().Dispose();
+                return true;
+            }
+            catch (Exception e) when (e is CryptographicException or ArgumentException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private string? ReadFile(ParseResult parsed, Option<string?> option)
+    {
+        if (parsed.GetValue(option) is not { } path)
+        {
+            return null;
+        }
+
+        // Somebody may have taken --password-file for the password itself.
+        string named = option == _password ? "The file of --password-file" : $"{option.Name} {UserText.Quote(path)}";
+        try
+        {
+            using var file = File.OpenRead(path);
+            byte[] bytes = new byte[MostFileBytes + 1];
+            var read = bytes.AsSpan(0, file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));
+            return read.Length <= MostFileBytes && Utf8.IsValid(read) ? Encoding.UTF8.GetString(read).TrimStart('\uFEFF')
+                : throw Wrong($"{named} is not UTF-8 text of at most 1 MiB.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Wrong($"{named} {(Directory.Exists(path) ? "is a folder" : File.Exists(path) ? "cannot be read" : "does not exist")}.");
+        }
+    }
+
+    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using Redoubt.Cli.Streams;
+using Redoubt.Control.Streams;
+using Spectre.Console;
+
+namespace Redoubt.Cli.Commands.Streams;
+
+/// <summary>Streams for people.</summary>
+internal static class StreamText
+{
+    /// <summary>A row for each stream, and below it what a person must know.</summary>
+    public static void PrintTable(IReadOnlyList<ListedStream> streams)
+    {
+        var table = new Table().RoundedBorder().AddColumns("stream", "database", "destination", "state", "position", "lag");
+        foreach (var stream in streams)
+        {
+            string state = stream.Reason is { } reason ? $"{stream.State}: {reason}" : stream.State;
+            string?[] cells = [stream.Name, stream.Database, stream.Destination, state, stream.Position, Lag(stream)];
+            table.AddRow([.. cells.Select(cell => Markup.Escape(cell ?? "-"))]);
+        }
+
+        AnsiConsole.Write(table);
+        foreach (string why in streams.Where(s => s.State is ListedStream.Down).Select(s => s.Message).OfType<string>().Distinct())
+        {
+            Console.WriteLine(why);
+        }
+
+        PrintWarnings(streams, Console.Out);
+    }
+
+    /// <summary>A line for each stream that has stopped or waits, and for each slot that is at risk.</summary>
+    public static void PrintWarnings(IEnumerable<ListedStream> streams, TextWriter to)
+    {
+        foreach (var stream in streams)
+        {
+            if (stream.State is StreamStates.Stopped or StreamStates.Waiting)
+            {
+                to.WriteLine($"Warning: stream {stream.Name} is {stream.State.ToLowerInvariant()}: {stream.Message}");
+            }
+
+            if (stream.SlotWarning is { } warning)
+            {
+                to.WriteLine($"Warning: stream {stream.Name}: {warning}");
+            }
+        }
+    }
+
+    /// <summary>All that is known of one stream. Plain lines, so that a sentence or a name stays in one piece.</summary>
+    public static string Details(ListedStream stream)
+    {
+        (string Label, string? Value)[] facts =
+        [
+            ("Stream", stream.Name),
+            ("State", stream.Summary),
+            ("Warning", stream.SlotWarning),
+            ("Database", stream.Database),
+            ("Destination", stream.Destination),
+            ("Position", stream.Position),
+            ("Lag", Lag(stream)),
+            ("Events", stream.Pid is null ? null : string.Create(CultureInfo.InvariantCulture, $"{stream.Events} since its process started")),
+            ("Slot", stream.SlotUsed is not { } used ? stream.Slot
+                : string.Create(CultureInfo.InvariantCulture, $"{stream.Slot}, {100 * used:0.#} % of its limit")),
+            ("Tables", stream.AllTables ? "all, also those created later" : stream.Slot is null ? null : "those named"),
+        ];
+        int width = stream.Tables.Select(table => table.Name.Length).DefaultIfEmpty().Max();
+        var tables = stream.Tables.Select(table => $"  {table.Name.PadRight(width)}  {table.State,-12}  "
+            + $"{table.Topic}{(table.Topic is null || table.Message is null ? table.Message : $"  ({table.Message})")}");
+        return string.Join('\n', facts.Where(fact => fact.Value is not null).Select(fact => $"{fact.Label + ":",-13}{fact.Value}")
+            .Concat(tables.Select(line => line.TrimEnd())));
+    }
+
+    private static string? Lag(ListedStream stream)
+    {
+        string?[] parts =
+        [
+            stream.LagSeconds is { } seconds ? string.Create(CultureInfo.InvariantCulture, $"{seconds:0.0} s") : null,
+            stream.LagBytes is { } bytes ? string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.0} MiB") : null,
+        ];
+        return string.Join(", ", parts.OfType<string>()) is [_, ..] lag ? lag : null;
+    }
+}
