@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Confluent.Kafka;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Sinks;
+
+/// <summary>Collects what librdkafka reports in the background, decides when a wait has failed, and words the failure.</summary>
+internal sealed class KafkaErrors(KafkaSettings settings, ILogger logger)
+{
+    private const int LogEveryMs = 60_000;
+
+    /// <summary>A broker that restarts its listener, or a dropped connection, is no reason to start over.</summary>
+    private static readonly TimeSpan AllDownTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>When each facility may warn again. It outlives the client, since every retry makes a new one.</summary>
+    private static readonly ConcurrentDictionary<string, long> QuietUntil = new(StringComparer.Ordinal);
+
+    private static readonly string[] Disconnections = ["disconnected", "transport failure", "timed out", "unexpected eof", "reset by peer"];
+
+    private volatile Error? _refusal;
+    private volatile string? _last;
+    private volatile bool _areAllDown;
+    private long _progressAt = Stopwatch.GetTimestamp();
+
+    /// <summary>A call begins, or a broker has answered: earlier connection errors no longer count.</summary>
+    public void Progress()
+    {
+        _progressAt = Stopwatch.GetTimestamp();
+        (_refusal, _areAllDown) = (null, false);
+    }
+
+    public void Report(Error error)
+    {
+        if (error.Code == ErrorCode.Local_AllBrokersDown)
+        {
+            _areAllDown = true;
+        }
+        else if (error.IsFatal || AdviceFor(error) is not null)
+        {
+            _refusal = error;
+        }
+        else
+        {
+            _last = error.Reason;
+        }
+    }
+
+    public void Log(LogMessage message)
+    {
+        if (message.Facility == "FAIL")
+        {
+            _last = message.Message;
+        }
+
+        long now = Environment.TickCount64;
+        bool warns = message.Level <= SyslogLevel.Warning && now >= QuietUntil.GetValueOrDefault(message.Facility);
+        if (warns)
+        {
+            QuietUntil[message.Facility] = now + LogEveryMs;
+        }
+
+        logger.Librdkafka(warns ? LogLevel.Warning : LogLevel.Debug, message.Facility, message.Message);
+    }
+
+    /// <summary>Called between the slices of a wait that has got nowhere.</summary>
+    /// <param name="doing">What waits, as a verb phrase.</param>
+    /// <param name="error">What ended the slice.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public void ThrowIfHopeless(string doing, Error? error, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_refusal is { } refusal)
+        {
+            throw Failure(doing, refusal);
+        }
+
+        if (Stopwatch.GetElapsedTime(_progressAt) > (_areAllDown && AllDownTimeout < settings.Timeout ? AllDownTimeout : settings.Timeout))
+        {
+            string cause = (error is { IsBrokerError: true } ? error.Reason : _last ?? error?.Reason) ?? "timed out";
+            throw new StreamException(
+                StreamReasons.DestinationUnavailable, $"Kafka at {settings.Brokers} does not answer a request to {doing} ({Tidy(cause)}).");
+        }
+    }
+
+    public StreamException Failure(string doing, Error error)
+    {
+        if (AdviceFor(error) is { } advice)
+        {
+            return new StreamException(
+                StreamReasons.DestinationRefused, $"The stream cannot {doing} at {settings.Brokers} ({Tidy(error.Reason)}): {advice}.");
+        }
+
+        return new StreamException(
+            StreamReasons.DestinationUnavailable,
+            error.Code is ErrorCode.Local_Fenced or ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch
+                ? $"Kafka has fenced this producer: its transaction timed out, or another uses the id '{settings.TransactionalId}'."
+                : $"Kafka at {settings.Brokers} has failed to {doing} ({Tidy(error.Reason)}).");
+    }
+
+    /// <summary>Text of librdkafka or a broker, fit for the middle of a sentence.</summary>
+    public static string Tidy(string text) => text.ReplaceLineEndings(" ").Trim().TrimEnd('.');
+
+    private static bool Has(Error error, string words) => error.Reason.Contains(words, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>What a person must do about an error; null when it may pass by itself.</summary>
+    private string? AdviceFor(Error error) => error.Code switch
+    {
+        // With TLS 1.3 the broker's verdict on the client's certificate comes after the handshake, as an error of the transport.
+        ErrorCode.Local_Ssl or ErrorCode.Local_Transport when Has(error, "alert") && (Has(error, "certificate") || Has(error, "unknown ca")) =>
+            $"give it a '{KafkaTarget.CertificateFile}' and '{KafkaTarget.KeyFile}' that the broker trusts",
+        ErrorCode.Local_Ssl or ErrorCode.Local_Authentication when Disconnections.Any(words => Has(error, words)) => null,
+        ErrorCode.Local_Ssl => $"check that the port speaks TLS, and that its certificate has the broker's name and is signed by '{KafkaTarget.AuthoritiesFile}'",
+        ErrorCode.Local_Authentication or ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism =>
+            "check the SASL mechanism, the user and the password",
+        ErrorCode.TopicAuthorizationFailed => "allow its user Create, Describe, Write and Read on the topics of its prefix",
+        ErrorCode.TransactionalIdAuthorizationFailed => $"allow its user Write and Describe on the transactional id '{settings.TransactionalId}'",
+        ErrorCode.ClusterAuthorizationFailed => "allow its user that operation on the cluster",
+        ErrorCode.InvalidTransactionTimeout => "raise the brokers' transaction.max.timeout.ms to two minutes or more",
+        ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion or ErrorCode.UnsupportedForMessageFormat =>
+            "use brokers that support transactions",
+        ErrorCode.TopicException => "choose a prefix and tables whose topics Kafka allows",
+        _ => null,
+    };
+}

@@ -1,0 +1,41 @@
+using System.Globalization;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Streaming.Sinks;
+
+/// <summary>What a stream is called in Kafka.</summary>
+internal static class KafkaNames
+{
+    public const string PositionHeader = "redoubt.position";
+
+    /// <summary>The length of the value of <see cref="PositionHeader"/>.</summary>
+    public const int PositionBytes = 33;
+
+    private const int LongestTopic = 249;
+
+    /// <summary>No table's topic has this name, since there a dot follows the prefix.</summary>
+    public static string StateTopic(string prefix) => $"{prefix}-redoubt-state";
+
+    /// <summary>Of the prefix, not of the stream's id: of two new streams with one prefix, only one can then commit.</summary>
+    public static string TransactionalId(string prefix) => $"redoubt-{prefix}";
+
+    /// <summary>Writes LSN and index as 16 hex digits each with a hyphen between, so that positions sort as text.</summary>
+    public static void WritePosition(EventPosition position, Span<byte> header)
+    {
+        _ = position.Lsn.TryFormat(header, out _, "X16", CultureInfo.InvariantCulture);
+        header[16] = (byte)'-';
+        _ = position.Index.TryFormat(header[17..], out _, "X16", CultureInfo.InvariantCulture);
+    }
+
+    /// <exception cref="StreamException">Kafka would not take the name. One that it takes is also a safe name for a file.</exception>
+    public static void CheckTopic(string topic)
+    {
+        if (topic is "" or "." or ".." || topic.Length > LongestTopic || !topic.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
+        {
+            throw new StreamException(
+                StreamReasons.DestinationRefused,
+                $"{UserText.Quote(topic)} is no topic name: use at most {LongestTopic} letters, digits, dots, underscores and hyphens.");
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using Confluent.Kafka;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Sinks;
+
+/// <summary>librdkafka's configuration for a stream, with the credentials that its secrets folder has now.</summary>
+internal sealed class KafkaSettings
+{
+    /// <summary>More than a record batch adds to the key and value of its only record.</summary>
+    public const int FramingBytes = 1024;
+
+    private const int DefaultMaxEventBytes = 1 << 20;
+    private const int LargestRequestBytes = 1_000_000_000;
+
+    private readonly ClientConfig _common;
+    private readonly string? _secretsDir;
+    private readonly int _maxEventBytes;
+
+    /// <exception cref="StreamException">A secret is missing or cannot be read.</exception>
+    public KafkaSettings(StreamDefinition definition, string? secretsDir)
+    {
+        var target = definition.Kafka!;
+        _secretsDir = secretsDir;
+        _maxEventBytes = MaxEventBytesOf(definition);
+        Brokers = string.Join(',', target.Brokers);
+        TransactionalId = KafkaNames.TransactionalId(definition.TopicPrefix);
+        _common = new ClientConfig
+        {
+            BootstrapServers = Brokers,
+            ClientId = TransactionalId,
+            EnableMetricsPush = false,
+            AllowAutoCreateTopics = false,
+            SocketKeepaliveEnable = true,
+            ReconnectBackoffMs = 50,
+            ReconnectBackoffMaxMs = 500,
+            RetryBackoffMs = 20,
+            LogThreadName = false,
+            SecurityProtocol = (target.Tls, target.SaslMechanism) switch
+            {
+                (false, null) => SecurityProtocol.Plaintext,
+                (true, null) => SecurityProtocol.Ssl,
+                (false, _) => SecurityProtocol.SaslPlaintext,
+                (true, _) => SecurityProtocol.SaslSsl,
+            },
+        };
+        if (target.Tls)
+        {
+            _common.SslEndpointIdentificationAlgorithm = SslEndpointIdentificationAlgorithm.Https;
+            _common.SslCaPem = Optional(KafkaTarget.AuthoritiesFile);
+            if ((Optional(KafkaTarget.CertificateFile) ?? Optional(KafkaTarget.KeyFile)) is not null)
+            {
+                _common.SslCertificatePem = Required(KafkaTarget.CertificateFile, "A client certificate");
+                _common.SslKeyPem = Required(KafkaTarget.KeyFile, "A client certificate");
+
+                // Without one, OpenSSL would ask a terminal for the passphrase of an encrypted key.
+                _common.SslKeyPassword = "none";
+            }
+        }
+
+        if (target.SaslMechanism is { } mechanism)
+        {
+            _common.Set("sasl.mechanism", mechanism);
+            _common.SaslUsername = Required(KafkaTarget.UserFile, "SASL");
+            _common.SaslPassword = Required(KafkaTarget.PasswordFile, "SASL");
+        }
+    }
+
+    public string Brokers { get; }
+
+    public string TransactionalId { get; }
+
+    /// <summary>How long a call may go without progress.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);
+
+    public static int MaxEventBytesOf(StreamDefinition definition) =>
+        Math.Min(definition.Kafka!.MaxEventBytes ?? DefaultMaxEventBytes, LargestRequestBytes - FramingBytes);
+
+    public ProducerConfig Producer() => new(Common())
+    {
+        TransactionalId = TransactionalId,
+        TransactionTimeoutMs = 120_000,
+        Acks = Acks.All,
+        MessageMaxBytes = Math.Max(_maxEventBytes, DefaultMaxEventBytes) + FramingBytes,
+
+        // librdkafka does not split a batch that the broker finds too large.
+        BatchSize = Math.Clamp(_maxEventBytes, 16 << 10, 1_000_000),
+
+        // A flush does not linger. So batches are full, and a commit's state records travel together.
+        LingerMs = 500,
+        QueueBufferingMaxKbytes = (32 << 10) + (_maxEventBytes >> 10),
+        EnableBackgroundPoll = false,
+        DeliveryReportFields = "none",
+    };
+
+    public ConsumerConfig Consumer() => new(Common())
+    {
+        // The client insists on a group. It is never joined, and gets no offsets.
+        GroupId = TransactionalId,
+        EnableAutoCommit = false,
+        EnableAutoOffsetStore = false,
+        IsolationLevel = IsolationLevel.ReadCommitted,
+        AutoOffsetReset = AutoOffsetReset.Earliest,
+        EnablePartitionEof = true,
+        CheckCrcs = true,
+        FetchWaitMaxMs = 20,
+        FetchErrorBackoffMs = 50,
+        FetchQueueBackoffMs = 10,
+        QueuedMaxMessagesKbytes = 8 << 10,
+    };
+
+    /// <summary>For a client whose questions about a topic make the broker create it.</summary>
+    public AdminClientConfig AutoCreator() => new(Common()) { AllowAutoCreateTopics = true };
+
+    private static StreamException Refused(string message, Exception? cause = null) => new(StreamReasons.DestinationRefused, message, cause);
+
+    private Dictionary<string, string> Common() => new(_common);
+
+    private string Required(string name, string purpose) =>
+        Optional(name) ?? throw Refused($"{purpose} needs '{name}' among the stream's Kafka secrets: add it.");
+
+    private string? Optional(string name)
+    {
+        try
+        {
+            string? text = _secretsDir is null ? null : File.ReadAllText(Path.Combine(_secretsDir, name)).TrimEnd('\r', '\n');
+            return text is null || (text.Length > 0 && !text.Contains('\0', StringComparison.Ordinal))
+                ? text
+                : throw Refused($"The Kafka secret '{name}' is empty or is not text: correct it.");
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Refused($"The Kafka secret '{name}' cannot be read: {e.Message.TrimEnd('.')}.", e);
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using System.Globalization;
+using System.Text;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Sinks;
+
+/// <summary>
+/// The records of a state topic, folded. <c>state.KEY</c> are the stream's own. <c>partitions.TOPIC</c> is the number of partitions that
+/// a topic's keys are spread over. <c>commit</c> ends each transaction with the format, the stream's id and the number of those keys.
+/// </summary>
+internal sealed class KafkaState(string topic, Guid stream)
+{
+    /// <summary>The key of the record that a sink commits when it opens, and then reads up to.</summary>
+    public const string OpenedKey = "opened";
+
+    private const string CommitKey = "commit";
+    private const string StatePrefix = "state.";
+    private const string PartitionsPrefix = "partitions.";
+    private const string Format = "1";
+
+    /// <summary>About what a record adds to a log in batch headers and transaction markers.</summary>
+    private const int OverheadBytes = 100;
+    private const int RenewAfterBytes = 1 << 20;
+    private const int RenewAfterMs = 10 * 60 * 1000;
+
+    private readonly Dictionary<string, byte[]> _values = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, byte[]> _changes = new(StringComparer.Ordinal);
+    private string[]? _commit;
+    private long _renewInBytes;
+    private long _renewAt;
+
+    public string Topic => topic;
+
+    /// <summary>Takes the topic's next record.</summary>
+    public void Fold(string key, byte[] value)
+    {
+        if (key == CommitKey)
+        {
+            _commit = value.Length == 0 ? null : Encoding.UTF8.GetString(value).Split(' ');
+        }
+        else if (value.Length == 0)
+        {
+            _values.Remove(key);
+        }
+        else if (key.StartsWith(StatePrefix, StringComparison.Ordinal) || key.StartsWith(PartitionsPrefix, StringComparison.Ordinal))
+        {
+            _values[key] = value;
+        }
+    }
+
+    /// <exception cref="StreamException">The topic is another stream's, or another release's.</exception>
+    public void CheckOwner()
+    {
+        if (_commit is not (null or [Format, _, _]))
+        {
+            throw new StreamException(
+                StreamReasons.DestinationRefused, $"The state topic '{topic}' has an unknown format: run the release that wrote it.");
+        }
+
+        if (_commit is not null && _commit[1] != stream.ToString())
+        {
+            throw new StreamException(
+                StreamReasons.DestinationRefused,
+                $"The topic '{topic}' holds the position of another stream, or of a deleted one: "
+                + "choose another prefix, or delete that stream's topics.");
+        }
+    }
+
+    /// <summary>The stream's keys, once the topic is read to its end.</summary>
+    /// <exception cref="StreamException">Some records are gone.</exception>
+    public Dictionary<string, byte[]> Complete()
+    {
+        CheckOwner();
+        if ((_commit?[2] ?? "0") != _values.Count.ToString(CultureInfo.InvariantCulture))
+        {
+            throw Lost("has lost some of its records");
+        }
+
+        return _values.Where(v => v.Key.StartsWith(StatePrefix, StringComparison.Ordinal))
+            .ToDictionary(v => v.Key[StatePrefix.Length..], v => v.Value.ToArray(), StringComparer.Ordinal);
+    }
+
+    public StreamException Lost(string how) =>
+        new(StreamReasons.PositionLost, $"The state topic '{topic}' {how}: create the stream again with another prefix.");
+
+    /// <summary>Null for a topic that has had no event.</summary>
+    public int? PartitionsOf(string eventTopic) =>
+        _values.TryGetValue(PartitionsPrefix + eventTopic, out byte[]? count) ? int.Parse(count, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>Goes into the next commit.</summary>
+    public void SetPartitions(string eventTopic, int count) =>
+        _changes[PartitionsPrefix + eventTopic] = Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>The records of a commit. Now and then they repeat all keys, for a broker that drops old records and does not compact.</summary>
+    public List<KeyValuePair<string, byte[]>> RecordsOf(IReadOnlyDictionary<string, byte[]> state)
+    {
+        foreach (var (key, value) in state)
+        {
+            _changes[StatePrefix + key] = [.. value];
+        }
+
+        foreach (var (key, value) in _changes)
+        {
+            Fold(key, value);
+        }
+
+        bool renews = _renewInBytes <= 0 || Environment.TickCount64 >= _renewAt;
+        List<KeyValuePair<string, byte[]>> records = renews ? [.. _values, .. _changes.Where(c => c.Value.Length == 0)] : [.. _changes];
+        records.Add(new(CommitKey, Encoding.UTF8.GetBytes($"{Format} {stream} {_values.Count}")));
+        _changes.Clear();
+
+        long bytes = records.Sum(r => (long)r.Key.Length + r.Value.Length + OverheadBytes);
+        (_renewInBytes, _renewAt) = renews
+            ? (Math.Max(RenewAfterBytes, bytes), Environment.TickCount64 + RenewAfterMs)
+            : (_renewInBytes - bytes, _renewAt);
+        return records;
+    }
+}

@@ -1,0 +1,26 @@
+namespace Redoubt.Streaming.Sinks;
+
+/// <summary>The sinks' log messages.</summary>
+internal static partial class SinkLog
+{
+    [LoggerMessage(LogLevel.Information, "Cut {Bytes} uncommitted bytes off {File}")]
+    public static partial void CutUncommitted(this ILogger logger, long bytes, string file);
+
+    [LoggerMessage(LogLevel.Information, "Created topic {Topic} with {Partitions} partition(s)")]
+    public static partial void CreatedTopic(this ILogger logger, string topic, int partitions);
+
+    [LoggerMessage(LogLevel.Warning, "Kafka does not show the settings of topic {Topic}; make sure that it has cleanup.policy=compact")]
+    public static partial void CompactionUnverified(this ILogger logger, string topic);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Topic {Topic} has {Partitions} partitions now, and the stream keeps to the first {Used} so that each key stays in order; "
+        + "set the stream's partitions to the new number to use all")]
+    public static partial void PartitionsAdded(this ILogger logger, string topic, int partitions, int used);
+
+    [LoggerMessage(LogLevel.Warning, "Topic {Topic} has {Partitions} partition(s); the stream's {Wanted} apply only to topics that it creates")]
+    public static partial void PartitionsDiffer(this ILogger logger, string topic, int partitions, int wanted);
+
+    [LoggerMessage(Message = "librdkafka {Facility}: {Text}")]
+    public static partial void Librdkafka(this ILogger logger, LogLevel level, string facility, string text);
+}
