@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.InteropServices;
 using Confluent.Kafka;
 
@@ -40,9 +41,13 @@ internal static class Librdkafka
         where T : Delegate => Marshal.GetDelegateForFunctionPointer<T>(NativeLibrary.GetExport(Load(), name));
 
     /// <summary>The controller in the last metadata that the client got; negative when there is none.</summary>
-    public static int ControllerOf(IClient client) => Function<ClientFunction>("rd_kafka_controllerid")(client.Handle.DangerousGetHandle(), 0);
+    public static int ControllerOf(IClient client) => Function<ClientFunction>("rd_kafka_controllerid")(HandleOf(client), 0);
 
     /// <summary>Fails the records that a producer has queued or in flight.</summary>
     public static void Purge(IClient producer) =>
-        _ = Function<ClientFunction>("rd_kafka_purge")(producer.Handle.DangerousGetHandle(), PurgeQueued | PurgeInFlight);
+        _ = Function<ClientFunction>("rd_kafka_purge")(HandleOf(producer), PurgeQueued | PurgeInFlight);
+
+    /// <summary>A client's <c>rd_kafka_t</c>, which Confluent.Kafka keeps internal.</summary>
+    public static nint HandleOf(IClient client) => ((SafeHandle)typeof(Handle)
+        .GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(client.Handle)!).DangerousGetHandle();
 }
