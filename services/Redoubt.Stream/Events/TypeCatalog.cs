@@ -4,7 +4,7 @@ using Redoubt.Streaming.Events.Values;
 
 namespace Redoubt.Streaming.Events;
 
-/// <summary>Resolves type OIDs through domains and arrays. It remembers every type, because one may be dropped before its last change.</summary>
+/// <summary>Resolves type OIDs through domains and arrays. It forgets none: a type may be dropped before its last change.</summary>
 internal sealed class TypeCatalog
 {
     /// <summary><c>FirstGenbkiObjectId</c> in transam.h: types below it never change.</summary>
@@ -17,7 +17,7 @@ internal sealed class TypeCatalog
             WHERE oid = ANY ($1) OR typnamespace = 'pg_catalog'::pg_catalog.regnamespace AND typname = ANY ($2)
             UNION
             SELECT CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END FROM pg_catalog.pg_type t JOIN wanted USING (oid))
-        SELECT t.oid, t.typname::text, p.prosrc, t.typbasetype, t.typtypmod, t.typelem, t.typdelim,
+        SELECT t.oid, t.typname::text, p.prosrc, t.typbasetype, t.typtypmod, t.typelem, t.typdelim::int,
                ARRAY(SELECT enumlabel::text FROM pg_catalog.pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)
         FROM wanted JOIN pg_catalog.pg_type t USING (oid) JOIN pg_catalog.pg_proc p ON p.oid = t.typoutput
         """;
@@ -43,7 +43,7 @@ internal sealed class TypeCatalog
         while (await rows.ReadAsync(cancellationToken))
         {
             _types[(uint)rows[0]] = new CatalogType(
-                rows.GetString(1), rows.GetString(2), (uint)rows[3], (int)rows[4], (uint)rows[5], rows.GetChar(6), (string[])rows[7]);
+                rows.GetString(1), rows.GetString(2), (uint)rows[3], (int)rows[4], (uint)rows[5], (int)rows[6], (string[])rows[7]);
         }
     }
 
@@ -97,5 +97,6 @@ internal sealed class TypeCatalog
         });
     }
 
-    private sealed record CatalogType(string Name, string Output, uint Base, int BaseModifier, uint Element, char Delimiter, string[] Labels);
+    private sealed record CatalogType(
+        string Name, string Output, uint Base, int BaseModifier, uint Element, int Delimiter, string[] Labels);
 }

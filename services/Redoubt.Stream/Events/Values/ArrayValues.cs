@@ -1,6 +1,6 @@
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>Writes the output of <c>array_out</c> as nested JSON arrays. One that begins with its bounds is declined: JSON has none.</summary>
+/// <summary>Writes the output of <c>array_out</c> as nested JSON arrays. One with explicit bounds is declined.</summary>
 internal static class ArrayValues
 {
     /// <summary><c>MAXDIM</c> in array.h.</summary>

@@ -68,7 +68,8 @@ internal sealed class ByteBuffer
         if (needed > MostBytes)
         {
             throw new StreamException(
-                StreamReasons.EventTooLarge, "An event is larger than 1 GiB, which no destination takes; remove its table from the stream.");
+                StreamReasons.EventTooLarge,
+                "An event is larger than 1 GiB, which no destination takes; remove its table from the stream.");
         }
 
         Array.Resize(ref _bytes, (int)Math.Min(MostBytes, Math.Max(needed + FirstBytes, 2L * _bytes.Length)));

@@ -30,8 +30,8 @@ internal sealed record ColumnType(ValueKind Kind)
     public bool IsInMillis => Precision <= 3;
 
     /// <summary>Whether the same type with another modifier would write a value in another unit or shape.</summary>
-    public bool DependsOnModifier => Element?.DependsOnModifier
-        ?? Kind is ValueKind.Decimal or ValueKind.VariableDecimal or ValueKind.Time or ValueKind.Timestamp or ValueKind.Bit or ValueKind.Bits;
+    public bool DependsOnModifier => Element?.DependsOnModifier ?? Kind is ValueKind.Decimal or ValueKind.VariableDecimal
+        or ValueKind.Time or ValueKind.Timestamp or ValueKind.Bit or ValueKind.Bits;
 
     /// <summary>A type that is no domain, array or enum.</summary>
     /// <param name="output">The C name of its output function.</param>

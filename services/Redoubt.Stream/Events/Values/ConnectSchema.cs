@@ -32,7 +32,8 @@ internal static class ConnectSchema
             ValueKind.Float32 => Plain("float", optional),
             ValueKind.Float64 => Plain("double", optional),
             ValueKind.Decimal => Named(
-                "bytes", optional, DecimalName, $"{Parameter("scale", type.Scale)},{Parameter("connect.decimal.precision", type.Precision)}"),
+                "bytes", optional, DecimalName,
+                $"{Parameter("scale", type.Scale)},{Parameter("connect.decimal.precision", type.Precision)}"),
             ValueKind.Money => Named("bytes", optional, DecimalName, Parameter("scale", type.Scale)),
             ValueKind.VariableDecimal =>
                 Struct(Data + "VariableScaleDecimal", optional, 1, [Required("int32", "scale"), Required("bytes", "value")]),
@@ -46,7 +47,10 @@ internal static class ConnectSchema
             ValueKind.Bits => Named("bytes", optional, Data + "Bits", Parameter("length", type.Precision)),
             ValueKind.Point => Struct(
                 Data + "geometry.Point", optional, 1,
-                [Required("double", "x"), Required("double", "y"), Member(Plain("bytes", true), "wkb"), Member(Plain("int32", true), "srid")]),
+                [
+                    Required("double", "x"), Required("double", "y"),
+                    Member(Plain("bytes", optional: true), "wkb"), Member(Plain("int32", optional: true), "srid"),
+                ]),
             ValueKind.Array => Array(Of(type.Element!, default, optional: true), optional),
             _ => Struct("dev.redoubt.data.Text", optional, 1, [Required("string", "text")]),
         };
@@ -59,7 +63,8 @@ internal static class ConnectSchema
 
     public static string Struct(string name, bool optional, int? version, IEnumerable<string> fields)
     {
-        string schema = $$"""{"type":"struct","fields":[{{string.Join(',', fields)}}],{{Optional(optional)}},"name":{{JsonText.Quote(name)}}}""";
+        string schema =
+            $$"""{"type":"struct","fields":[{{string.Join(',', fields)}}],{{Optional(optional)}},"name":{{JsonText.Quote(name)}}}""";
         return version is null ? schema : With(schema, string.Create(CultureInfo.InvariantCulture, $"\"version\":{version}"));
     }
 

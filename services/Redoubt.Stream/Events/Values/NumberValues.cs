@@ -109,7 +109,8 @@ internal static class NumberValues
         return cursor.TakeDigits() is [_] or [not (byte)'0', ..];
     }
 
-    private static bool TrySplit(ReadOnlySpan<byte> text, out bool isNegative, out ReadOnlySpan<byte> whole, out ReadOnlySpan<byte> fraction)
+    private static bool TrySplit(
+        ReadOnlySpan<byte> text, out bool isNegative, out ReadOnlySpan<byte> whole, out ReadOnlySpan<byte> fraction)
     {
         var cursor = new TextCursor(text);
         isNegative = cursor.Skip('-');

@@ -1,6 +1,6 @@
 namespace Redoubt.Streaming.Events.Values;
 
-/// <summary>An empty buffer that is borrowed from its thread until it is disposed of. Conversions nest, so a thread may have several.</summary>
+/// <summary>An empty buffer that is borrowed from its thread until it is disposed of. Conversions nest, so there are several.</summary>
 internal readonly ref struct Scratch
 {
     [ThreadStatic]

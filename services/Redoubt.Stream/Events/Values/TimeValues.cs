@@ -41,7 +41,8 @@ internal static class TimeValues
     public static bool TryWriteTimestamp(ByteBuffer json, ReadOnlySpan<byte> text, bool inMillis)
     {
         var cursor = new TextCursor(text);
-        if (!TryReadDate(ref cursor, out long year, out long month, out long day) || !cursor.Skip(' ') || !TryReadTime(ref cursor, out long time))
+        if (!TryReadDate(ref cursor, out long year, out long month, out long day)
+            || !cursor.Skip(' ') || !TryReadTime(ref cursor, out long time))
         {
             return TryWriteInfinity(json, text, EarliestTimestamp, LatestTimestamp);
         }
@@ -72,7 +73,8 @@ internal static class TimeValues
     public static bool TryWriteZonedTimestamp(ByteBuffer json, ReadOnlySpan<byte> text, int precision)
     {
         var cursor = new TextCursor(text);
-        if (!TryReadDate(ref cursor, out long year, out long month, out long day) || !cursor.Skip(' ') || !TryReadTime(ref cursor, out long time))
+        if (!TryReadDate(ref cursor, out long year, out long month, out long day)
+            || !cursor.Skip(' ') || !TryReadTime(ref cursor, out long time))
         {
             json.WriteString(text);
             return text.SequenceEqual("infinity"u8) || text.SequenceEqual("-infinity"u8);
@@ -161,7 +163,8 @@ internal static class TimeValues
     private static bool TryReadAfterHours(ref TextCursor cursor, out long micros)
     {
         micros = 0;
-        if (!cursor.Skip(':') || !cursor.TryReadNumber(2, out long minutes) || !cursor.Skip(':') || !cursor.TryReadNumber(2, out long seconds))
+        if (!cursor.Skip(':') || !cursor.TryReadNumber(2, out long minutes)
+            || !cursor.Skip(':') || !cursor.TryReadNumber(2, out long seconds))
         {
             return false;
         }
@@ -209,8 +212,8 @@ internal static class TimeValues
         const long Cycles = 25_000, DaysOfCycle = 146_097, DaysFromYear1 = 719_162;
         long wholeYears = year + (400 * Cycles) - 1;
         long leapYears = month > 2 ? wholeYears + 1 : wholeYears;
-        long days = (365 * wholeYears) + (leapYears / 4) - (leapYears / 100) + (leapYears / 400) + DaysBeforeMonth[(int)month - 1] + day - 1;
-        return days - (Cycles * DaysOfCycle) - DaysFromYear1;
+        long days = (365 * wholeYears) + (leapYears / 4) - (leapYears / 100) + (leapYears / 400);
+        return days + DaysBeforeMonth[(int)month - 1] + day - 1 - (Cycles * DaysOfCycle) - DaysFromYear1;
     }
 
     private static void WriteClock(ByteBuffer json, long micros, int leastDigits)

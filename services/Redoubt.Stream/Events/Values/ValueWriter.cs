@@ -31,7 +31,8 @@ internal static class ValueWriter
     /// <summary>Writes a value as its type's schema says. After false, the caller takes back what was written.</summary>
     public static bool TryWrite(ByteBuffer json, ColumnType type, ReadOnlySpan<byte> text) => type.Kind switch
     {
-        ValueKind.String or ValueKind.Json or ValueKind.Xml or ValueKind.Uuid or ValueKind.Ltree or ValueKind.Enum => WriteString(json, text),
+        ValueKind.String or ValueKind.Json or ValueKind.Xml or ValueKind.Uuid or ValueKind.Ltree or ValueKind.Enum =>
+            WriteString(json, text),
         ValueKind.Int16 or ValueKind.Int32 or ValueKind.Int64 => NumberValues.TryWriteInteger(json, text),
         ValueKind.Float32 or ValueKind.Float64 => NumberValues.TryWriteFloat(json, text),
         ValueKind.Boolean => TryWriteBoolean(json, text, "ft"u8),
