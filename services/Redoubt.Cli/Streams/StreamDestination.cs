@@ -11,6 +11,9 @@ internal static class StreamDestination
     /// <summary>In a folder that a stream has opened.</summary>
     public const string LockFile = ".redoubt-lock";
 
+    /// <summary>In a folder that has events.</summary>
+    private const string LengthsFile = "committed.json";
+
     private const string KafkaScheme = "kafka://", FileScheme = "file://";
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
@@ -64,13 +67,18 @@ internal static class StreamDestination
     public static string? EntryIn(ClusterPaths paths, string folder) =>
         Path.GetRelativePath(Resolve(paths.Folder), Resolve(folder)).Split('/')[0] is not ".." and var entry ? entry : null;
 
-    /// <summary>Refuses a folder that cannot be written, and leaves nothing in it.</summary>
+    /// <summary>Refuses a folder that cannot be written or has been used, and leaves nothing in it.</summary>
     /// <exception cref="CliException">It cannot be used.</exception>
     public static void RequireWritable(string folder, ClusterPaths paths)
     {
         if (EntryIn(paths, folder) is { } entry && (entry == "." || ClusterFolder.IsReserved(entry) || Resolve(folder) == Resolve(paths.Events)))
         {
             throw Wrong($"The cluster keeps its own files in {folder}; choose another folder with --to.");
+        }
+
+        if (File.Exists(Path.Combine(folder, LengthsFile)))
+        {
+            throw new CliException($"The folder {folder} holds the events of an earlier stream; choose another one with --to, or remove it.");
         }
 
         string existing = folder;

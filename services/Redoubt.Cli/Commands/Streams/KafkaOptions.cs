@@ -48,17 +48,25 @@ internal sealed class KafkaOptions
         Description = $"File with the SASL password. Without it, --user takes the password from {PasswordVariable}.",
     };
 
+    /// <summary>Known only to be refused: the parser would repeat the value of an unknown option.</summary>
+    private readonly Option<string?> _plainPassword = new("--password") { Description = "Refused.", Hidden = true };
+
     public KafkaOptions()
     {
         _tls.AcceptOnlyFromAmong("on", "off");
         _sasl.AcceptOnlyFromAmong([.. KafkaTarget.SaslMechanisms, StreamChange.NoSasl]);
     }
 
-    public Option[] All => [_partitions, _maxEventBytes, _tls, _authorities, _certificate, _key, _sasl, _user, _password];
+    public Option[] All => [_partitions, _maxEventBytes, _tls, _authorities, _certificate, _key, _sasl, _user, _password, _plainPassword];
 
     /// <summary>What the given options say, with the contents of their files.</summary>
     public StreamChange Read(ParseResult parsed)
     {
+        if (parsed.IsGiven(_plainPassword))
+        {
+            throw Wrong($"Other users can read a command's arguments; give the password with --password-file, or in {PasswordVariable}.");
+        }
+
         var secrets = new Dictionary<string, string>();
         ReadCertificates(parsed, secrets);
         bool hasCertificates = secrets.Count > 0;
