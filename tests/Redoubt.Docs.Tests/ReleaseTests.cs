@@ -57,6 +57,7 @@ public sealed partial class ReleaseTests
     [InlineData("Redoubt.Cli")]
     [InlineData("Redoubt.Compute")]
     [InlineData("Redoubt.Storage")]
+    [InlineData("Redoubt.Stream")]
     [InlineData("kubectl-redoubt")]
     public void The_third_party_notices_name_every_package_that_is_shipped(string program)
     {

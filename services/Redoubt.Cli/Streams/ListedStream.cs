@@ -14,7 +14,7 @@ public sealed record ListedStream
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Whose changes it publishes; null when its file cannot be read, as <see cref="Destination"/> and <see cref="Slot"/> are.</summary>
+    /// <summary>Whose changes it publishes; null, like the destination and the slot, when its file cannot be read.</summary>
     public string? Database { get; init; }
 
     /// <summary>As <c>--to</c> takes it.</summary>

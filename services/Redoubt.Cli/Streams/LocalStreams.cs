@@ -137,7 +137,8 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         }
 
         const string suffix = StreamProcesses.ReaderSuffix;
-        if (host.Folder.Names().Find(name => name == stream.Name || name + suffix == stream.Name || name == stream.Name + suffix) is { } taken)
+        var names = host.Folder.Names();
+        if (names.Find(name => name == stream.Name || name + suffix == stream.Name || name == stream.Name + suffix) is { } taken)
         {
             throw new CliException(taken == stream.Name
                 ? $"{spec.Name} has a stream {taken} already; choose another name, or see ./redoubt stream status {taken} {host.Options}"

@@ -7,6 +7,7 @@ namespace Redoubt.Cli.Streams;
 /// <summary>How commands get at a cluster's streams: asks the supervisor, and waits for the outcome.</summary>
 internal static class StreamClient
 {
+    private const string Gone = "another command has deleted it.";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), ProgressInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a command waits for a stream that is itself waiting.</summary>
@@ -26,7 +27,8 @@ internal static class StreamClient
     /// <param name="say">Gets lines of progress.</param>
     /// <exception cref="CliException">It is refused, or has stopped.</exception>
     public static async Task<ListedStream> CreateAsync(
-        ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation, StreamChange? change = null, Action<string>? say = null)
+        ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
+        StreamChange? change = null, Action<string>? say = null)
     {
         var request = new StreamRequest(StreamVerb.Check, stream.Name, stream, change);
         if ((await AskAsync(paths, request, cancellation)).Notice is { } restart)
@@ -40,7 +42,7 @@ internal static class StreamClient
         {
             var made = await WaitAsync(paths, stream.Name, s => s.HasStartingPoint, say, cancellation);
             return made is { HasStartingPoint: true } ? made
-                : throw new CliException($"Stream {stream.Name} was not created: {made?.Message ?? "another command has deleted it."}");
+                : throw new CliException($"Stream {stream.Name} was not created: {made?.Message ?? Gone}");
         }
         catch (Exception e) when (e is CliException or OperationCanceledException)
         {
@@ -66,7 +68,7 @@ internal static class StreamClient
         _ = await AskAsync(paths, new StreamRequest(StreamVerb.Update, name, Change: change), cancellation);
         var changed = await WaitAsync(paths, name, Runs, say, cancellation);
         return Runs(changed) ? changed!
-            : throw new CliException($"Stream {name} is updated, but does not run: {changed?.Message ?? "another command has deleted it."}");
+            : throw new CliException($"Stream {name} is updated, but does not run: {changed?.Message ?? Gone}");
     }
 
     /// <summary>Deletes a stream, and returns when its slot, publication and pin are gone. Its events stay.</summary>
@@ -89,7 +91,8 @@ internal static class StreamClient
         }
 
         // In any other state, it is a new stream of the same name.
-        if (await WaitAsync(paths, request.Name!, s => s.State != ListedStream.Deleting, say, cancellation) is { State: ListedStream.Deleting } left)
+        var left = await WaitAsync(paths, request.Name!, s => s.State != ListedStream.Deleting, say, cancellation);
+        if (left is { State: ListedStream.Deleting })
         {
             throw new CliException($"Stream {left.Name} publishes no more, and is deleted as soon as its slot can be dropped: "
                 + (left.Message ?? "its process does not answer."));
@@ -103,7 +106,8 @@ internal static class StreamClient
         var (waiting, quiet) = (new Stopwatch(), Stopwatch.StartNew());
         for (string? said = null; ; await Task.Delay(PollInterval, cancellation))
         {
-            var stream = (await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation)).Streams.FirstOrDefault(s => s.Name == name);
+            var answer = await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation);
+            var stream = answer.Streams.FirstOrDefault(s => s.Name == name);
             if (stream is null || isDone(stream) || stream.State is StreamStates.Stopped or ListedStream.Down)
             {
                 return stream;

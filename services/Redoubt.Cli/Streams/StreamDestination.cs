@@ -63,7 +63,7 @@ internal static class StreamDestination
         _ => false,
     };
 
-    /// <summary>The entry of the cluster's folder that holds a stream's folder; null when that is elsewhere, "." when it is the same.</summary>
+    /// <summary>The entry of the cluster's folder that holds a folder; null when that is elsewhere, "." when it is the same.</summary>
     public static string? EntryIn(ClusterPaths paths, string folder) =>
         Path.GetRelativePath(Resolve(paths.Folder), Resolve(folder)).Split('/')[0] is not ".." and var entry ? entry : null;
 
@@ -71,14 +71,15 @@ internal static class StreamDestination
     /// <exception cref="CliException">It cannot be used.</exception>
     public static void RequireWritable(string folder, ClusterPaths paths)
     {
-        if (EntryIn(paths, folder) is { } entry && (entry == "." || ClusterFolder.IsReserved(entry) || Resolve(folder) == Resolve(paths.Events)))
+        if (EntryIn(paths, folder) is { } entry
+            && (entry == "." || ClusterFolder.IsReserved(entry) || Resolve(folder) == Resolve(paths.Events)))
         {
             throw Wrong($"The cluster keeps its own files in {folder}; choose another folder with --to.");
         }
 
         if (File.Exists(Path.Combine(folder, LengthsFile)))
         {
-            throw new CliException($"The folder {folder} holds the events of an earlier stream; choose another one with --to, or remove it.");
+            throw new CliException($"The folder {folder} holds the events of an earlier stream; remove it, or choose another one.");
         }
 
         string existing = folder;
@@ -98,7 +99,8 @@ internal static class StreamDestination
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            string why = !Directory.Exists(existing) ? e.Message : e is IOException ? $"no file can be made in {existing}" : "permission denied";
+            string why = !Directory.Exists(existing) ? e.Message
+                : e is IOException ? $"no file can be made in {existing}" : "permission denied";
             throw new CliException($"The folder {folder} cannot be written ({why}); choose another one with --to.");
         }
     }
@@ -128,7 +130,8 @@ internal static class StreamDestination
         cancellation.ThrowIfCancellationRequested();
         if (problems.All(problem => problem is not null))
         {
-            throw new CliException($"No Kafka broker takes a connection ({string.Join("; ", problems)}); start one, or correct the address.");
+            throw new CliException(
+                $"No Kafka broker takes a connection ({string.Join("; ", problems)}); start one, or correct the address.");
         }
     }
 

@@ -42,14 +42,16 @@ internal sealed class StreamFolder(ClusterPaths paths)
             }
 
             var record = JsonSerializer.Deserialize(File.ReadAllBytes(file), ControlJson.Indented.StreamRecord);
-            string? problem = record is not { Format: StreamRecord.CurrentFormat, Definition: { } stream } ? "it lacks the format or the stream"
+            string? problem = record is not { Format: StreamRecord.CurrentFormat, Definition: { } stream }
+                ? "it lacks the format or the stream"
                 : stream.Name != name ? "it names another stream"
                 : StreamRules.ProblemOf(stream);
             return problem is null ? record! : throw new JsonException(problem);
         }
         catch (JsonException e)
         {
-            throw new CliException($"{file} is damaged ({e.Message.TrimEnd('.')}); fix it and start the cluster again, or delete the stream.");
+            throw new CliException(
+                $"{file} is damaged ({e.Message.TrimEnd('.')}); fix it and start the cluster again, or delete the stream.");
         }
     }
 

@@ -162,7 +162,8 @@ internal sealed class StreamProcesses : IAsyncDisposable
 
     /// <summary>Why a process does not run and will not by itself; null: it does, or will.</summary>
     private string? Absence(ManagedProcess process) =>
-        process.Failure is { } failure ? $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}."
+        process.Failure is { } failure
+            ? $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}."
         : process.State == ProcessStates.Stopped
             ? $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {_host.Options}"
         : null;

@@ -7,4 +7,5 @@ namespace Redoubt.Cli.Streams;
 /// <param name="Name">To which stream; null for a list.</param>
 /// <param name="Definition">The new stream. For a delete: only this one, not another of its name.</param>
 /// <param name="Change">Of an update; of a create, the credentials.</param>
-internal sealed record StreamRequest(StreamVerb Verb, string? Name = null, StreamDefinition? Definition = null, StreamChange? Change = null);
+internal sealed record StreamRequest(
+    StreamVerb Verb, string? Name = null, StreamDefinition? Definition = null, StreamChange? Change = null);

@@ -81,5 +81,6 @@ internal static class TableCheck
         }
     }
 
-    private static string Shown(SqlTableName table) => table.ToString() is var name && name.Any(char.IsControl) ? UserText.Quote(name) : name;
+    private static string Shown(SqlTableName table) =>
+        table.ToString() is var name && name.Any(char.IsControl) ? UserText.Quote(name) : name;
 }

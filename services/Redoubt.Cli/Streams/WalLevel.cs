@@ -81,7 +81,7 @@ internal static class WalLevel
         return await show.ExecuteScalarAsync(cancellation) is Logical;
     }
 
-    /// <summary>Also returns when it will not be ready: a stream needs no replica, and the next session with the primary says why.</summary>
+    /// <summary>Also returns when it will not be ready: a stream needs no replica, and a session with the primary says why.</summary>
     private static async Task WaitUntilReadyAsync(StreamHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();

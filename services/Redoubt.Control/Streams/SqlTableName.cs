@@ -18,13 +18,14 @@ public sealed record SqlTableName(string Schema, string Name)
     /// <summary>Both parts in double quotes, for statements.</summary>
     public string Quoted => $"{Quote(Schema)}.{Quote(Name)}";
 
-    /// <summary>Reads <c>NAME</c> or <c>SCHEMA.NAME</c>. Parts without double quotes are folded to lower case, as PostgreSQL does.</summary>
+    /// <summary>Reads <c>NAME</c> or <c>SCHEMA.NAME</c>. Parts without double quotes are folded to lower case.</summary>
     /// <exception cref="FormatException">It is no such name; the message is one sentence without a final period.</exception>
     public static SqlTableName Parse(string text)
     {
         int at = 0;
         var table = Read(text, ref at);
-        return at == text.Length ? table : throw Invalid(text, "it goes on after the name; put a name with such characters in double quotes");
+        return at == text.Length ? table
+            : throw Invalid(text, "it goes on after the name; put a name with such characters in double quotes");
     }
 
     /// <summary>As <see cref="Parse"/>; false for what is no name.</summary>
@@ -57,7 +58,8 @@ public sealed record SqlTableName(string Schema, string Name)
 
             if (text[at] != ',')
             {
-                throw Invalid(text, "it goes on after a name; separate tables by commas, and put a name with such characters in double quotes");
+                throw Invalid(
+                    text, "it goes on after a name; separate tables by commas, and put a name with such characters in double quotes");
             }
         }
     }

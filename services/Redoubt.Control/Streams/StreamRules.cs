@@ -63,7 +63,8 @@ public static class StreamRules
     {
         int colon = broker?.LastIndexOf(':') ?? -1;
         return colon > 0 && IsHost(broker![..colon])
-            && ushort.TryParse(broker.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0 ? null
+            && ushort.TryParse(broker.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port)
+            && port > 0 ? null
 
             // What has an '@' may have a password before it.
             : broker?.Contains('@', StringComparison.Ordinal) == true ? "A broker's address takes no user or password; write HOST:PORT"

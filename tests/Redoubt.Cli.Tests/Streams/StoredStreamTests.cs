@@ -96,7 +96,8 @@ public sealed class StoredStreamTests : IDisposable
     [Fact]
     public async Task A_ChangeStream_in_a_manifest_is_refused()
     {
-        var refusal = await UpAsync(Cluster + "spec: {}\n---\napiVersion: redoubt.dev/v1alpha1\nkind: ChangeStream\nmetadata: {name: orders}\n");
+        var refusal = await UpAsync(
+            Cluster + "spec: {}\n---\napiVersion: redoubt.dev/v1alpha1\nkind: ChangeStream\nmetadata: {name: orders}\n");
         Assert.Contains("does not apply ChangeStream orders", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -124,7 +125,8 @@ public sealed class StoredStreamTests : IDisposable
         Assert.Equal((record.Definition.Id, false), (_streams.Read("s").Definition.Id, _streams.Read("s").IsDeleting));
         Assert.Equal("secret", _streams.ReadSecrets("s")[KafkaTarget.PasswordFile]);
         Assert.True(File.Exists(Path.Combine(_paths.Events, "s", "t.jsonl")));
-        Assert.True(new StreamFolder(new ClusterPaths(Assert.Single(Directory.GetDirectories(_folder, "demo-until-*")))).Read("s").IsDeleting);
+        var previous = new ClusterPaths(Assert.Single(Directory.GetDirectories(_folder, "demo-until-*")));
+        Assert.True(new StreamFolder(previous).Read("s").IsDeleting);
     }
 
     private static string Create(string folder) => Directory.CreateDirectory(folder).FullName;

@@ -144,7 +144,8 @@ public sealed class StreamUsageTests : IDisposable
         string[] tls = ["--ca-file", crt, "--cert-file", crt, "--key-file", pem];
         var plain = StreamDestination.Apply("kafka://127.0.0.1:1/p", Bare);
 
-        var (stream, secrets) = Read([.. tls, "--sasl", "PLAIN", "--user", "u", "--password-file", Write("a", " a b \r\n")]).ApplyTo(plain, None);
+        string[] sasl = ["--sasl", "PLAIN", "--user", "u", "--password-file", Write("a", " a b \r\n")];
+        var (stream, secrets) = Read([.. tls, .. sasl]).ApplyTo(plain, None);
         Assert.Equal((true, "PLAIN", " a b ", 5), (stream.Kafka!.Tls, stream.Kafka.SaslMechanism, secrets["password"], secrets.Count));
 
         (stream, secrets) = Read("--password-file", Write("b", "next"), "--max-event-bytes", "2048").ApplyTo(stream, secrets);

@@ -12,8 +12,8 @@ public sealed class TableOracleTests
 {
     private static readonly string[] Names =
     [
-        "orders", "Orders", "Sales.ORDERS", " a . b ", "\"A\"", "\"a.b\"", "\"a,b\".\"c\"\"d\"", "\"\"\"\"", "_a$1", "Größe.ÄB", "\"a b\".select",
-        "", " ", ".", "a.", ".a", "\"\"", "\"a", "a\"b\"", "\"a\"b", "1a", "$a", "a b", "a-b", "a,b", "a;", "'a'",
+        "orders", "Orders", "Sales.ORDERS", " a . b ", "\"A\"", "\"a.b\"", "\"a,b\".\"c\"\"d\"", "\"\"\"\"", "_a$1", "Größe.ÄB",
+        "\"a b\".select", "", " ", ".", "a.", ".a", "\"\"", "\"a", "a\"b\"", "\"a\"b", "1a", "$a", "a b", "a-b", "a,b", "a;", "'a'",
     ];
 
     private static readonly string[] Tables = ["keyed", "\"No, Key\"", "whole", "indexed", "nothing", "deferred", "parts"];
@@ -86,7 +86,9 @@ public sealed class TableOracleTests
         }
 
         Assert.StartsWith(
-            "The tables public.\"No, Key\", public.deferred, public.nothing, public.part have no", await RefusalAsync(), StringComparison.Ordinal);
+            "The tables public.\"No, Key\", public.deferred, public.nothing, public.part have no",
+            await RefusalAsync(),
+            StringComparison.Ordinal);
         Assert.Equal("", await RefusalAsync("keyed", "whole", "indexed", "leafless"));
         Assert.Contains("public.\"Keyed\" does not exist", await RefusalAsync("keyed", "\"Keyed\""), StringComparison.Ordinal);
         foreach (string table in (string[])["unlogged", "seen", "keyed_pkey", "pg_catalog.pg_class"])
@@ -102,7 +104,7 @@ public sealed class TableOracleTests
 
         async Task<string> RefusalAsync(params string[] tables)
         {
-            var stream = new StreamDefinition { Name = "s", Id = Guid.NewGuid(), Database = "postgres", TopicPrefix = "s", Tables = tables };
+            var stream = new StreamDefinition { Name = "s", Id = Guid.NewGuid(), Database = "d", TopicPrefix = "s", Tables = tables };
             return await Record.ExceptionAsync(() => TableCheck.RequireAsync(session, stream, default)) is { } refusal
                 ? Assert.IsType<CliException>(refusal).Message : "";
         }

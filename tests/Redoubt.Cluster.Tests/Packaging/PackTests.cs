@@ -55,6 +55,11 @@ public sealed class PackTests(PackedRelease release) : IClassFixture<PackedRelea
             "redoubt drill wipe compute");
         Assert.Equal("42\n", await user.RunAsync($"until {Read}; do sleep 0.2; done"));
         Assert.Equal("42\n", await user.RunAsync("redoubt psql --name clone -- -Atc 'TABLE visits'"));
+        await user.RunAsync(
+            "redoubt psql --name clone -- -c 'ALTER TABLE visits ADD PRIMARY KEY (id)'",
+            "redoubt stream create all --name clone --to \"file://$HOME/events\"",
+            "until grep -qs '\"after\":{\"id\":42}' ~/events/all.public.visits.jsonl; do sleep 0.2; done");
+        Assert.Single(Directory.GetFiles(Path.Combine(home, ".local/opt/next"), "*librdkafka*.so", SearchOption.AllDirectories));
         await user.RunAsync("redoubt verify cluster", "redoubt down --name clone --destroy", "redoubt down");
 
         await user.RunAsync($"redoubt restore --from \"file://$HOME/backups\" --as rescued --port {Commands.FreePort()} --detach");

@@ -9,7 +9,7 @@ using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Commands.Streams;
 
-/// <summary>The options of a stream to Kafka. A bad value is a <see cref="CliException"/> for wrong usage, and never shows a secret.</summary>
+/// <summary>The options of a stream to Kafka. A bad value is a <see cref="CliException"/> that never shows a secret.</summary>
 internal sealed class KafkaOptions
 {
     /// <summary>A password as an argument would be in the list of processes and in the shell's history.</summary>

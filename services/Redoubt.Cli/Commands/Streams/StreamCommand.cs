@@ -24,7 +24,7 @@ internal static class StreamCommand
         {
             Description = "kafka://HOST:PORT[,HOST:PORT]/PREFIX or file:///FOLDER (default: events/NAME in the cluster's directory).",
         };
-        var database = new Option<string?>("--database") { Description = "Database to stream (default: the application's, else postgres)." };
+        var database = new Option<string?>("--database") { Description = "Database (default: the application's, else postgres)." };
         var tables = Tables(" (default: all tables, also those created later).");
         var schema = new Option<bool>("--include-schema") { Description = "Put the Kafka Connect schema into every key and value." };
         var kafka = new KafkaOptions();
@@ -60,7 +60,7 @@ internal static class StreamCommand
     {
         var tables = Tables(". They replace the stream's tables.");
         var all = new Option<bool>("--all-tables") { Description = "Stream all tables, also those created later." };
-        var brokers = new Option<string?>("--brokers") { Description = "Other addresses of the same Kafka cluster: HOST:PORT[,HOST:PORT]." };
+        var brokers = new Option<string?>("--brokers") { Description = "Addresses of the same Kafka cluster: HOST:PORT[,HOST:PORT]." };
         var kafka = new KafkaOptions();
         Option[] options = [tables, all, brokers, .. kafka.All];
         foreach (var option in options)
@@ -120,8 +120,9 @@ internal static class StreamCommand
         {
             var stream = await FindAsync(paths, name, cancellation);
             await StreamClient.DeleteAsync(paths, name, cancellation, say);
+            var dropped = new ListedStream { Name = name, State = StreamStates.Dropped, AllTables = stream.AllTables };
             return (
-                new ListedStream { Name = name, Database = stream.Database, Destination = stream.Destination, State = StreamStates.Dropped },
+                dropped with { Database = stream.Database, Destination = stream.Destination },
                 stream.Destination is null ? $"Deleted stream {name}."
                     : $"Deleted stream {name}, with its replication slot and its publication. Its events stay in {stream.Destination}");
         });
@@ -197,7 +198,8 @@ internal static class StreamCommand
     {
         try
         {
-            return parsed.IsGiven(option) ? [.. parsed.GetValue(option)!.SelectMany(SqlTableName.ParseList).Distinct().Select(t => $"{t}")] : null;
+            return !parsed.IsGiven(option) ? null
+                : [.. parsed.GetValue(option)!.SelectMany(SqlTableName.ParseList).Distinct().Select(table => table.ToString())];
         }
         catch (FormatException e)
         {
@@ -210,7 +212,7 @@ internal static class StreamCommand
 
     private static string Snapshot(ListedStream stream, ClusterPaths paths) =>
         stream.Tables.Any(table => table.State == StreamStates.Snapshotting) && paths.TryLoad() is { } cluster
-            ? $"\nThe existing rows are published first; ./redoubt stream status {stream.Name} {paths.Options(cluster.Name)} shows the progress."
+            ? $"\nThe existing rows are published first; see ./redoubt stream status {stream.Name} {paths.Options(cluster.Name)}"
             : "";
 
     private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);

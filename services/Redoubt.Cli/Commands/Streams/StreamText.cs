@@ -57,7 +57,8 @@ internal static class StreamText
             ("Destination", stream.Destination),
             ("Position", stream.Position),
             ("Lag", Lag(stream)),
-            ("Events", stream.Pid is null ? null : string.Create(CultureInfo.InvariantCulture, $"{stream.Events} since its process started")),
+            ("Events", stream.Pid is null ? null
+                : string.Create(CultureInfo.InvariantCulture, $"{stream.Events} since its process started")),
             ("Slot", stream.SlotUsed is not { } used ? stream.Slot
                 : string.Create(CultureInfo.InvariantCulture, $"{stream.Slot}, {100 * used:0.#} % of its limit")),
             ("Tables", stream.AllTables ? "all, also those created later" : stream.Slot is null ? null : "those named"),
