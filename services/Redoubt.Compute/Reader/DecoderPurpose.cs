@@ -53,7 +53,7 @@ internal sealed class DecoderPurpose(
     protected override async Task<ReplicaStart> FindAsync(VolumeWatch volume, CancellationToken cancellationToken)
     {
         _volume = volume;
-        _slot = await StoredSlot.ReadAsync(volume, slot, cancellationToken).ConfigureAwait(false);
+        _slot = await StoredSlot.ReadAsync(volume, slot, Lsn.Invalid, cancellationToken).ConfigureAwait(false);
         return await new DecoderStart(volume, status, logger).FindAsync(Require(_slot), cancellationToken).ConfigureAwait(false);
     }
 

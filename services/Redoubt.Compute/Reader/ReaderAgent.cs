@@ -23,7 +23,7 @@ internal sealed class ReaderAgent(
 {
     private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
-    private readonly SlotReport _report = new(options, storage);
+    private readonly SlotReport _report = new(options, storage, status);
     private string _lastProblem = "";
 
     /// <inheritdoc/>

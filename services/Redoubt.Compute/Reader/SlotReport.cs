@@ -1,15 +1,17 @@
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Life;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Streams;
+using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
 /// <summary>Answers <see cref="ReaderVerbs.Inspect"/>. It holds nothing in storage, and leaves idle storage idle.</summary>
-internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StorageProcess> storage)
+internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StorageProcess> storage, AgentStatus status)
 {
     private const string KeepSize = "max_slot_wal_keep_size";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
@@ -22,7 +24,9 @@ internal sealed class SlotReport(ComputeOptions options, IReadOnlyList<StoragePr
         await using var volume = new VolumeWatch(options, storage);
         try
         {
-            var slot = await StoredSlot.ReadAsync(volume, name, limit.Token).ConfigureAwait(false);
+            // Never before what the decoder has, whichever copies answer first.
+            var known = new Lsn(status.Replica?.Vdl ?? 0);
+            var slot = await StoredSlot.ReadAsync(volume, name, known, limit.Token).ConfigureAwait(false);
             return new ReaderAnswer
             {
                 Volume = options.Volume,

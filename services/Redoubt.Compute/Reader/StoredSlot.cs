@@ -22,8 +22,11 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
     /// <summary>From where on it needs the WAL; invalid when it is missing or invalidated.</summary>
     public Lsn Restart => KeptFile.RestartOf(State.Span);
 
-    /// <summary>Waits until storage can tell. A slot counts as missing only at an LSN that covers all that was acknowledged before the call.</summary>
-    public static async Task<StoredSlot> ReadAsync(VolumeWatch volume, string name, CancellationToken cancellationToken)
+    /// <summary>
+    /// Waits until storage can tell at or after <paramref name="atLeast"/>. A slot counts as missing only at an LSN that covers all that
+    /// was acknowledged before the call.
+    /// </summary>
+    public static async Task<StoredSlot> ReadAsync(VolumeWatch volume, string name, Lsn atLeast, CancellationToken cancellationToken)
     {
         (ulong Epoch, ulong End)? acknowledged = null;
         for (long began = Stopwatch.GetTimestamp(); ;)
@@ -35,7 +38,7 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
                 acknowledged = (volume.Epoch, end);
             }
 
-            if (await AskAsync(volume, name, cancellationToken).ConfigureAwait(false) is { } slot
+            if (await AskAsync(volume, name, cancellationToken).ConfigureAwait(false) is { } slot && slot.End >= atLeast
                 && (!slot.State.IsEmpty || slot.End.Value >= acknowledged?.End))
             {
                 return slot;
