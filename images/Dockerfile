@@ -1,6 +1,6 @@
-# Operator, storage and gateway in one image. Build from the top of the repository:
+# Operator, storage, gateway and change stream in one image. Build from the top of the repository:
 #   docker build -f images/Dockerfile -t redoubt:VERSION .
-# Bases: mcr.microsoft.com/dotnet/sdk (build only), mcr.microsoft.com/dotnet/aspnet (its runtime is copied for the operator), debian:bookworm-slim (what runs).
+# Bases: mcr.microsoft.com/dotnet/sdk (build only), mcr.microsoft.com/dotnet/aspnet (its runtime is copied for the operator and the stream), debian:bookworm-slim (what runs).
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
 
 # Native programs need the C library that they were linked against, so they are built on the base that runs them.
@@ -17,7 +17,8 @@ COPY --from=sdk /usr/share/dotnet /usr/share/dotnet
 ENV PATH=/usr/share/dotnet:$PATH DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 WORKDIR /src
 COPY . .
-RUN WORK=/build images/publish.sh /redoubt operator services/Redoubt.Storage services/Redoubt.Gateway
+RUN WORK=/build images/publish.sh /redoubt operator services/Redoubt.Storage services/Redoubt.Gateway \
+ && WORK=/build images/publish.sh /redoubt/stream services/Redoubt.Stream
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# publish.sh OUT PROJECT...: publishes the release build into one folder: storage, compute and the gateway as native programs, the operator as
+# publish.sh OUT PROJECT...: publishes the release build into one folder: storage, compute and the gateway as native programs, the operator and the stream as
 # ReadyToRun for a .NET runtime beside it. The Dockerfiles and rootfs.sh call it.
 # TARGETARCH=amd64 or arm64: for that processor; where this is another, it needs clang and Debian's cross toolchain.
 set -euo pipefail

@@ -92,6 +92,7 @@ base "$root"
 runtime "$root"
 cp -a "$programs/Redoubt.Gateway" "$root/redoubt"
 cp -a "$programs/Redoubt.Storage/." "$root/redoubt/"
+cp -a "$programs/Redoubt.Stream" "$root/redoubt/stream"
 WORK=${WORK:-$home/build} flock -o "$home/build.lock" "$here/publish.sh" "$root/redoubt" operator
 image redoubt '"/redoubt/Redoubt.Storage"'
 

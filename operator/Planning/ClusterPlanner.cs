@@ -4,6 +4,7 @@ using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Retention;
 using Redoubt.Operator.Planning.Sleep;
+using Redoubt.Operator.Planning.Streams;
 
 namespace Redoubt.Operator.Planning;
 
@@ -50,6 +51,7 @@ public static class ClusterPlanner
         UpkeepPlan.Plan(draft);
         GatewayPlan.Plan(draft);
         BranchHostPlan.Plan(draft);
+        StreamHostPlan.Plan(draft);
         if (RestorePlan.Plan(draft))
         {
             StoragePlan.Plan(draft);

@@ -41,6 +41,15 @@ public sealed record ClusterSnapshot
     /// <summary>Whether what branches share was ever made for the cluster. It stays, so that nothing changes with each last branch.</summary>
     public bool HadBranches { get; init; }
 
+    /// <summary>The cluster's change streams.</summary>
+    public IReadOnlyList<ChangeStream> Streams { get; init; } = [];
+
+    /// <summary>The streams have not been listed yet, and the cluster's ConfigMap says that it has one.</summary>
+    public bool WasLogicalForUnlistedStreams { get; init; }
+
+    /// <summary>Whether what streams share was ever made for the cluster.</summary>
+    public bool HadStreams { get; init; }
+
     /// <summary>The cluster that it is of, with the volume that has it; null: it is not there.</summary>
     public DatabaseCluster? SourceCluster { get; init; }
 

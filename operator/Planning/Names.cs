@@ -76,6 +76,9 @@ public static class Names
     /// <summary>Role of a branch's pod, which has no <see cref="ClusterLabel"/>.</summary>
     public const string Branch = "branch";
 
+    /// <summary>Role of a change stream's pod, which has no <see cref="ClusterLabel"/>; also the container that publishes.</summary>
+    public const string Stream = "stream";
+
     /// <summary>Role of a pod that holds clients' sessions in front of the primary.</summary>
     public const string Gateway = "gateway";
 

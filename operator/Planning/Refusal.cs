@@ -36,7 +36,8 @@ public sealed record Refusal(string Subject, int Times, KubeApiException Error)
         var blocks = PodsNeedIt;
         var message = Subject.StartsWith("changed Pod ", StringComparison.Ordinal) ? $"The changed spec is not rolled out, because a new pod would be refused: {Error.Message}"
             : Subject == Promotion ? $"The promotion of a replica is refused: {Error.Message}" : Error.Message;
-        var resources = Subject.EndsWith(PodsOf(Names.Gateway), StringComparison.Ordinal) ? "spec.gateway.resources" : null;
+        var resources = Subject.EndsWith(PodsOf(Names.Gateway), StringComparison.Ordinal) ? "spec.gateway.resources"
+            : Subject == PodsOf(Names.Stream) ? "spec.resources and spec.reader.resources" : null;
         bool Says(string words) => message.Contains(words, StringComparison.OrdinalIgnoreCase);
         return Error.IsNotFound && Subject.StartsWith(ResourceType.Certificates.Kind + " ", StringComparison.Ordinal)
                 ? new Problem("ServerCertificate", "This Kubernetes cluster has no cert-manager, which spec.tls.issuerRef requires: install it, or remove issuerRef", blocks)

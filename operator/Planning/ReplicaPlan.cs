@@ -163,8 +163,9 @@ internal static class ReplicaPlan
         (draft.ComputeMayRoll && draft.NextCompute is { } next && !draft.IsCurrentCompute(pod, next))
         || (draft.RestartFor is not null && pod.Metadata.Annotation(Names.StartConfigAnnotation) != draft.ConfigHash)
 
-        // A wake applies the primary's pending parameters, so its report may never show them.
-        || (draft.Spec.GatewayInForce() is not null && Report(draft, pod) is { IsReachable: true, Compute: { } own } && ParametersPlan.NeedsRestart(draft, pod, own) is not null);
+        // A wake applies the primary's pending parameters, so its report may never show them. Nor does one that has kept a stream's wal_level.
+        || ((draft.Spec.GatewayInForce() is not null || draft.Snapshot.Streams.Count > 0)
+            && Report(draft, pod) is { IsReachable: true, Compute: { } own } && ParametersPlan.NeedsRestart(draft, pod, own) is not null);
 
     private static bool IsAsked(PlanDraft draft, V1Pod pod) => draft.Cluster.Metadata.Annotation(Names.PrimaryAnnotation) == pod.Metadata.Name;
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Redoubt.Operator.Reconcile.Branches;
+using Redoubt.Operator.Reconcile.Streams;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -57,6 +58,8 @@ public sealed class ClusterController(
             tasks.Add(new MembershipController(options, api, caches, monitor, events, time, log).RunAsync(stop.Token));
             var branches = new BranchServices(options, api, caches, http, monitor, events, metrics, time, log);
             tasks.Add(branches.RunAsync(branchStorage ?? new BranchStorage(caches), stop.Token));
+            var streams = new StreamObserver(options, api, caches, http, time);
+            tasks.Add(new StreamController(api, caches, streams, orders, events, metrics, time, log).RunAsync(stop.Token));
             tasks.Add(monitor.RunAsync(stop.Token));
             tasks.Add(events.RunAsync(stop.Token));
             tasks.Add(new SnapshotController(options, api, caches, metrics, time, log).RunAsync(stop.Token));

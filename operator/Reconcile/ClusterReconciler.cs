@@ -9,6 +9,7 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -61,6 +62,10 @@ public sealed class ClusterReconciler(
             KnowsBranches = knowsBranches,
             Branches = caches.Branches.OwnedBy(key),
             HadBranches = caches.ServiceAccounts.Get(key with { Name = BranchNames.Shared(key.Name) })?.Metadata.Label(Names.ClusterLabel) == key.Name,
+            WasLogicalForUnlistedStreams = !caches.Streams.Synced.IsCompletedSuccessfully
+                && caches.ConfigMaps.Get(key with { Name = Names.PostgresConfig(key.Name) })?.Metadata.Annotation(StreamNames.LogicalAnnotation) is not null,
+            Streams = caches.Streams.OwnedBy(key),
+            HadStreams = caches.NetworkPolicies.Get(key with { Name = StreamNames.Shared(key.Name) }) is not null,
             Snapshots = caches.Snapshots.Synced.IsCompletedSuccessfully ? caches.Snapshots.OwnedBy(key) : null,
             CopiedByOthers = [.. caches.Clusters.All.Where(c => ObjectCaches.CopiesFrom(c) == key).Select(c => c.Status!.Restore!)],
             Cluster = cluster,

@@ -6,6 +6,7 @@ using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
@@ -28,12 +29,16 @@ public sealed class ObjectCaches
         NetworkPolicies = Children<V1NetworkPolicy>();
         Snapshots = new Informer<DatabaseSnapshot>(api, watchNamespace, null, s => new ObjectKey(s.Metadata.NamespaceProperty, s.Spec.Cluster), log, metrics);
         Branches = new Informer<DatabaseBranch>(api, watchNamespace, null, b => ClusterOf(b), log, metrics);
+        Streams = new Informer<ChangeStream>(api, watchNamespace, null, s => ClusterOf(s), log, metrics);
         Nodes = new Informer<V1Node>(api, null, null, _ => null, log, metrics);
         StorageClasses = new Informer<V1StorageClass>(api, null, null, _ => null, log, metrics);
 
         Informer<T> Children<T>()
             where T : class, IKubernetesObject<V1ObjectMeta> =>
-            new(api, watchNamespace, Ours, v => OwnerOf(v) ?? (BranchOf(v) is { } branch ? PartsKey(branch) : null), log, metrics);
+            new(api, watchNamespace, Ours, KeyOf, log, metrics);
+
+        static ObjectKey? KeyOf(IMetadata<V1ObjectMeta> part) =>
+            OwnerOf(part) ?? (BranchOf(part) is { } branch ? PartsKey(branch) : StreamOf(part) is { } stream ? StreamPartsKey(stream) : null);
     }
 
     private readonly ConcurrentDictionary<ObjectKey, string> lost = new();
@@ -69,6 +74,9 @@ public sealed class ObjectCaches
 
     /// <inheritdoc cref="Snapshots"/>
     public Informer<DatabaseBranch> Branches { get; }
+
+    /// <inheritdoc cref="Snapshots"/>
+    public Informer<ChangeStream> Streams { get; }
     public Informer<V1Pod> Pods { get; }
     public Informer<V1PersistentVolumeClaim> Claims { get; }
     public Informer<V1Secret> Secrets { get; }
@@ -136,6 +144,16 @@ public sealed class ObjectCaches
                 clusterChanged(ObjectKey.Of(waiting));
             }
         };
+        Streams.Changed += (old, now) =>
+        {
+            if (old?.HasBegun() != now?.HasBegun() || old?.Spec.Cluster != now?.Spec.Cluster)
+            {
+                foreach (var stream in new[] { old, now }.OfType<ChangeStream>())
+                {
+                    clusterChanged(ClusterOf(stream));
+                }
+            }
+        };
 
         void Hook<T>(Informer<T> informer)
             where T : class, IKubernetesObject<V1ObjectMeta> =>
@@ -182,6 +200,15 @@ public sealed class ObjectCaches
     /// <summary>By what <see cref="Informer{T}.OwnedBy"/> finds the pods and Secrets of a branch. No cluster has such a name.</summary>
     public static ObjectKey PartsKey(ObjectKey branch) => branch with { Name = "branch/" + branch.Name };
 
+    public static ObjectKey ClusterOf(ChangeStream stream) => new(stream.Metadata.NamespaceProperty, stream.Spec.Cluster);
+
+    /// <summary>The change stream that a pod or a ConfigMap belongs to; null: none.</summary>
+    public static ObjectKey? StreamOf(IMetadata<V1ObjectMeta> value) =>
+        value.Metadata.Label(StreamNames.StreamLabel) is { } stream ? new ObjectKey(value.Metadata.NamespaceProperty, stream) : null;
+
+    /// <summary>The same as <see cref="PartsKey"/> for a change stream.</summary>
+    public static ObjectKey StreamPartsKey(ObjectKey stream) => stream with { Name = "stream/" + stream.Name };
+
     /// <summary>The cached object of a kind that the operator applies; null when there is none or the kind is not watched.</summary>
     public IKubernetesObject<V1ObjectMeta>? Find(IKubernetesObject<V1ObjectMeta> like)
     {
@@ -208,6 +235,7 @@ public sealed class ObjectCaches
     public bool HasSeen(ResourceType type, string? version) =>
         type == ResourceType.DatabaseClusters ? Clusters.HasSeen(version)
         : type == ResourceType.DatabaseBranches ? Branches.HasSeen(version)
+        : type == ResourceType.ChangeStreams ? Streams.HasSeen(version)
         : type == ResourceType.Pods ? Pods.HasSeen(version)
         : type == ResourceType.Claims ? Claims.HasSeen(version)
         : type == ResourceType.Secrets ? Secrets.HasSeen(version)

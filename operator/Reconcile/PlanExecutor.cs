@@ -5,15 +5,13 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
-using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
-using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Reconcile;
 
-/// <summary>Does the steps of a plan for a cluster or a branch, leaving out what is so already.</summary>
+/// <summary>Does the steps of a plan for a cluster, a branch or a change stream, leaving out what is so already.</summary>
 public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations expectations, Refusals refusals, AgentOrders orders, Repeats repeats, ILogger log)
 {
     /// <summary>Reason of a refusal that is our own: somebody else's object has a name that the cluster needs.</summary>
@@ -273,17 +271,14 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
         var found = await api.GetMetadataAsync(type, key, cancel);
         if (found is not null && !IsOurs(cluster, found))
         {
-            throw new KubeApiException(
-                HttpStatusCode.UnprocessableEntity, NameTaken,
-                cluster is DatabaseBranch ? $"{type.Kind} {key.Name} exists and does not belong to this branch: choose another name for the branch"
-                : $"{type.Kind} {key.Name} exists and does not belong to this cluster: delete it, or choose another name for the cluster");
+            throw new KubeApiException(HttpStatusCode.UnprocessableEntity, NameTaken, $"{type.Kind} {key.Name} exists and {OwnerKind.Of(cluster).NameTaken}");
         }
 
         return found is not null;
     }
 
     private static bool IsOurs(IKubernetesObject<V1ObjectMeta> cluster, V1ObjectMeta found) =>
-        found.Label(cluster is DatabaseBranch ? BranchNames.BranchLabel : Names.ClusterLabel) == cluster.Metadata.Name || Owners.Include(found, cluster);
+        found.Label(OwnerKind.Of(cluster).Label) == cluster.Metadata.Name || Owners.Include(found, cluster);
 
     private async Task DeleteAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.Delete step, CancellationToken cancel)
     {
@@ -362,7 +357,7 @@ public sealed class PlanExecutor(KubeApi api, ObjectCaches caches, Expectations 
     private async Task SetFinalizerAsync(IKubernetesObject<V1ObjectMeta> cluster, PlanStep.SetFinalizer step, CancellationToken cancel)
     {
         var present = step.Present;
-        var (type, own) = (ResourceType.Of(cluster), cluster is DatabaseBranch ? BranchNames.Finalizer : Names.Finalizer);
+        var (type, own) = (ResourceType.Of(cluster), OwnerKind.Of(cluster).Finalizer);
         var finalizers = new JsonArray();
         foreach (var other in (cluster.Metadata.Finalizers ?? []).Where(f => f != own))
         {

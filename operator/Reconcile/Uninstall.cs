@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s;
+using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
@@ -72,7 +73,8 @@ public static class Uninstall
 
         if (force)
         {
-            await ReleaseBranchesAsync(api, clusters);
+            await ReleaseAsync<DatabaseBranch>(api, clusters, b => b.Spec.Cluster);
+            await ReleaseAsync<ChangeStream>(api, clusters, s => s.Spec.Cluster);
         }
 
         if (clusters.Count > 0 && !force)
@@ -85,16 +87,17 @@ public static class Uninstall
         return 0;
     }
 
-    private static async Task ReleaseBranchesAsync(KubeApi api, IReadOnlyList<DatabaseCluster> clusters)
+    private static async Task ReleaseAsync<T>(KubeApi api, IReadOnlyList<DatabaseCluster> clusters, Func<T, string> clusterOf)
+        where T : class, IKubernetesObject<V1ObjectMeta>
     {
         foreach (var namesakes in clusters.GroupBy(c => c.Metadata.NamespaceProperty, c => c.Metadata.Name))
         {
             try
             {
-                foreach (var branch in (await api.ListAsync<DatabaseBranch>(namesakes.Key, null, CancellationToken.None)).Items.Where(b => namesakes.Contains(b.Spec.Cluster)))
+                foreach (var value in (await api.ListAsync<T>(namesakes.Key, null, CancellationToken.None)).Items.Where(v => namesakes.Contains(clusterOf(v))))
                 {
-                    var others = new JsonArray([.. (branch.Metadata.Finalizers ?? []).Where(f => f != Planning.Branches.BranchNames.Finalizer).Select(f => (JsonNode)f)]);
-                    await api.PatchMetadataAsync(ResourceType.DatabaseBranches, ObjectKey.Of(branch), new JsonObject { ["finalizers"] = others }, CancellationToken.None);
+                    var others = new JsonArray([.. (value.Metadata.Finalizers ?? []).Where(f => f != OwnerKind.Of(value).Finalizer).Select(f => (JsonNode)f)]);
+                    await api.PatchMetadataAsync(ResourceType.Of<T>(), ObjectKey.Of(value), new JsonObject { ["finalizers"] = others }, CancellationToken.None);
                 }
             }
             catch (KubeApiException e) when (e.IsNotFound)

@@ -21,6 +21,8 @@ public sealed class OperatorMetrics
         ClusterReady = factory.CreateGauge("redoubt_cluster_ready", "1 when the condition Ready is True.", "namespace", "name");
         ClusterSegments = factory.CreateGauge("redoubt_cluster_segments", "Segments of a cluster by state.", "namespace", "name", "state");
         ClusterBranches = factory.CreateGauge("redoubt_cluster_branches", "DatabaseBranches of a cluster by phase.", "namespace", "name", "phase");
+        StreamReady = factory.CreateGauge(
+            "redoubt_cluster_stream_ready", "1 while a ChangeStream of a cluster publishes a snapshot or changes.", "namespace", "name", "stream");
         Leader = factory.CreateGauge("redoubt_operator_leader", "1 while this process is the leader.");
         Verify = new VerifyMetrics(factory);
         Gateways = new ClusterGatewayMetrics(factory);
@@ -35,6 +37,7 @@ public sealed class OperatorMetrics
     public Gauge ClusterReady { get; }
     public Gauge ClusterSegments { get; }
     public Gauge ClusterBranches { get; }
+    public Gauge StreamReady { get; }
     public Gauge Leader { get; }
     public VerifyMetrics Verify { get; }
     public ClusterGatewayMetrics Gateways { get; }
@@ -42,7 +45,7 @@ public sealed class OperatorMetrics
     /// <summary>Tells nothing of clusters any more: another process leads, and what this one saw last would stand beside the truth for ever.</summary>
     public void ForgetClusters()
     {
-        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, ClusterBranches, .. Verify.Gauges, .. Gateways.Gauges])
+        foreach (var gauge in (Gauge[])[ClusterReady, ClusterSegments, ClusterBranches, StreamReady, .. Verify.Gauges, .. Gateways.Gauges])
         {
             foreach (var labels in gauge.GetAllLabelValues().ToList())
             {

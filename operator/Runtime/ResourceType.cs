@@ -18,6 +18,7 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
     public static readonly ResourceType Definitions = new("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", Namespaced: false);
     public static readonly ResourceType DatabaseSnapshots = new(DatabaseCluster.Group, DatabaseCluster.Version, DatabaseSnapshot.KindName, DatabaseSnapshot.Plural);
     public static readonly ResourceType DatabaseBranches = new(DatabaseCluster.Group, DatabaseCluster.Version, DatabaseBranch.KindName, DatabaseBranch.Plural);
+    public static readonly ResourceType ChangeStreams = new(DatabaseCluster.Group, DatabaseCluster.Version, ChangeStream.KindName, ChangeStream.Plural);
     public static readonly ResourceType SnapshotSchedules = new(DatabaseCluster.Group, DatabaseCluster.Version, SnapshotSchedule.KindName, SnapshotSchedule.Plural);
     public static readonly ResourceType Pods = new("", "v1", "Pod", "pods");
     public static readonly ResourceType Claims = new("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims");
@@ -38,6 +39,7 @@ public sealed record ResourceType(string Group, string Version, string Kind, str
         [typeof(DatabaseCluster)] = DatabaseClusters,
         [typeof(DatabaseSnapshot)] = DatabaseSnapshots,
         [typeof(DatabaseBranch)] = DatabaseBranches,
+        [typeof(ChangeStream)] = ChangeStreams,
         [typeof(SnapshotSchedule)] = SnapshotSchedules,
         [typeof(V1Pod)] = Pods,
         [typeof(V1PersistentVolumeClaim)] = Claims,

@@ -150,3 +150,34 @@ groups:
         annotations:
           summary: "Standby cluster {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} is {{ $value | humanizeDuration }} behind the archive that it follows"
           runbook_url: RUNBOOKS/RedoubtFollowBehind.md
+      - alert: RedoubtStreamStopped
+        expr: max by (namespace, cluster, redoubt_cluster, stream, reason) (redoubt_stream_stopped) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} has stopped: {{ $labels.reason }}"
+          runbook_url: RUNBOOKS/RedoubtStreamStopped.md
+      - alert: RedoubtStreamDown
+        expr: redoubt_cluster_stream_ready == 0 unless on (namespace, stream) redoubt_stream_stopped == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} has been down or waiting for 10 minutes"
+          runbook_url: RUNBOOKS/RedoubtStreamDown.md
+      - alert: RedoubtStreamLags
+        # Changes wait during a snapshot, and the other alerts cover a stream that does not run.
+        expr: |
+          max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_lag_seconds) > 300
+          and on (namespace, stream) redoubt_stream_state{state="Streaming"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Change stream {{ $labels.namespace }}/{{ $labels.stream }} is {{ $value | humanizeDuration }} behind"
+          runbook_url: RUNBOOKS/RedoubtStreamLags.md
+      - alert: RedoubtStreamSlotAtRisk
+        expr: max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_slot_used_ratio) >= 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The slot of change stream {{ $labels.namespace }}/{{ $labels.stream }} holds {{ $value | humanizePercentage }} of the WAL at which it is lost"
+          runbook_url: RUNBOOKS/RedoubtStreamSlotAtRisk.md

@@ -38,11 +38,13 @@ public static class PostgresConfigBuilder
 
         """;
 
-    public static V1ConfigMap Build(DatabaseCluster cluster)
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="isLogical">Whether a change stream needs <c>wal_level = logical</c>.</param>
+    public static V1ConfigMap Build(DatabaseCluster cluster, bool isLogical = false)
     {
         var data = new Dictionary<string, string>
         {
-            [ParametersKey] = Parameters(cluster.Spec),
+            [ParametersKey] = Parameters(cluster.Spec, isLogical),
             [CacheSizeKey] = Math.Max(LeastCacheMb, CacheMb(cluster.Spec)).ToString(CultureInfo.InvariantCulture),
             [HbaKey] = OwnFirst + string.Concat((cluster.Spec.Postgres.PgHba ?? []).Select(l => l + "\n")) + OwnLast,
         };
@@ -65,7 +67,7 @@ public static class PostgresConfigBuilder
     /// <summary>A hash of all that is in it.</summary>
     public static string HashOf(V1ConfigMap config) => PodParts.Hash(string.Join('\0', config.Data.OrderBy(d => d.Key, StringComparer.Ordinal).Select(d => d.Key + '\0' + d.Value)));
 
-    private static string Parameters(DatabaseClusterSpec spec)
+    private static string Parameters(DatabaseClusterSpec spec, bool isLogical)
     {
         var parameters = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["password_encryption"] = "scram-sha-256" };
         if (spec.Compute.Resources?.Limits is { } limits && limits.TryGetValue("memory", out var memory))
@@ -78,6 +80,11 @@ public static class PostgresConfigBuilder
         foreach (var (name, value) in ParameterText.Of(spec.Postgres).Good)
         {
             parameters[name] = value;
+        }
+
+        if (isLogical)
+        {
+            parameters["wal_level"] = "logical";
         }
 
         return ParametersFile.Write(parameters);

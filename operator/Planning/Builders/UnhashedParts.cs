@@ -22,7 +22,7 @@ internal static class UnhashedParts
     public static void AddTo(V1Pod pod, DatabaseCluster cluster, OperatorOptions options, IReadOnlyList<Refusal> refusals)
     {
         var container = pod.Spec.Containers[0];
-        if (pod.IsCompute())
+        if (pod.IsCompute() || pod.Role() == Names.Stream)
         {
             Default(container, Variables.DiskKeepFreePercent, KeepFreePercent);
             RequestDisk(container, cluster, refusals);

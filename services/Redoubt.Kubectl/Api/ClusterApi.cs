@@ -23,6 +23,9 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     /// <summary>The label selector of everything that belongs to a cluster.</summary>
     public static string Selector(string cluster) => $"redoubt.dev/cluster={cluster}";
 
+    /// <summary>The label selector of what belongs to a cluster's change streams.</summary>
+    public static string StreamSelector(string cluster) => $"redoubt.dev/stream-of={cluster}";
+
     /// <summary>The same with another deadline, for cleaning up after the first has passed.</summary>
     public ClusterApi Until(Deadline other) => new(client, ns, other);
 
@@ -39,11 +42,21 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
         [.. (await ListAsync(DatabaseBranch.Plural)).Select(item => KubernetesJson.Deserialize<DatabaseBranch>(item!.ToJsonString()))];
 
     /// <summary>The branches of a cluster; none where the kind is not installed, or the user may not list it.</summary>
-    public async Task<IReadOnlyList<DatabaseBranch>> VisibleBranchesAsync(string cluster)
+    public Task<IReadOnlyList<DatabaseBranch>> VisibleBranchesAsync(string cluster) =>
+        VisibleAsync(BranchesAsync(), b => b.Spec.Cluster == cluster);
+
+    public async Task<IReadOnlyList<ChangeStream>> StreamsAsync() =>
+        [.. (await ListAsync(ChangeStream.Plural)).Select(item => KubernetesJson.Deserialize<ChangeStream>(item!.ToJsonString()))];
+
+    /// <summary>The same as <see cref="VisibleBranchesAsync"/> for change streams.</summary>
+    public Task<IReadOnlyList<ChangeStream>> VisibleStreamsAsync(string cluster) =>
+        VisibleAsync(StreamsAsync(), s => s.Spec.Cluster == cluster);
+
+    private static async Task<IReadOnlyList<T>> VisibleAsync<T>(Task<IReadOnlyList<T>> all, Func<T, bool> isWanted)
     {
         try
         {
-            return [.. (await BranchesAsync()).Where(b => b.Spec.Cluster == cluster)];
+            return [.. (await all).Where(isWanted)];
         }
         catch (PluginException e) when (e is not ApiException { Status: not HttpStatusCode.Forbidden })
         {
@@ -92,6 +105,9 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
 
     public async Task<IList<V1Pod>> PodsAsync(string cluster) =>
         (await SendAsync(t => client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: Selector(cluster), cancellationToken: t))).Items;
+
+    public async Task<IList<V1Pod>> StreamPodsAsync(string cluster) => (await SendAsync(
+        t => client.CoreV1.ListNamespacedPodAsync(ns, labelSelector: StreamSelector(cluster), cancellationToken: t))).Items;
 
     public async Task<IList<V1Pod>> OperatorPodsAsync() => (await SendAsync(t => client.CoreV1.ListPodForAllNamespacesAsync(
         labelSelector: "app.kubernetes.io/name=redoubt-operator", cancellationToken: t))).Items;

@@ -36,7 +36,7 @@ internal sealed class Completion(Grammar grammar, Signals signals)
                 : verb.Actions.Count > 0 ? words switch
                 {
                     [] => verb.Actions,
-                    [not ("create" or "list")] => await (await invocation.ApiAsync()).NamesAsync(DatabaseBranch.Plural),
+                    [not ("create" or "list")] => await (await invocation.ApiAsync()).NamesAsync(verb.ActionKind),
                     _ => [],
                 }
                 : words.Length == 0 ? await (await invocation.ApiAsync()).NamesAsync(DatabaseCluster.Plural)

@@ -21,6 +21,9 @@ internal abstract class Verb
     /// <summary>The words of which one stands in the place of NAME; none: it is a cluster's name.</summary>
     public virtual IReadOnlyList<string> Actions => [];
 
+    /// <summary>Plural of the kind whose object the word after an action names.</summary>
+    public virtual string ActionKind => "";
+
     /// <summary>Placeholder of the word after NAME; null: there is none.</summary>
     public virtual string? SecondWord => null;
 

@@ -44,6 +44,8 @@ internal sealed class BranchVerb : Verb
 
     public override IReadOnlyList<string> Actions => [.. ActionOptions.Keys];
 
+    public override string ActionKind => DatabaseBranch.Plural;
+
     public override string SecondWord => "BRANCH";
 
     public override TimeSpan DefaultTimeout => TimeSpan.FromMinutes(30);

@@ -70,17 +70,22 @@ internal sealed class ReportVerb : Verb
         .. Kinds.Select(k => ($"{k}.yaml", (string?)null, new[] { "get", k, "--selector", ClusterApi.Selector(name), "-o", "yaml" })),
         ("snapshots.yaml", null, ["get", "dbsnap,dbsched", "-o", "yaml"]),
         ("branches.txt", null, ["get", "dbb", "-o", "wide"]),
+        ("streams.yaml", null, ["get", "dbstream", "-o", "yaml"]),
+        ("stream-pods.yaml", null, ["get", "pods", "--selector", ClusterApi.StreamSelector(name), "-o", "yaml"]),
         ("events.txt", null, ["get", "events", "--sort-by=.lastTimestamp"]),
         ("nodes.txt", null, ["get", "nodes", "-o", "wide"]),
         .. await LogsAsync(api.PodsAsync(name), ""),
+        .. await LogsAsync(api.StreamPodsAsync(name), "", "--all-containers", "--prefix"),
         .. await LogsAsync(api.OperatorPodsAsync(), "operator-"),
     ];
 
-    private static async Task<IEnumerable<(string, string?, string[])>> LogsAsync(Task<IList<V1Pod>> pods, string prefix)
+    private static async Task<IEnumerable<(string, string?, string[])>> LogsAsync(
+        Task<IList<V1Pod>> pods, string prefix, params string[] more)
     {
         try
         {
-            return (await pods).Select(p => ($"{prefix}{p.Name()}.log", (string?)p.Namespace(), new[] { "logs", p.Name(), "--tail=5000" }));
+            return (await pods).Select(
+                p => ($"{prefix}{p.Name()}.log", (string?)p.Namespace(), (string[])["logs", p.Name(), "--tail=5000", .. more]));
         }
         catch (ApiException e) when (e.Status is not null)
         {

@@ -17,7 +17,7 @@ internal sealed class StatusVerb : Verb
 
     public override string Summary => "List the clusters, or show one in detail.";
 
-    public override string Details => "With NAME: the storage copies, the primary, replicas, gateways, branches, archive and events.";
+    public override string Details => "With NAME: the storage copies, the primary, replicas, gateways, branches, streams, archive and events.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 
@@ -55,6 +55,11 @@ internal sealed class StatusVerb : Verb
         {
             string more = branches.Count > BranchCount ? $"\nand {branches.Count - BranchCount} more: kubectl redoubt branch list" : "";
             Section(BranchVerb.Format(branches.Take(BranchCount)) + more);
+        }
+
+        if (await api.VisibleStreamsAsync(name) is [_, ..] streams)
+        {
+            Section(StreamVerb.Format(streams));
         }
 
         if (status.Archive?.Time is { } archived)

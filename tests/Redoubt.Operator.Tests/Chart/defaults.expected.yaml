@@ -39,14 +39,17 @@ rules:
     resources: [databasebranches]
     verbs: [get, list, watch, patch, delete]
   - apiGroups: [redoubt.dev]
+    resources: [changestreams]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
   - apiGroups: [redoubt.dev]
-    resources: [databasebranches/status, databasesnapshots/status, snapshotschedules/status]
+    resources: [changestreams/status, databasebranches/status, databasesnapshots/status, snapshotschedules/status]
     verbs: [patch]
   # Owner references that block deletion need this where the API server enforces it.
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters/finalizers, databasebranches/finalizers]
+    resources: [databaseclusters/finalizers, databasebranches/finalizers, changestreams/finalizers]
     verbs: [update]
   # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
   # a cluster adopts what an earlier one of its name has left.
@@ -90,7 +93,7 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev]
+    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev, changestreams.redoubt.dev]
     verbs: [get, create, patch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -110,7 +113,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status]
+    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status]
     verbs: [get, list, watch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -128,7 +131,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules]
+    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams]
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # Source: redoubt/templates/rbac.yaml

@@ -86,7 +86,10 @@ data:
         {"id": 20, "title": "Sleep", "description": "0: awake. 1: PostgreSQL is stopped. 2: its pod is deleted too.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 12, "y": 52, "w": 12, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_cluster_sleeping{namespace=\"$namespace\",name=\"$cluster\"}) or vector(0)", "legendFormat": "depth"}]},
         {"id": 21, "title": "Branches by phase", "description": "Zero for a cluster without DatabaseBranches.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "(max by (phase) (redoubt_cluster_branches{namespace=\"$namespace\",name=\"$cluster\"}) > 0) or on () vector(0)", "legendFormat": "{{phase}}"}]},
         {"id": 22, "title": "Branches in storage", "description": "An open branch uses memory. A copy does not count in the quorum of an incomplete one.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "short", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_storage_branches_open{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "open"}, {"refId": "B", "expr": "max(redoubt_storage_branches_incomplete{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "incomplete"}]},
-        {"id": 23, "title": "Disk space of branches", "description": "What all branches add to the largest copy.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_storage_branch_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "size"}]}
+        {"id": 23, "title": "Disk space of branches", "description": "What all branches add to the largest copy.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 60, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "bytes", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max(redoubt_storage_branch_bytes{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or vector(0)", "legendFormat": "size"}]},
+        {"id": 24, "title": "Change stream lag", "description": "Age of the oldest commit that is not in the destination. Zero for a cluster without ChangeStreams.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 0, "y": 68, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "s", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (stream) (redoubt_stream_lag_seconds{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or on () vector(0)", "legendFormat": "{{stream}}"}]},
+        {"id": 25, "title": "Change events per second", "description": "Events that are committed in the destination, those of snapshots too.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 8, "y": 68, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "ops", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "sum by (stream) (rate(redoubt_stream_events_total{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}[$__rate_interval])) or on () vector(0)", "legendFormat": "{{stream}}"}]},
+        {"id": 26, "title": "WAL held by change streams", "description": "As a share of the limit at which a stream loses its slot.", "type": "timeseries", "datasource": {"type": "prometheus", "uid": "${datasource}"}, "gridPos": {"x": 16, "y": 68, "w": 8, "h": 8}, "fieldConfig": {"defaults": {"unit": "percentunit", "min": 0}, "overrides": []}, "options": {"legend": {"displayMode": "list", "placement": "bottom"}}, "targets": [{"refId": "A", "expr": "max by (stream) (redoubt_stream_slot_used_ratio{namespace=\"$namespace\",redoubt_cluster=\"$cluster\"}) or on () vector(0)", "legendFormat": "{{stream}}"}]}
       ]
     }
 ---
@@ -221,7 +224,7 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev]
+    resourceNames: [databaseclusters.redoubt.dev, databasebranches.redoubt.dev, databasesnapshots.redoubt.dev, snapshotschedules.redoubt.dev, changestreams.redoubt.dev]
     verbs: [get, create, patch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -241,7 +244,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status]
+    resources: [databaseclusters, databaseclusters/status, databasebranches, databasebranches/status, databasesnapshots, databasesnapshots/status, snapshotschedules, snapshotschedules/status, changestreams, changestreams/status]
     verbs: [get, list, watch]
 ---
 # Source: redoubt/templates/roles.yaml
@@ -259,7 +262,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules]
+    resources: [databaseclusters, databasebranches, databasesnapshots, snapshotschedules, changestreams]
     verbs: [create, update, patch, delete, deletecollection]
 ---
 # Source: redoubt/templates/rbac.yaml
@@ -310,14 +313,17 @@ rules:
     resources: [databasebranches]
     verbs: [get, list, watch, patch, delete]
   - apiGroups: [redoubt.dev]
+    resources: [changestreams]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [redoubt.dev]
     resources: [snapshotschedules]
     verbs: [get, list, watch]
   - apiGroups: [redoubt.dev]
-    resources: [databasebranches/status, databasesnapshots/status, snapshotschedules/status]
+    resources: [changestreams/status, databasebranches/status, databasesnapshots/status, snapshotschedules/status]
     verbs: [patch]
   # Owner references that block deletion need this where the API server enforces it.
   - apiGroups: [redoubt.dev]
-    resources: [databaseclusters/finalizers, databasebranches/finalizers]
+    resources: [databaseclusters/finalizers, databasebranches/finalizers, changestreams/finalizers]
     verbs: [update]
   # There, changing the owner of an object also needs delete on it: of Secrets when spec.deletionPolicy changes, and of the rest when
   # a cluster adopts what an earlier one of its name has left.
@@ -786,6 +792,47 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: RedoubtStreamStopped
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtStreamStopped.md
+        summary: 'Change stream {{ $labels.namespace }}/{{ $labels.stream }} has stopped:
+          {{ $labels.reason }}'
+      expr: max by (namespace, cluster, redoubt_cluster, stream, reason) (redoubt_stream_stopped)
+        == 1
+      for: 2m
+      labels:
+        severity: critical
+    - alert: RedoubtStreamDown
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtStreamDown.md
+        summary: Change stream {{ $labels.namespace }}/{{ $labels.stream }} has been
+          down or waiting for 10 minutes
+      expr: redoubt_cluster_stream_ready == 0 unless on (namespace, stream) redoubt_stream_stopped
+        == 1
+      for: 10m
+      labels:
+        severity: warning
+    - alert: RedoubtStreamLags
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtStreamLags.md
+        summary: Change stream {{ $labels.namespace }}/{{ $labels.stream }} is {{ $value
+          | humanizeDuration }} behind
+      expr: |
+        max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_lag_seconds) > 300
+        and on (namespace, stream) redoubt_stream_state{state="Streaming"} == 1
+      for: 5m
+      labels:
+        severity: warning
+    - alert: RedoubtStreamSlotAtRisk
+      annotations:
+        runbook_url: https://example.com/runbooks/RedoubtStreamSlotAtRisk.md
+        summary: The slot of change stream {{ $labels.namespace }}/{{ $labels.stream
+          }} holds {{ $value | humanizePercentage }} of the WAL at which it is lost
+      expr: max by (namespace, cluster, redoubt_cluster, stream) (redoubt_stream_slot_used_ratio)
+        >= 0.5
+      for: 1m
+      labels:
+        severity: critical
 ---
 # Source: redoubt/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1

@@ -100,3 +100,31 @@ tests:
             exp_annotations:
               summary: WAL archiving of n/bad is 6m 40s behind
               runbook_url: RUNBOOKS/RedoubtArchiveBehind.md
+  # Each stream raises the alert of its name and no other; `good` has brief troubles, and `copying` lags during its snapshot.
+  - interval: 1m
+    input_series:
+      - {series: 'redoubt_stream_stopped{namespace="n", stream="stopped", reason="SlotLost"}', values: '0x9 1x50'}
+      - {series: 'redoubt_stream_stopped{namespace="n", stream="stopped", reason="TableMissing"}', values: '0x60'}
+      - {series: 'redoubt_stream_stopped{namespace="n", stream="down", reason="SlotLost"}', values: '0x60'}
+      - {series: 'redoubt_stream_stopped{namespace="n", stream="good", reason="TableMissing"}', values: '0x9 1 0x50'}
+      - {series: 'redoubt_cluster_stream_ready{namespace="n", name="c", stream="stopped"}', values: '1x9 0x50'}
+      - {series: 'redoubt_cluster_stream_ready{namespace="n", name="c", stream="down"}', values: '1x9 0x50'}
+      - {series: 'redoubt_cluster_stream_ready{namespace="n", name="c", stream="good"}', values: '1x9 0x5 1x45'}
+      - {series: 'redoubt_stream_lag_seconds{namespace="n", stream="slow"}', values: '0x9 400x50'}
+      - {series: 'redoubt_stream_lag_seconds{namespace="n", stream="copying"}', values: '0+60x60'}
+      - {series: 'redoubt_stream_lag_seconds{namespace="n", stream="good"}', values: '0x9 400 0x50'}
+      - {series: 'redoubt_stream_state{namespace="n", stream="slow", state="Streaming"}', values: '1x60'}
+      - {series: 'redoubt_stream_state{namespace="n", stream="copying", state="Streaming"}', values: '0x60'}
+      - {series: 'redoubt_stream_state{namespace="n", stream="copying", state="Snapshotting"}', values: '1x60'}
+      - {series: 'redoubt_stream_state{namespace="n", stream="good", state="Streaming"}', values: '1x60'}
+      - {series: 'redoubt_stream_slot_used_ratio{namespace="n", stream="full"}', values: '0.1x9 0.5x50'}
+      - {series: 'redoubt_stream_slot_used_ratio{namespace="n", stream="good"}', values: '0.49x60'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing", stream!=""}', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, stream) (count_over_time(ALERTS{alertstate="firing", stream!=""}[1h]))
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="RedoubtStreamStopped", stream="stopped"}', value: 1}
+          - {labels: '{alertname="RedoubtStreamDown", stream="down"}', value: 1}
+          - {labels: '{alertname="RedoubtStreamLags", stream="slow"}', value: 1}
+          - {labels: '{alertname="RedoubtStreamSlotAtRisk", stream="full"}', value: 1}

@@ -72,6 +72,9 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     /// <summary>Gateways that take routes; null: they are of a release without branches.</summary>
     public Branches.FakeGateways? Gateways { get; set; }
 
+    /// <summary>What the process in a change stream's pod says.</summary>
+    public Func<JsonObject, JsonObject> Streams { get; set; } = _ => [];
+
     /// <summary>Questions that the gateways hold until a client waits.</summary>
     public int LongPolls => Volatile.Read(ref longPolls);
 
@@ -194,7 +197,11 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         }
 
         JsonObject status;
-        if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway && Gateways is { } gateways)
+        if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Stream)
+        {
+            status = Streams(value);
+        }
+        else if (value.Text("metadata", "labels", Names.RoleLabel) == Names.Gateway && Gateways is { } gateways)
         {
             return await gateways.AnswerAsync(pod, request, cancellationToken);
         }

@@ -140,7 +140,7 @@ public sealed class FaultTests
                 rule["verbs"] = new JsonArray("get");
             }
         });
-        foreach (var kind in mayChange ? [] : (string[])["databasebranches", "databasesnapshots", "snapshotschedules"])
+        foreach (var kind in mayChange ? [] : (string[])["changestreams", "databasebranches", "databasesnapshots", "snapshotschedules"])
         {
             harness.Create(await File.ReadAllTextAsync(Repository.PathOf("crds", $"{kind}.redoubt.dev.yaml")));
         }

@@ -3,7 +3,8 @@ namespace Redoubt.Operator.Tests.Runtime;
 /// <summary>Help, completion, and what <c>kubectl redoubt</c> says about wrong input and a server that it cannot use.</summary>
 public sealed class PluginUsageTests
 {
-    private const string Verbs = "status psql switchover promote snapshot restore branch bench sleep wake restart-gateways logs report";
+    private const string Verbs =
+        "status psql switchover promote snapshot restore branch stream bench sleep wake restart-gateways logs report";
 
     [Fact]
     public async Task Every_help_names_the_program_and_has_an_example()
@@ -48,6 +49,8 @@ public sealed class PluginUsageTests
     [InlineData("branch create a --script missing.sql", 1, "cannot be read")]
     [InlineData("branch reset a --at 0/1", 2, "There is no option --at for branch reset")]
     [InlineData("branch detach a", 2, "Write --as NEW")]
+    [InlineData("stream create a", 2, "Write list or status")]
+    [InlineData("stream status", 2, "Which stream?")]
     [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]
     [InlineData("status --kubeconfig missing", 1, "--kubeconfig")]

@@ -1,0 +1,283 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: changestreams.redoubt.dev
+  annotations:
+    # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
+    redoubt.dev/revision: "1"
+spec:
+  group: redoubt.dev
+  scope: Namespaced
+  names:
+    kind: ChangeStream
+    listKind: ChangeStreamList
+    plural: changestreams
+    singular: changestream
+    shortNames: [dbstream]
+    categories: [all]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Cluster
+          type: string
+          jsonPath: .spec.cluster
+        - name: Status
+          type: string
+          jsonPath: .status.phase
+        - name: Tables
+          type: integer
+          jsonPath: .status.tableCount
+        - name: Lag seconds
+          type: integer
+          jsonPath: .status.lagSeconds
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Position
+          type: string
+          priority: 1
+          jsonPath: .status.position
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.message
+      schema:
+        openAPIV3Schema:
+          description: Publishes the rows and the committed changes of a database to Kafka or a folder, each once. A cluster's first stream restarts its primary, unless wal_level is logical already. Deleting a stream drops its replication slot, and leaves its events.
+          type: object
+          required: [spec]
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() <= 40
+              message: metadata.name is longer than 40 characters; choose a shorter name, because the names of pods are made from it
+            - rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+              message: metadata.name may hold only lower-case letters, digits and '-'; write for example orders, and put dots into spec.topicPrefix
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Tables and destination of the stream. A change restarts its pod, which continues at the same position.
+              type: object
+              required: [cluster]
+              x-kubernetes-validations:
+                - rule: has(self.kafka) != has(self.folder)
+                  message: spec must name one destination; write either kafka or folder
+                - rule: self.cluster == oldSelf.cluster
+                  message: spec.cluster cannot change, because the stream's slot is in that cluster; make another stream
+                - rule: "(has(self.database) ? self.database : '') == (has(oldSelf.database) ? oldSelf.database : '')"
+                  message: spec.database cannot change, because the stream's slot is in that database; make another stream
+                - rule: "(has(self.topicPrefix) ? self.topicPrefix : '') == (has(oldSelf.topicPrefix) ? oldSelf.topicPrefix : '')"
+                  message: spec.topicPrefix cannot change, because the stream's position is kept under it; make another stream
+                - rule: self.includeSchema == oldSelf.includeSchema
+                  message: spec.includeSchema cannot change, because keys would move to other partitions; make another stream
+                - rule: "has(self.folder) ? has(oldSelf.folder) && self.folder == oldSelf.folder : !has(oldSelf.folder)"
+                  message: spec.folder cannot be changed, added or removed, because the stream's position is in its destination; make another stream
+              properties:
+                cluster:
+                  description: Name of the DatabaseCluster, in the same namespace. Immutable.
+                  type: string
+                  maxLength: 40
+                  pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                database:
+                  description: Name of the database. Defaults to the cluster's spec.database.name. Immutable.
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                tables:
+                  description: Names as in SQL, such as orders or sales."Order Lines". Defaults to all tables, also those created later. A table that is added gets a snapshot of its own.
+                  type: array
+                  maxItems: 1000
+                  x-kubernetes-list-type: set
+                  x-kubernetes-validations:
+                    - rule: self.size() > 0
+                      message: spec.tables is empty; write a table, or remove spec.tables to publish all
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 257
+                topicPrefix:
+                  description: Topics are named PREFIX.SCHEMA.TABLE. Defaults to the stream's name. Immutable.
+                  type: string
+                  maxLength: 100
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._]*$')
+                      message: spec.topicPrefix is not valid in a topic's name; write letters, digits, '.', '_' and '-', beginning with a letter or a digit
+                includeSchema:
+                  description: Adds the Kafka Connect schema to each key and value. Immutable.
+                  type: boolean
+                  default: false
+                kafka:
+                  description: The Kafka cluster that gets the events and keeps the stream's position.
+                  type: object
+                  required: [brokers]
+                  x-kubernetes-validations:
+                    - rule: "(has(self.partitions) ? self.partitions : 0) == (has(oldSelf.partitions) ? oldSelf.partitions : 0)"
+                      message: spec.kafka.partitions cannot change, because keys would move to other partitions; make another stream
+                  properties:
+                    brokers:
+                      description: Bootstrap servers, each HOST:PORT. They can change to other addresses of the same Kafka cluster.
+                      type: array
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        maxLength: 260
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([A-Za-z0-9][-A-Za-z0-9._]*|\\[[0-9A-Fa-f:.]+\\]):[1-9][0-9]{0,4}$')
+                            message: this is not a broker's address; write one HOST:PORT in each entry, such as kafka:9092
+                    tls:
+                      description: Encrypts the connections and verifies the brokers' names. An empty object trusts the public CAs.
+                      type: object
+                      properties:
+                        caSecretName:
+                          description: Secret whose key ca.crt has the CAs of the brokers' certificates.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        clientSecretName:
+                          description: Secret whose keys tls.crt and tls.key have the client certificate, for mutual TLS.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    sasl:
+                      description: Logs in with a user name and a password.
+                      type: object
+                      required: [mechanism, secretName]
+                      properties:
+                        mechanism:
+                          description: SASL mechanism.
+                          type: string
+                          enum: [PLAIN, SCRAM-SHA-256, SCRAM-SHA-512]
+                        secretName:
+                          description: Secret with the keys username and password.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    partitions:
+                      description: Partitions of each topic that the stream creates. Defaults to the broker's num.partitions. Immutable.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 10000
+                    maxEventBytes:
+                      description: Size of the largest event. A larger one stops the stream. Defaults to 1 MiB; raise the topics' max.message.bytes with it.
+                      type: integer
+                      format: int32
+                      minimum: 1024
+                      maximum: 536870912
+                folder:
+                  description: A folder that gets a file of JSON lines for each topic, and keeps the stream's position. Immutable.
+                  type: object
+                  required: [claimName]
+                  properties:
+                    claimName:
+                      description: Name of your PersistentVolumeClaim, in the same namespace. The operator neither creates nor deletes it.
+                      type: string
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    path:
+                      description: The folder, relative to the volume's root. Defaults to the stream's name.
+                      type: string
+                      maxLength: 255
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*(/[A-Za-z0-9_][-A-Za-z0-9_.]*)*$')
+                          message: spec.folder.path is not a relative path of letters, digits, '.', '_' and '-'; write for example events/orders
+                resources:
+                  description: CPU and memory of the container that publishes. Defaults to requests of 100m and 256Mi.
+                  type: object
+                  properties:
+                    requests:
+                      description: Resource requests of the container.
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf: [{type: integer}, {type: string}]
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    limits:
+                      description: Resource limits of the container.
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf: [{type: integer}, {type: string}]
+                        pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                reader:
+                  description: The container whose PostgreSQL decodes the WAL and serves snapshots, in place of the primary.
+                  type: object
+                  default: {}
+                  properties:
+                    resources:
+                      description: Its CPU and memory. Defaults to requests of 100m and 256Mi.
+                      type: object
+                      properties:
+                        requests:
+                          description: Resource requests of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                        limits:
+                          description: Resource limits of the container.
+                          type: object
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            anyOf: [{type: integer}, {type: string}]
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                    cacheSize:
+                      description: Disk space on the node that it uses as its cache. Defaults to the cluster's spec.compute.cacheSize.
+                      type: string
+                      maxLength: 24
+                      pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
+                      x-kubernetes-validations:
+                        - rule: quantity(self).compareTo(quantity('256Mi')) >= 0 && quantity(self).compareTo(quantity('1Pi')) <= 0
+                          message: spec.reader.cacheSize is out of range; write a size from 256Mi to 1Pi
+            status:
+              description: State of the stream, as last observed by the operator. Position and lag are refreshed at most every 10 s.
+              type: object
+              properties:
+                phase:
+                  description: Starting, Snapshotting, Streaming, Waiting, Stopped or Deleting.
+                  type: string
+                message:
+                  description: The state as a sentence, with the remedy if something is wrong.
+                  type: string
+                observedGeneration: {description: Generation of the spec that the status describes., type: integer, format: int64}
+                conditions:
+                  description: Ready and SlotAtRisk. A stream is ready while it publishes a snapshot or changes.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime, reason, message]
+                    properties:
+                      type: {type: string, maxLength: 316}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      observedGeneration: {type: integer, format: int64}
+                      lastTransitionTime: {type: string, format: date-time}
+                      reason: {type: string, maxLength: 1024}
+                      message: {type: string, maxLength: 32768}
+                position: {description: LSN before which every commit is in the destination., type: string}
+                lagBytes: {description: WAL between the position and the end of the log., type: integer, format: int64}
+                lagSeconds: {description: Age of the oldest commit that is not in the destination., type: integer, format: int64}
+                slot: {description: Name of the replication slot and of the publication., type: string}
+                tableCount: {description: Number of tables that the stream publishes., type: integer, format: int32}
+                tables:
+                  description: At most 100 tables. Those that are not streaming come first.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name: {description: Schema and name., type: string}
+                      topic: {description: Its topic., type: string}
+                      state: {description: "Pending, Snapshotting, Streaming or Excluded.", type: string}
+                      message: {description: "The snapshot's progress, or why the table is excluded.", type: string}
+                pod: {description: Name of the stream's pod while it has one., type: string}
+                podGeneration: {description: Number of the newest pod., type: integer, format: int64}

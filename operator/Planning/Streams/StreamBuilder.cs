@@ -1,0 +1,260 @@
+using System.Globalization;
+using System.Text.Json;
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Streams;
+using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Protocol.Tls;
+
+#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
+namespace Redoubt.Operator.Planning.Streams;
+#pragma warning restore CA1716
+
+/// <summary>
+/// The pod of a change stream, and its reader's ConfigMap. The reader is a replica's container that takes orders on a socket. Neither
+/// container keeps state, so the kubelet may restart them in place.
+/// </summary>
+internal sealed class StreamBuilder
+{
+    private const string SocketVolume = "stream-socket", SocketFolder = "/run/reader", Socket = SocketFolder + "/reader.sock";
+    private const string TempVolume = "stream-tmp", TempFolder = "/tmp";
+    private const string PrimaryVolume = "stream-primary", PrimaryFolder = "/etc/redoubt/primary", PasswordFile = "password";
+    private const string KafkaVolume = "stream-kafka", KafkaFolder = "/etc/redoubt/kafka";
+    private const string EventsVolume = "stream-events", EventsFolder = "/var/lib/redoubt/events";
+    private const string ReaderPort = "reader-http";
+
+    /// <summary>A reader has no clients, and its role never changes.</summary>
+    private static readonly string[] UnusedVolumes = ["server-tls", "superuser", "app", "roles", ComputePodBuilder.PodVolume];
+
+    private static readonly string[] UnusedVariables =
+    [
+        Variables.RoleFile, Variables.ServerTlsDir, Variables.SuperuserPasswordFile, Variables.AppDatabase, Variables.AppUser,
+        Variables.AppPasswordFile, Variables.RolePasswordsDir,
+    ];
+
+    private readonly StreamView _view;
+    private readonly ChangeStream _stream;
+
+    /// <summary>The cluster as the builders of its computes are to see it for the reader.</summary>
+    private readonly DatabaseCluster _cluster;
+
+    /// <param name="view">Of a stream whose cluster exists.</param>
+    public StreamBuilder(StreamView view)
+    {
+        (_view, _stream) = (view, view.Stream);
+        var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(view.Cluster!.Spec));
+        (spec.Bootstrap, spec.Compute.Resources) = (new BootstrapSpec(), _stream.Spec.Reader.Resources ?? UsualResources());
+        if (_stream.Spec.Reader.CacheSize is { } size)
+        {
+            KeepSlotLimit(spec);
+            spec.Compute.CacheSize = size;
+        }
+
+        if (spec.Compute.PodTemplate is { } template)
+        {
+            // The rest may bring extensions that PostgreSQL needs. Sidecars serve clients.
+            var setup = template.InitContainers?.Where(c => c.RestartPolicy is null).ToList();
+            spec.Compute.PodTemplate = template with { Containers = null, InitContainers = setup };
+        }
+
+        var status = new DatabaseClusterStatus { StorageGeneration = view.Cluster.Status?.StorageGeneration };
+        _cluster = new DatabaseCluster { Metadata = view.Cluster.Metadata, Spec = spec, Status = status };
+    }
+
+    private bool Drops => _stream.Metadata.DeletionTimestamp is not null;
+
+    /// <summary>What the process is told. To drop its slot it needs no destination, whose Secrets or claim may be gone.</summary>
+    public StreamDefinition Definition() => new()
+    {
+        Name = _stream.Name(),
+        Id = Guid.Parse(_stream.Uid()),
+        Database = _stream.Spec.Database ?? _cluster.Spec.Database.Name,
+        Tables = Drops ? [] : [.. _stream.Spec.Tables ?? []],
+        TopicPrefix = _stream.TopicPrefix(),
+        IncludeSchema = _stream.Spec.IncludeSchema,
+        Folder = Drops ? TempFolder : _stream.Spec.Folder is null ? null : $"{EventsFolder}/{StreamNames.FolderPath(_stream)}",
+        Kafka = Drops || _stream.Spec.Kafka is not { } kafka ? null : new KafkaTarget
+        {
+            Brokers = [.. kafka.Brokers],
+            Tls = kafka.Tls is not null,
+            SaslMechanism = kafka.Sasl?.Mechanism,
+            Partitions = kafka.Partitions,
+            MaxEventBytes = kafka.MaxEventBytes,
+        },
+    };
+
+    /// <summary>The cluster's files, with the reader's cache.</summary>
+    public V1ConfigMap Config() => new()
+    {
+        Metadata = Metadata(StreamNames.Config(_stream.Name())),
+        Data = PostgresConfigBuilder.Build(_cluster, isLogical: true).Data
+            .Where(file => file.Key != PostgresConfigBuilder.GatewayKey).ToDictionary(),
+    };
+
+    /// <summary>The pod that publishes, or, for a stream that is being deleted, the one that drops its slot.</summary>
+    /// <param name="generation">Number of the pod.</param>
+    /// <param name="attempt">How many pods before it have ended soon after their start.</param>
+    public V1Pod Pod(long generation, int attempt = 0)
+    {
+        var status = _view.Cluster!.Status!;
+
+        // The reader follows an upgrade only when that has worked for the primary.
+        var images = ComputeImages.From(status.LastGoodComputeImage, status.LastGoodAgentImage)
+            ?? ComputeImages.Wanted(_cluster.Spec, _view.Options);
+        var pod = ComputePodBuilder.Build(_cluster, _view.Options.RunAsUser, generation, status.VolumeId!, images, isReplica: true);
+        var spec = pod.Spec;
+        pod.Metadata = Metadata(StreamNames.Pod(_stream.Name(), generation));
+        pod.Metadata.Labels[Names.VolumeLabel] = status.VolumeId;
+        (spec.RestartPolicy, spec.TerminationGracePeriodSeconds) = ("Always", 30);
+
+        // Rules about other pods are meant for the cluster's own, and could leave this one without a node.
+        spec.TopologySpreadConstraints = null;
+        spec.Affinity = spec.Affinity?.NodeAffinity is { } nodes ? new V1Affinity { NodeAffinity = nodes } : null;
+
+        var config = Config();
+        spec.Volumes.First(v => v.ConfigMap is not null).ConfigMap.Name = config.Name();
+        var own = OwnVolumes().ToList();
+        spec.Volumes = [.. spec.Volumes.Where(v => !UnusedVolumes.Contains(v.Name)), .. own.Select(v => v.Volume)];
+        spec.Containers = [AsReader(spec.Containers[0]), Publisher(own.Select(v => v.Mount))];
+        PodParts.Hashed(_cluster, pod, more: null);
+
+        // A hot standby stalls with smaller limits than its primary's, so parameters replace the pod too.
+        var annotations = pod.Metadata.Annotations;
+        annotations[Names.SpecHashAnnotation] = PodParts.Hash(
+            annotations[Names.SpecHashAnnotation] + config.Data[PostgresConfigBuilder.ParametersKey]
+            + KubernetesJson.Serialize(_cluster.Spec.PodMetadata ?? new()));
+        annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
+        annotations["kubectl.kubernetes.io/default-container"] = Names.Stream;
+        UnhashedParts.AddTo(pod, _cluster, _view.Options, _view.Refusals);
+        return pod;
+    }
+
+    /// <summary>A reader's memory does not depend on the cluster's parameters.</summary>
+    private static ContainerResources UsualResources() =>
+        new() { Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("100m"), ["memory"] = new("256Mi") } };
+
+    /// <summary>By default the primary gives a slot a quarter of its cache. A reader with another cache would warn too late.</summary>
+    private static void KeepSlotLimit(DatabaseClusterSpec spec)
+    {
+        const string Name = "max_slot_wal_keep_size";
+        if (!ParameterText.Of(spec.Postgres).Good.ContainsKey(Name))
+        {
+            long mb = Math.Max(PostgresConfigBuilder.LeastCacheMb, PostgresConfigBuilder.CacheMb(spec)) / 4;
+            (spec.Postgres.Parameters ??= new Dictionary<string, JsonElement>())[Name] = JsonSerializer.SerializeToElement(mb);
+        }
+    }
+
+    /// <summary>Its port has another name than a replica's, so that no monitor scrapes it as one.</summary>
+    private static V1Container AsReader(V1Container replica)
+    {
+        foreach (var probe in (V1Probe[])[replica.StartupProbe, replica.LivenessProbe])
+        {
+            probe.HttpGet.Port = ReaderPort;
+        }
+
+        return replica with
+        {
+            Name = StreamNames.Reader,
+            Ports = [new V1ContainerPort { Name = ReaderPort, ContainerPort = Ports.ComputeHttp, Protocol = "TCP" }],
+            ReadinessProbe = null,
+            VolumeMounts =
+                [.. replica.VolumeMounts.Where(m => !UnusedVolumes.Contains(m.Name)), PodParts.Mount(SocketVolume, SocketFolder)],
+            Env =
+            [
+                .. replica.Env.Where(e => !UnusedVariables.Contains(e.Name)),
+                PodParts.Env(Variables.Role, Names.Replica), PodParts.Env(Variables.ReaderSocket, Socket),
+            ],
+        };
+    }
+
+    private V1Container Publisher(IEnumerable<V1VolumeMount> mounts)
+    {
+        var settings = new StreamEnvironment
+        {
+            Definition = Definition(),
+            Primary = $"{Names.ReadWriteService(_cluster.Name())}.{_cluster.Namespace()}.svc:{Ports.Postgres}",
+            Gateway = _cluster.Spec.GatewayInForce() is null ? null : $"{Names.ClientHost(_cluster)}:{Ports.Postgres}",
+            SuperuserPasswordFile = $"{PrimaryFolder}/{PasswordFile}",
+            ServerTlsDir = KnowsServerAuthority() ? PrimaryFolder : null,
+            ReaderSocket = Socket,
+            KafkaSecretsDir = !Drops && KafkaSecret.Of(_stream.Spec).Count > 0 ? KafkaFolder : null,
+            HttpListen = $"$(POD_IP):{Ports.StreamHttp}",
+            LogFormat = "json",
+            Drop = Drops ? true : null,
+        };
+
+        // The kubelet would expand $(NAME) and $$ in a table's name.
+        var variables = settings.ToVariables().Select(v => PodParts.Env(
+            v.Key, v.Key == Variables.StreamDefinition ? v.Value.Replace("$", "$$", StringComparison.Ordinal) : v.Value));
+        return new V1Container
+        {
+            Name = Names.Stream,
+            Image = _cluster.Spec.Images.Storage ?? _view.Options.StorageImage,
+            ImagePullPolicy = _cluster.Spec.Images.PullPolicy,
+            Command = ["/redoubt/stream/Redoubt.Stream"],
+            TerminationMessagePolicy = "FallbackToLogsOnError",
+            Env = [PodParts.PodIp(), .. variables, PodParts.Env("DOTNET_EnableDiagnostics", "0")],
+            Ports = [new V1ContainerPort { Name = "http", ContainerPort = Ports.StreamHttp, Protocol = "TCP" }],
+            Resources = PodParts.Resources(_stream.Spec.Resources ?? UsualResources()),
+            SecurityContext = PodParts.ContainerSecurity(),
+            StartupProbe = PodParts.Probe("/healthz", "http", periodSeconds: 1, failures: 300),
+            LivenessProbe = PodParts.Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
+            VolumeMounts = [.. mounts],
+        };
+    }
+
+    /// <summary>The Secret has no CA when the primary shows a certificate that the user has brought.</summary>
+    private bool KnowsServerAuthority() =>
+        _view.ClusterSecrets.FirstOrDefault(s => s.Name() == Names.SuperuserSecret(_cluster.Name())) is { } secret
+            ? BranchDraft.Text(secret, TlsIdentity.AuthoritiesFile) is not null
+            : _cluster.Spec.Tls is { SecretName: null, IssuerRef: null };
+
+    /// <summary>The volumes of the container that publishes.</summary>
+    private IEnumerable<(V1Volume Volume, V1VolumeMount Mount)> OwnVolumes()
+    {
+        string[] primaryFiles = KnowsServerAuthority() ? [PasswordFile, TlsIdentity.AuthoritiesFile] : [PasswordFile];
+        yield return (PodParts.Scratch(SocketVolume), PodParts.Mount(SocketVolume, SocketFolder));
+        yield return (PodParts.Scratch(TempVolume, "1Gi"), PodParts.Mount(TempVolume, TempFolder));
+        yield return (
+            PodParts.SecretFiles(PrimaryVolume, Names.SuperuserSecret(_cluster.Name()), primaryFiles),
+            PodParts.Mount(PrimaryVolume, PrimaryFolder, readOnly: true));
+        if (!Drops && KafkaSecret.Of(_stream.Spec) is [_, ..] secrets)
+        {
+            var sources = secrets.Select(secret => new V1VolumeProjection
+            {
+                Secret = new() { Name = secret.Name, Items = [.. secret.Keys.Select(key => new V1KeyToPath { Key = key, Path = key })] },
+            });
+            yield return (
+                new V1Volume { Name = KafkaVolume, Projected = new() { DefaultMode = 0x120, Sources = [.. sources] } }, // 0440
+                PodParts.Mount(KafkaVolume, KafkaFolder, readOnly: true));
+        }
+
+        if (!Drops && _stream.Spec.Folder is { } folder)
+        {
+            yield return (
+                new V1Volume { Name = EventsVolume, PersistentVolumeClaim = new() { ClaimName = folder.ClaimName } },
+                PodParts.Mount(EventsVolume, EventsFolder));
+        }
+    }
+
+    private V1ObjectMeta Metadata(string name) => new()
+    {
+        Name = name,
+        NamespaceProperty = _stream.Namespace(),
+        OwnerReferences = [Owners.Reference(_stream)],
+        Labels = new Dictionary<string, string>
+        {
+            ["app.kubernetes.io/name"] = "redoubt",
+            ["app.kubernetes.io/instance"] = _stream.Name(),
+            [Names.ManagedByLabel] = Names.ManagedBy,
+            [Names.ComponentLabel] = Names.Stream,
+            [Names.RoleLabel] = Names.Stream,
+            [StreamNames.StreamLabel] = _stream.Name(),
+            [StreamNames.ClusterLabel] = _stream.Spec.Cluster,
+        },
+    };
+}

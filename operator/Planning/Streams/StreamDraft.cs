@@ -1,0 +1,57 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Streams;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Streams;
+
+/// <summary>The plan of a change stream while it is being made.</summary>
+internal sealed class StreamDraft(StreamView view)
+{
+    /// <summary>A node that has joined so recently may not have been seen yet.</summary>
+    private static readonly TimeSpan NewNode = TimeSpan.FromSeconds(10);
+
+    public StreamView View => view;
+
+    public ChangeStream Stream => view.Stream;
+
+    /// <summary>Only the parts that run while there is a cluster use it.</summary>
+    public DatabaseCluster Cluster => view.Cluster!;
+
+    public bool IsDeleted => Stream.Metadata.DeletionTimestamp is not null;
+
+    public ChangeStreamStatus Old { get; } = view.Stream.Status ?? new ChangeStreamStatus();
+
+    public List<PlanStep> Steps { get; } = [];
+
+    /// <summary>What the operator knows against the stream, the first that is found. It hides what the process says.</summary>
+    public (string Phase, string Reason, string Message)? Obstacle { get; private set; }
+
+    /// <summary>The pod that stays; null when there is none, or a new one is made.</summary>
+    public V1Pod? Pod { get; set; }
+
+    /// <summary>Number of the newest pod that there has been.</summary>
+    public long Generation { get; } = view.Pods.Select(StreamNames.GenerationOf).Append(view.Stream.Status?.PodGeneration ?? 0).Max();
+
+    /// <summary>What the process in <see cref="Pod"/> says.</summary>
+    public ChangeStreamReport? Report => Pod is null ? null : view.Report;
+
+    public bool NeedsReferences { get; set; }
+
+    public void Starting(string message) => Obstacle ??= (StreamStates.Starting, StreamStates.Starting, message);
+
+    public void Waiting(string reason, string message) => Obstacle ??= (StreamStates.Waiting, reason, message);
+
+    public void DeletePod(V1Pod pod, string why, params PlannedEvent[] told)
+    {
+        if (!pod.IsTerminating())
+        {
+            Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, null, why) { Told = told });
+        }
+    }
+
+    /// <summary>What Kubernetes has against the node of a pod; null when nothing, or when nodes cannot be seen.</summary>
+    public string? NodeTrouble(V1Pod pod) => pod.Spec?.NodeName is not { Length: > 0 } name || view.Nodes.Count == 0 ? null
+        : view.Nodes.FirstOrDefault(n => n.Name() == name) is { } node ? node.IsReady() ? null : $"node {name} is not ready"
+        : view.Now - pod.CreationTimestamp() > NewNode ? $"node {name} is gone" : null;
+}

@@ -1,0 +1,81 @@
+using k8s.Models;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Streams;
+
+/// <summary>What a cluster does differently for its change streams. One that never had any gets nothing of it.</summary>
+internal static class StreamHostPlan
+{
+    public const string WalLevel = "wal_level";
+
+    /// <summary>Whether it follows an archive, or is being created to.</summary>
+    public static bool IsStandby(DatabaseCluster cluster) =>
+        cluster.Status?.Restore is { } restore ? restore.Follows == true : cluster.Spec.Bootstrap.Restore?.Follow == true;
+
+    /// <summary>Whether the user has asked for a level at which nothing can be decoded.</summary>
+    public static bool IsReplicaLevel(DatabaseClusterSpec spec) =>
+        ParameterText.Of(spec.Postgres).Good.TryGetValue(WalLevel, out string? level)
+        && !level.Equals("logical", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether <c>wal_level</c> is set for a stream. One that has begun overrules the spec: it would lose its slot.</summary>
+    public static bool NeedsLogical(PlanDraft draft) => draft.Snapshot.WasLogicalForUnlistedStreams
+        || (!IsStandby(draft.Cluster) && draft.Snapshot.Streams.Any(s => s.HasBegun() || !IsReplicaLevel(draft.Spec)));
+
+    /// <summary>Whether all that waits for a restart is the level that the last stream has left. The next restart is soon enough.</summary>
+    public static bool IsOnlyLeftOver(PlanDraft draft, IReadOnlyList<string> pending) => pending is [WalLevel] && draft.Snapshot.HadStreams
+        && !NeedsLogical(draft) && !ParameterText.Of(draft.Spec.Postgres).Good.ContainsKey(WalLevel);
+
+    /// <summary>The ways of the streams' pods to storage, and to them. PostgreSQL and the gateways admit everybody.</summary>
+    public static void Plan(PlanDraft draft)
+    {
+        if (!draft.Snapshot.HadStreams && draft.Snapshot.Streams.Count == 0)
+        {
+            return;
+        }
+
+        if (IsReplicaLevel(draft.Spec) && draft.Snapshot.Streams.FirstOrDefault(s => s.HasBegun()) is { } begun)
+        {
+            draft.Problems.Add(new Problem(
+                "ParametersInvalid",
+                $"wal_level stays logical, because ChangeStream {begun.Name()} needs it: "
+                + "remove it from spec.postgres.parameters, or delete the stream"));
+        }
+
+        string name = StreamNames.Shared(draft.Name);
+        var streams = new V1LabelSelector { MatchLabels = new Dictionary<string, string> { [StreamNames.ClusterLabel] = draft.Name } };
+        V1NetworkPolicyPeer[] scrapers = draft.Spec.Monitoring.PodMonitor ? [new() { NamespaceSelector = new V1LabelSelector() }] : [];
+        Admit(draft, name, streams, Ports.StreamHttp, [PolicyBuilder.Operator(draft.Snapshot.Options.Namespace), .. scrapers]);
+        Admit(
+            draft, $"{name}-storage", new() { MatchLabels = Names.Selector(draft.Name, Names.Storage) }, Ports.StorageGrpc,
+            [new V1NetworkPolicyPeer { PodSelector = streams }]);
+        if (!draft.Spec.Monitoring.PodMonitor)
+        {
+            UpkeepPlan.Remove(draft, ResourceType.PodMonitors, name);
+            return;
+        }
+
+        var monitor = PolicyBuilder.PodMonitor(draft.Cluster);
+        (monitor.Metadata.Name, monitor.Spec.Selector) = (name, streams);
+        monitor.Spec.PodMetricsEndpoints[0].Relabelings.Add(new Dictionary<string, object>
+        {
+            ["targetLabel"] = "stream",
+            ["sourceLabels"] = new List<string> { "__meta_kubernetes_pod_label_redoubt_dev_stream" },
+        });
+        draft.Apply(monitor, optional: true);
+    }
+
+    private static void Admit(PlanDraft draft, string name, V1LabelSelector pods, int port, V1NetworkPolicyPeer[] peers) =>
+        draft.Apply(new V1NetworkPolicy
+        {
+            Metadata = Owners.Owned(draft.Cluster, name),
+            Spec = new V1NetworkPolicySpec
+            {
+                PodSelector = pods,
+                PolicyTypes = ["Ingress"],
+                Ingress = [new V1NetworkPolicyIngressRule { FromProperty = peers, Ports = [PolicyBuilder.Port(port)] }],
+            },
+        });
+}

@@ -1,0 +1,62 @@
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Operator.Planning.Streams;
+
+/// <summary>The operator's judgement of one change stream, free of input and output (docs/decisions/0150).</summary>
+public static class StreamPlanner
+{
+    public static StreamPlan Plan(StreamView view)
+    {
+        var draft = new StreamDraft(view);
+        bool hasFinalizer = view.Stream.Metadata.Finalizers?.Contains(StreamNames.Finalizer) == true;
+        bool hasCluster = view.Cluster is { Metadata.DeletionTimestamp: null };
+        if (draft.IsDeleted && !(hasFinalizer && hasCluster && MayHaveSlot(draft)))
+        {
+            return Release(draft, hasFinalizer);
+        }
+
+        // Without a cluster there may be no operator either when the stream is deleted.
+        if (hasFinalizer != hasCluster)
+        {
+            return new StreamPlan([new PlanStep.SetFinalizer(hasCluster)], null, [], null);
+        }
+
+        if (!hasCluster)
+        {
+            StopAll(draft, "the cluster is deleted");
+            draft.Waiting("NoCluster", view.Cluster is null
+                ? $"There is no DatabaseCluster {view.Stream.Spec.Cluster} in this namespace: create it, or delete the stream"
+                : $"DatabaseCluster {view.Stream.Spec.Cluster} is being deleted");
+            return StreamStatusPlan.Finish(draft) with { CheckAgainAfter = null };
+        }
+
+        StreamPodPlan.Plan(draft);
+        return draft.IsDeleted && draft.Report?.State == StreamStates.Dropped
+            ? Release(draft, hasFinalizer, new PlannedEvent(false, "Dropped", "The stream's slot and publication are dropped"))
+            : StreamStatusPlan.Finish(draft);
+    }
+
+    /// <summary>Only a pod makes a slot, and only on a primary. A namespace that is being deleted takes the cluster along.</summary>
+    private static bool MayHaveSlot(StreamDraft draft) => draft.Generation > 0 && !StreamHostPlan.IsStandby(draft.Cluster)
+        && !draft.View.Refusals.Any(r => r.ToProblem(draft.Cluster.Spec).Reason == "NamespaceTerminating");
+
+    private static StreamPlan Release(StreamDraft draft, bool hasFinalizer, params PlannedEvent[] told)
+    {
+        draft.Steps.Clear();
+        StopAll(draft, "the stream is deleted");
+        if (hasFinalizer)
+        {
+            draft.Steps.Add(new PlanStep.SetFinalizer(false) { Told = told });
+        }
+
+        return new StreamPlan(draft.Steps, null, [], null);
+    }
+
+    private static void StopAll(StreamDraft draft, string why)
+    {
+        foreach (var pod in draft.View.Pods)
+        {
+            draft.DeletePod(pod, why);
+        }
+    }
+}

@@ -1,0 +1,184 @@
+using System.Globalization;
+using k8s.Models;
+
+namespace Redoubt.Operator.Planning.Streams;
+
+/// <summary>
+/// A stream has one pod. A pod that runs makes way only for one that can start. Kafka fences the old process, so a pod on a lost node is
+/// not waited for; a folder's lock may not hold across nodes, so there it is.
+/// </summary>
+internal static class StreamPodPlan
+{
+    /// <summary>A pod on a node that Kubernetes has given up is replaced after this silence.</summary>
+    private static readonly TimeSpan LostSilence = TimeSpan.FromSeconds(10);
+
+    /// <summary>With a toleration for every taint, a new pod may be bound to the same lost node.</summary>
+    private static readonly TimeSpan LostNodeWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>Attaching a volume and pulling an image take a while.</summary>
+    private static readonly TimeSpan LongStart = TimeSpan.FromMinutes(2);
+
+    /// <summary>After a pod that has ended sooner, the next one waits, so that a node that refuses them is not flooded.</summary>
+    private static readonly TimeSpan ShortLife = TimeSpan.FromMinutes(1), LongestPause = TimeSpan.FromSeconds(30);
+
+    public static void Plan(StreamDraft draft)
+    {
+        var (view, current) = (draft.View, draft.View.Current);
+        draft.Pod = current;
+        if (draft.Cluster.Spec.Paused)
+        {
+            if (draft.IsDeleted || current is null || draft.Old.ObservedGeneration != draft.Stream.Generation()
+                || StreamStatusPlan.Ready(draft.Old)?.Reason == "Paused")
+            {
+                draft.Waiting(
+                    "Paused", $"DatabaseCluster {draft.Cluster.Name()} is paused, so no pod is started: set its spec.paused to false");
+            }
+            else
+            {
+                Observe(draft, current);
+            }
+
+            return;
+        }
+
+        foreach (var problem in view.Refusals.Where(r => r.IsTold).OrderBy(r => r.IsAboutPods).Select(r => r.ToProblem(draft.Cluster.Spec)))
+        {
+            draft.Waiting(problem.Reason, problem.Message);
+        }
+
+        foreach (var pod in view.Pods.Where(p => p.IsLiving() && p != current))
+        {
+            draft.DeletePod(pod, "the stream has another pod");
+        }
+
+        if (StreamChecks.AgainstCluster(draft) is { } unfit)
+        {
+            Stop(draft, "the cluster has no volume to read");
+            draft.Waiting(unfit.Reason, unfit.Message);
+        }
+        else if (draft.IsDeleted && draft.Stream.Metadata.Finalizers.Any(f => f is "foregroundDeletion" or "orphan"))
+        {
+            // The garbage collector would take each new pod away.
+            Stop(draft, "the stream is deleted");
+            draft.Starting("Waiting until the garbage collector has dealt with the stream's objects");
+        }
+        else
+        {
+            Run(draft, new StreamBuilder(view));
+        }
+    }
+
+    private static void Run(StreamDraft draft, StreamBuilder builder)
+    {
+        if (draft.Pod is { } pod && LostNode(draft, pod) is { } trouble)
+        {
+            Stop(draft, trouble, new PlannedEvent(true, "NodeLost", $"The stream's pod is replaced: {trouble}"));
+        }
+
+        if (draft.Pod is { } kept && PlanDraft.IsCurrent(kept, builder.Pod(0)))
+        {
+            draft.Steps.Add(new PlanStep.Apply(builder.Config()));
+            Observe(draft, kept);
+            return;
+        }
+
+        var problem = draft.IsDeleted ? null : StreamChecks.AgainstPod(draft, builder.Definition());
+        if (problem is not null)
+        {
+            draft.Waiting(problem.Reason, problem.Message + (draft.Pod is null ? "" : ". The pod keeps running as it was"));
+        }
+        else if (draft.Pod is not null)
+        {
+            const string Why = "its definition, an image or the cluster has changed";
+            PlannedEvent[] told = draft.IsDeleted ? [] : [new(false, "PodReplaced", $"The stream's pod is replaced: {Why}")];
+            Stop(draft, draft.IsDeleted ? "the stream is deleted" : Why, told);
+            draft.Starting("Stopping the previous pod");
+        }
+        else
+        {
+            Start(draft, builder);
+        }
+    }
+
+    private static void Stop(StreamDraft draft, string why, params PlannedEvent[] told)
+    {
+        if (draft.Pod is { } pod)
+        {
+            draft.DeletePod(pod, why, told);
+            draft.Pod = null;
+        }
+    }
+
+    private static string? LostNode(StreamDraft draft, V1Pod pod) =>
+        (pod.Status?.Phase == "Running" ? draft.View.SilentSince + LostSilence : pod.CreationTimestamp() + LostNodeWait) <= draft.View.Now
+            ? draft.NodeTrouble(pod) : null;
+
+    private static void Start(StreamDraft draft, StreamBuilder builder)
+    {
+        var (view, isFolder) = (draft.View, draft.Stream.Spec.Folder is not null && !draft.IsDeleted);
+        foreach (var old in view.Pods.Where(p => !p.IsTerminal()))
+        {
+            // Two processes would fence each other in turn, and an old one could make the slot again after it was dropped.
+            string? trouble = draft.NodeTrouble(old);
+            if (isFolder && trouble is not null)
+            {
+                draft.Waiting(
+                    "NodeLost",
+                    $"Pod {old.Name()} may still write to the folder, and {trouble}: bring the node back, or delete it when it is off");
+                return;
+            }
+
+            if (isFolder || (trouble is null && !(old.Metadata.DeletionTimestamp < view.Now)))
+            {
+                draft.Starting("Stopping the previous pod");
+                return;
+            }
+        }
+
+        int attempt = 0;
+        if (view.Pods.Where(p => p.IsTerminal() && !p.IsTerminating()).MaxBy(StreamNames.GenerationOf) is { } ended)
+        {
+            string how = $"Pod {ended.Name()} has ended ({ended.Status.Reason ?? ended.Status.Phase})"
+                + (string.IsNullOrEmpty(ended.Status.Message) ? "" : $": {ended.Status.Message.TrimEnd('.', ' ')}");
+            var age = view.Now - ended.CreationTimestamp();
+            _ = int.TryParse(ended.Metadata.Annotation(Names.AttemptAnnotation), CultureInfo.InvariantCulture, out int before);
+            attempt = age < ShortLife ? before + 1 : 0;
+            if (attempt > 1 && age < LongestPause)
+            {
+                draft.Waiting("PodEnded", $"{how}; backing off before the next one");
+                return;
+            }
+
+            foreach (var pod in view.Pods.Where(p => p.IsTerminal()))
+            {
+                draft.DeletePod(pod, "it has terminated", pod == ended ? [new(true, "PodEnded", $"{how}; it is replaced")] : []);
+            }
+        }
+
+        var next = builder.Pod(draft.Generation + 1, attempt);
+        draft.Steps.Add(new PlanStep.Apply(builder.Config()));
+        string why = draft.IsDeleted ? "it drops the slot" : "the stream has no pod";
+        draft.Steps.Add(new PlanStep.Create(next, why) { IfPreviousDone = true });
+        draft.Starting($"Starting Pod {next.Name()}");
+    }
+
+    /// <summary>Says what keeps a pod from working.</summary>
+    private static void Observe(StreamDraft draft, V1Pod pod)
+    {
+        var view = draft.View;
+        bool isPending = pod.Status?.Phase is null or "Pending";
+        if (isPending && !draft.IsDeleted && StreamChecks.AgainstReferences(draft) is { } missing)
+        {
+            draft.Waiting(missing.Reason, missing.Message);
+        }
+        else if (pod.Trouble() is var (reason, message))
+        {
+            draft.Waiting(reason, message);
+        }
+        else if (view.Report is null && view.Now - pod.CreationTimestamp() >= LongStart && !StreamStatusPlan.RepeatsLastReport(draft))
+        {
+            string what = isPending ? "has not started for minutes" : "does not answer";
+            draft.Waiting(isPending ? "PodNotStarted" : "PodSilent", $"Pod {pod.Name()} {what}: see kubectl describe pod {pod.Name()}");
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Operator.Planning.Streams;
+
+/// <summary>The status of a change stream and its events, from the plan so far and what its process says.</summary>
+public static class StreamStatusPlan
+{
+    /// <summary>An object has at most 1.5 MiB, and a database may have any number of tables.</summary>
+    private const int MostTables = 100;
+    private const string Excluded = "Excluded";
+
+    /// <summary>An answer or two that are missed change no status.</summary>
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Busy = TimeSpan.FromSeconds(1), Quiet = TimeSpan.FromSeconds(3);
+
+    /// <summary>The condition <see cref="ConditionTypes.Ready"/>.</summary>
+    public static V1Condition? Ready(ChangeStreamStatus? status) => Find(status, ConditionTypes.Ready);
+
+    /// <summary>Whether two statuses differ at most in figures, which may be written later.</summary>
+    public static bool SayTheSame(ChangeStreamStatus one, ChangeStreamStatus other)
+    {
+        return Facts(one).Equals(Facts(other));
+
+        static object Facts(ChangeStreamStatus s) => (
+            s.Phase, s.ObservedGeneration, s.Pod, s.PodGeneration, s.Position is null, s.TableCount,
+            string.Join(',', (s.Conditions ?? []).Select(c => $"{c.Status} {c.Reason}")));
+    }
+
+    internal static bool RepeatsLastReport(StreamDraft draft) =>
+        draft.Pod is { } pod && draft.Old.Pod == pod.Name() && draft.View.Now - draft.View.SilentSince < Tolerance
+        && draft.Old.ObservedGeneration == draft.Stream.Generation() && !draft.IsDeleted && Ready(draft.Old) is not null;
+
+    internal static StreamPlan Finish(StreamDraft draft)
+    {
+        var (old, report) = (draft.Old, draft.Report);
+        if (draft.Obstacle is null && report is null && RepeatsLastReport(draft))
+        {
+            return new StreamPlan(draft.Steps, old, [], Busy);
+        }
+
+        var (phase, reason, message) = draft.Obstacle ?? (report is { State: { } state }
+            ? (state, report.Reason ?? state, report.Message?.TrimEnd('.') ?? state)
+            : (StreamStates.Starting, StreamStates.Starting, $"Starting Pod {draft.Pod?.Name()}"));
+        bool isStuck = phase is StreamStates.Waiting or StreamStates.Stopped;
+        string slot = StreamDefinition.SlotPrefix + Guid.Parse(draft.Stream.Uid()).ToString("N");
+        if (draft.IsDeleted)
+        {
+            (phase, reason) = (ChangeStreamStatus.Deleting, isStuck ? reason : ChangeStreamStatus.Deleting);
+            message = $"The stream is deleted when its slot is dropped. {message}";
+        }
+
+        var tables = report?.Tables;
+        var status = new ChangeStreamStatus
+        {
+            Phase = phase,
+            Message = message,
+            ObservedGeneration = draft.Stream.Generation(),
+            Position = report?.Position ?? old.Position,
+            LagBytes = report?.LagBytes,
+            LagSeconds = (long?)report?.LagSeconds,
+            Slot = slot,
+            TableCount = tables?.Count(t => t.State != Excluded) ?? old.TableCount,
+            Tables = tables is null ? old.Tables :
+            [
+                .. tables.OrderBy(t => t.State == StreamStates.Streaming).ThenBy(t => t.Name, StringComparer.Ordinal).Take(MostTables)
+                    .Select(t => new StreamTableStatus { Name = t.Name, Topic = t.Topic, State = t.State, Message = t.Message }),
+            ],
+            Pod = draft.Pod?.Name(),
+            PodGeneration = draft.Generation > 0 ? draft.Generation : null,
+            Conditions =
+            [
+                Condition(
+                    draft, ConditionTypes.Ready, phase is StreamStates.Streaming or StreamStates.Snapshotting ? "True" : "False", reason,
+                    message),
+                Slot(draft),
+            ],
+        };
+        var again = draft.Pod is not null && phase is StreamStates.Starting or ChangeStreamStatus.Deleting && !isStuck ? Busy : Quiet;
+        return new StreamPlan(draft.Steps, status, [.. Events(old, status, isStuck)], again) { NeedsReferences = draft.NeedsReferences };
+    }
+
+    /// <summary>A slot that was at risk stays so while nobody measures it: it only grows then.</summary>
+    private static V1Condition Slot(StreamDraft draft) => draft.Report switch
+    {
+        { SlotWarning: { } warning } => Condition(draft, ChangeStreamStatus.SlotAtRisk, "True", "SlotNearLimit", warning.TrimEnd('.')),
+        { SlotUsed: not null } => Condition(
+            draft, ChangeStreamStatus.SlotAtRisk, "False", "WithinLimit", "The slot holds less than half of the WAL that it may"),
+        not { Reason: StreamReasons.SlotLost } when Find(draft.Old, ChangeStreamStatus.SlotAtRisk) is { Status: "True" } known =>
+            Condition(draft, ChangeStreamStatus.SlotAtRisk, known.Status, known.Reason, known.Message),
+        _ => Condition(draft, ChangeStreamStatus.SlotAtRisk, "Unknown", "NotMeasured", "The stream reports no slot"),
+    };
+
+    private static IEnumerable<PlannedEvent> Events(ChangeStreamStatus old, ChangeStreamStatus status, bool isStuck)
+    {
+        var ready = Ready(status)!;
+        if (ready.Reason != Ready(old)?.Reason && status.Phase != StreamStates.Starting)
+        {
+            yield return new PlannedEvent(isStuck, ready.Reason, ready.Message);
+        }
+
+        var (was, slot) = (Find(old, ChangeStreamStatus.SlotAtRisk)?.Status, Find(status, ChangeStreamStatus.SlotAtRisk)!);
+        if ((was, slot.Status) is (not "True", "True") or ("True", "False"))
+        {
+            yield return new PlannedEvent(slot.Status == "True", slot.Status == "True" ? slot.Type : "SlotRecovered", slot.Message);
+        }
+    }
+
+    private static V1Condition? Find(ChangeStreamStatus? status, string type) => status?.Conditions?.FirstOrDefault(c => c.Type == type);
+
+    private static V1Condition Condition(StreamDraft draft, string type, string status, string reason, string message) => new()
+    {
+        Type = type,
+        Status = status,
+        Reason = reason,
+        Message = message,
+        ObservedGeneration = draft.Stream.Generation(),
+        LastTransitionTime = Find(draft.Old, type) is { } old && old.Status == status ? old.LastTransitionTime : draft.View.Now,
+    };
+}

@@ -1,0 +1,47 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Operator.Planning.Streams;
+
+/// <summary>All that the plan of one change stream depends on.</summary>
+public sealed record StreamView
+{
+    public required ChangeStream Stream { get; init; }
+
+    /// <summary>Null: there is none of that name.</summary>
+    public required DatabaseCluster? Cluster { get; init; }
+
+    public required OperatorOptions Options { get; init; }
+
+    /// <summary>UTC, in whole seconds.</summary>
+    public required DateTime Now { get; init; }
+
+    /// <summary>The streams of its namespace.</summary>
+    public IReadOnlyList<ChangeStream> Neighbours { get; init; } = [];
+
+    /// <summary>Those with its label, which an earlier stream of its name may have left.</summary>
+    public IReadOnlyList<V1Pod> Pods { get; init; } = [];
+
+    public IReadOnlyList<V1Secret> ClusterSecrets { get; init; } = [];
+
+    /// <summary>All nodes; empty when the operator may not see nodes.</summary>
+    public IReadOnlyList<V1Node> Nodes { get; init; } = [];
+
+    /// <summary>What the process in <see cref="Current"/> has just answered; null: nothing.</summary>
+    public ChangeStreamReport? Report { get; init; }
+
+    /// <summary>UTC: since when <see cref="Current"/> runs and does not answer.</summary>
+    public DateTime? SilentSince { get; init; }
+
+    /// <summary>Those of <see cref="KafkaSecret.Of"/> that exist. Read when <see cref="StreamPlan.NeedsReferences"/>.</summary>
+    public IReadOnlyList<V1Secret>? KafkaSecrets { get; init; }
+
+    /// <summary>The claim of <c>spec.folder</c>, if it exists. Read with <see cref="KafkaSecrets"/>.</summary>
+    public V1PersistentVolumeClaim? Claim { get; init; }
+
+    public IReadOnlyList<Refusal> Refusals { get; init; } = [];
+
+    /// <summary>Its newest pod that has neither ended nor been deleted.</summary>
+    public V1Pod? Current => Pods.Where(p => p.IsLiving() && Builders.Owners.Include(p.Metadata, Stream)).MaxBy(StreamNames.GenerationOf);
+}

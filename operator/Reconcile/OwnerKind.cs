@@ -1,0 +1,26 @@
+using k8s;
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Branches;
+using Redoubt.Operator.Planning.Streams;
+
+namespace Redoubt.Operator.Reconcile;
+
+/// <summary>What differs between the kinds for which the operator makes objects.</summary>
+/// <param name="Label">Has the owner's name on each of its objects.</param>
+/// <param name="Finalizer">The operator's, on the owner.</param>
+/// <param name="NameTaken">Ends the sentence about an object of somebody else's whose name the owner needs.</param>
+internal sealed record OwnerKind(string Label, string Finalizer, string NameTaken)
+{
+    public static OwnerKind Of(IKubernetesObject<V1ObjectMeta> owner) => owner switch
+    {
+        DatabaseBranch => new(
+            BranchNames.BranchLabel, BranchNames.Finalizer, "does not belong to this branch: choose another name for the branch"),
+        ChangeStream => new(
+            StreamNames.StreamLabel, StreamNames.Finalizer,
+            "does not belong to this stream: delete it, or choose another name for the stream"),
+        _ => new(
+            Names.ClusterLabel, Names.Finalizer, "does not belong to this cluster: delete it, or choose another name for the cluster"),
+    };
+}

@@ -1,0 +1,33 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Control.Resources;
+
+/// <summary>What a change stream shall publish, and where.</summary>
+public sealed record ChangeStreamSpec
+{
+    /// <summary>Name of the DatabaseCluster, in the same namespace.</summary>
+    [JsonPropertyName("cluster")] public string Cluster { get; init; } = "";
+
+    /// <summary>Null: the application's.</summary>
+    [JsonPropertyName("database")] public string? Database { get; init; }
+
+    /// <summary>Names as in SQL; null: all tables.</summary>
+    [JsonPropertyName("tables")] public IList<string>? Tables { get; init; }
+
+    /// <summary>Null: the stream's name.</summary>
+    [JsonPropertyName("topicPrefix")] public string? TopicPrefix { get; init; }
+
+    /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
+    [JsonPropertyName("includeSchema")] public bool IncludeSchema { get; init; }
+
+    /// <summary>Null with <see cref="Folder"/>.</summary>
+    [JsonPropertyName("kafka")] public KafkaSpec? Kafka { get; init; }
+
+    /// <summary>Null with <see cref="Kafka"/>.</summary>
+    [JsonPropertyName("folder")] public StreamFolderSpec? Folder { get; init; }
+
+    /// <summary>Of the container that publishes.</summary>
+    [JsonPropertyName("resources")] public ContainerResources? Resources { get; init; }
+
+    [JsonPropertyName("reader")] public StreamReaderSpec Reader { get; init; } = new();
+}
