@@ -27,6 +27,9 @@ public static class StreamReasons
     /// <summary>Stopped: an event is larger than the destination takes.</summary>
     public const string EventTooLarge = "EventTooLarge";
 
+    /// <summary>Stopped: the primary has no replication slot left for a new stream.</summary>
+    public const string NoFreeSlot = "NoFreeSlot";
+
     /// <summary>Stopped: the slot, its publication or the WAL that it needs is gone, or somebody else has changed them.</summary>
     public const string SlotLost = "SlotLost";
 

@@ -24,6 +24,15 @@ internal sealed class EventBatch
 
     public ReadOnlyMemory<byte> ValueOf(in BatchedEvent item) => Bytes.WrittenMemory.Slice(item.Offset + item.KeyLength, item.ValueLength);
 
+    /// <summary>Removes all events but the first <paramref name="count"/>, of which there must be more.</summary>
+    public void Rewind(int count)
+    {
+        _end = _events[count].Offset;
+        _events.RemoveRange(count, _events.Count - count);
+        Bytes.ResetWrittenCount();
+        Bytes.Advance(_end);
+    }
+
     public void Clear()
     {
         _events.Clear();

@@ -1,0 +1,211 @@
+using System.Diagnostics;
+using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.State;
+using Redoubt.Streaming.Status;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Decoding;
+
+/// <summary>
+/// Two batches: one is filled while the destination commits the other. The batch that is filled is the reader's alone between
+/// <see cref="TryEnter"/> and <see cref="Leave"/>. Between transactions it is committed as soon as the destination is free.
+/// </summary>
+/// <param name="options">The stream's.</param>
+/// <param name="destination">Commits.</param>
+/// <param name="status">Told of the lag.</param>
+/// <param name="startedAt">The end of the WAL when the decoder started. A stream that gets there is well.</param>
+/// <param name="received">The highest LSN in any message of the decoder, keepalives included.</param>
+/// <param name="confirm">Tells the decoder what the destination has committed.</param>
+internal sealed class BatchExchange(
+    StreamOptions options, Destination destination, StreamStatus status, Lsn startedAt, Func<Lsn> received, Action<Lsn> confirm) : IDisposable
+{
+    private static readonly Lsn NoLimit = new(ulong.MaxValue);
+
+    private readonly Lock _gate = new();
+    private readonly SemaphoreSlim _wake = new(0);
+
+    /// <summary>Null while the other batch is handed over or being committed.</summary>
+    private EventBatch? _spare = new();
+    private Handover? _handed;
+
+    /// <summary>The position once <see cref="Filling"/> is committed.</summary>
+    private (Lsn Lsn, ChangeCursor? Split) _reached = (destination.Position.Lsn, destination.Position.Split);
+    private TaskCompletionSource? _flushing;
+    private bool _isInTransaction;
+    private bool _isFinishing;
+    private Lsn _limit = NoLimit;
+    private long _oldestMicros;
+    private long _newestMicros;
+
+    public EventBatch Filling { get; private set; } = new();
+
+    /// <summary>Transactions that commit at <paramref name="limit"/> or later are held back; null: none is.</summary>
+    public void Limit(Lsn? limit)
+    {
+        lock (_gate)
+        {
+            _limit = limit ?? NoLimit;
+        }
+    }
+
+    /// <summary>Lets <see cref="RunAsync"/> return when the open transaction is committed.</summary>
+    public void Finish()
+    {
+        lock (_gate)
+        {
+            _isFinishing = true;
+        }
+
+        _wake.Release();
+    }
+
+    /// <summary>Begins a transaction, unless it is held back. The rest of a split one never is.</summary>
+    public bool TryEnter(Lsn commit, long commitMicros)
+    {
+        lock (_gate)
+        {
+            if (_reached.Split is null)
+            {
+                // Transactions come in the order of their commits, so all earlier ones have been here.
+                Reach(commit);
+                if (_isFinishing || commit >= _limit)
+                {
+                    return false;
+                }
+
+                if (commit != _reached.Lsn)
+                {
+                    throw new InvalidDataException($"The decoder has sent the transaction at {commit} after it had passed {_reached.Lsn}.");
+                }
+            }
+
+            (_isInTransaction, _newestMicros) = (true, commitMicros);
+            _oldestMicros = Filling.Events.Count == 0 ? commitMicros : _oldestMicros;
+            return true;
+        }
+    }
+
+    public void Leave(Lsn end)
+    {
+        lock (_gate)
+        {
+            (_isInTransaction, _reached) = (false, (end, null));
+            if (_spare is null || Filling.Events.Count == 0)
+            {
+                return;
+            }
+
+            HandOver();
+        }
+
+        _wake.Release();
+    }
+
+    /// <summary>Inside a transaction: hands the batch over, and returns when <see cref="Filling"/> is an empty one.</summary>
+    /// <param name="split">How much of the transaction is done with that batch; null: nothing.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public Task FlushAsync(ChangeCursor? split, CancellationToken cancellation)
+    {
+        var flushing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            (_reached.Split, _flushing) = (split, flushing);
+        }
+
+        _wake.Release();
+        return flushing.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Commits batches. Only what this has seen committed is confirmed to the decoder.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        for (long committedAt = Stopwatch.GetTimestamp(); ;)
+        {
+            if (Take(Stopwatch.GetElapsedTime(committedAt), out bool isFinished) is not { } next)
+            {
+                if (isFinished)
+                {
+                    return;
+                }
+
+                await _wake.WaitAsync(options.PollInterval / 4, cancellation);
+                continue;
+            }
+
+            await destination.CommitAsync(next.Batch, next.Apply, cancellation);
+            committedAt = Stopwatch.GetTimestamp();
+            confirm(next.Lsn);
+            next.Batch.Clear();
+            lock (_gate)
+            {
+                // One large event must not keep its memory.
+                _spare = next.Batch.Bytes.Capacity > 4L * Math.Max(options.BatchBytes, 1 << 20) ? new EventBatch() : next.Batch;
+                status.Decoded(next.Lsn, _isInTransaction || Filling.Events.Count > 0 ? _oldestMicros : null);
+            }
+        }
+    }
+
+    public void Dispose() => _wake.Dispose();
+
+    private Handover? Take(TimeSpan sinceCommit, out bool isFinished)
+    {
+        // Read before the lock: if no transaction is open then, every message up to this one has been dealt with, or it begins
+        // a transaction that commits later.
+        var keepalive = received();
+        lock (_gate)
+        {
+            isFinished = false;
+            if (_handed is null && _flushing is not null)
+            {
+                HandOver();
+            }
+            else if (_handed is null && !_isInTransaction && _reached.Split is null)
+            {
+                Reach(keepalive);
+                bool hasMoved = _reached != (destination.Position.Lsn, destination.Position.Split);
+                if (Filling.Events.Count > 0 || (hasMoved && _isFinishing)
+                    || sinceCommit >= (hasMoved ? options.PollInterval : options.AdvanceInterval))
+                {
+                    HandOver();
+                }
+                else
+                {
+                    isFinished = _isFinishing;
+                    status.Decoded(_reached.Lsn, null);
+                    if (_reached.Lsn >= startedAt && _limit == NoLimit)
+                    {
+                        status.Succeed();
+                    }
+                }
+            }
+
+            (var next, _handed) = (_handed, null);
+            return next;
+        }
+    }
+
+    private void Reach(Lsn lsn)
+    {
+        lsn = lsn < _limit ? lsn : _limit;
+        _reached.Lsn = lsn > _reached.Lsn ? lsn : _reached.Lsn;
+    }
+
+    private void HandOver()
+    {
+        if (Filling.Events.Count > 0)
+        {
+            status.Decoded(Lsn.Invalid, _oldestMicros);
+        }
+
+        _handed = new Handover(Filling, _reached.Lsn, _reached.Split);
+        (Filling, _spare, _oldestMicros) = (_spare!, null, _newestMicros);
+        _flushing?.SetResult();
+        _flushing = null;
+    }
+
+    private sealed record Handover(EventBatch Batch, Lsn Lsn, ChangeCursor? Split)
+    {
+        public StreamState Apply(StreamState state) => (state.Position!.Lsn, state.Position.Split) == (Lsn, Split) ? state
+            : state with { Position = state.Position with { Lsn = Lsn, Split = Split } };
+    }
+}

@@ -1,0 +1,189 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Setup;
+using Redoubt.Streaming.State;
+using Redoubt.Streaming.Status;
+using Redoubt.Streaming.Tables;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Decoding;
+
+/// <summary>
+/// Compares the decoder's catalog with the stream's tables. The catalog is of the present and the stream may be behind, so what ends
+/// a table or stops the stream takes effect only when the position has reached the end of the WAL at which it was seen.
+/// </summary>
+internal sealed class TableWatch(
+    StreamOptions options, ReaderClient reader, PrimarySetup setup, Destination destination, BatchExchange batches, StreamStatus status, ILogger logger)
+    : IAsyncDisposable
+{
+    /// <summary>Reading a large catalog takes at most one part in so many of the time.</summary>
+    private const int TimeShare = 20;
+
+    private readonly StreamDefinition _stream = options.Definition;
+
+    /// <summary>By topic: the position at which its table's last change has gone out.</summary>
+    private Dictionary<string, Lsn> _ends = [];
+    private TableSelection? _selection;
+    private Lsn _replayed;
+    private TimeSpan _readTime;
+
+    /// <summary>The one job on the primary, which runs beside the stream. Its result is null if it has unpublished tables or failed.</summary>
+    private Task<Admission?>? _job;
+    private CancellationTokenSource? _jobEnd;
+    private bool _isAdmitting;
+
+    /// <summary>Tables that are ready for their snapshot.</summary>
+    public Admission? Admission { get; private set; }
+
+    public async Task PauseAsync(CancellationToken cancellation)
+    {
+        var pause = Task.Delay(TimeShare * _readTime > options.PollInterval ? TimeShare * _readTime : options.PollInterval, cancellation);
+        await Task.WhenAny(pause, _job ?? pause);
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    public async Task LookAsync(NpgsqlConnection decoder, CancellationToken cancellation)
+    {
+        if (_job is { IsCompleted: true })
+        {
+            Admission = await _job;
+            await EndJobAsync();
+
+            // The catalog may not show yet what the job has done.
+            await Task.Delay(Admission is null ? options.PollInterval : TimeSpan.Zero, cancellation);
+            if (Admission is not null)
+            {
+                return;
+            }
+        }
+
+        var selection = await ReadAsync(decoder, cancellation);
+        await RetireAsync(selection.RemovedIn(destination.State), cancellation);
+        var problem = selection.ProblemIn(destination.State);
+        await StopForAsync(problem, cancellation);
+
+        // While the stream is stopped a table keeps its place: the fix may be to give it its name back.
+        if (problem is null)
+        {
+            await RetireEndedAsync(selection.EndedIn(destination.State), cancellation);
+        }
+        else if (_isAdmitting)
+        {
+            await EndJobAsync();
+        }
+
+        status.Selected(selection);
+        if (_job is null)
+        {
+            await StartJobAsync(selection.SurplusIn(destination.State), problem is null ? selection.NewIn(destination.State) : [], cancellation);
+        }
+    }
+
+    public async ValueTask DisposeAsync() => await EndJobAsync();
+
+    private async Task<TableSelection> ReadAsync(NpgsqlConnection decoder, CancellationToken cancellation)
+    {
+        var replayed = await decoder.LsnAsync("pg_last_wal_replay_lsn()", cancellation);
+        if (_selection is null || replayed != _replayed)
+        {
+            long began = Stopwatch.GetTimestamp();
+            var tables = await Catalog.TablesAsync(decoder, _stream, cancellation);
+            if (await Catalog.PublicationAsync(decoder, _stream, cancellation) != destination.Position.Publication)
+            {
+                throw Catalog.PublicationChanged(_stream);
+            }
+
+            // The first reading fetches the catalog from storage.
+            _readTime = _selection is null ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
+            (_selection, _replayed) = (new TableSelection(_stream, tables), replayed);
+        }
+
+        return _selection;
+    }
+
+    private async Task StopForAsync(StreamException? problem, CancellationToken cancellation)
+    {
+        var stop = destination.State.Stop;
+        if (stop?.Problem != problem?.Message)
+        {
+            stop = problem is null ? null : new StopPoint((await reader.InspectAsync(cancellation)).End, problem.Message);
+            await destination.CommitAsync(null, state => state with { Stop = stop }, cancellation);
+            if (problem is null)
+            {
+                status.Succeed();
+            }
+        }
+
+        batches.Limit(stop?.Lsn);
+        if (problem is not null && destination.Position is { Split: null } position && position.Lsn >= stop!.Lsn)
+        {
+            status.Halt(problem);
+        }
+    }
+
+    private async Task RetireEndedAsync(List<TableState> ended, CancellationToken cancellation)
+    {
+        var end = ended.TrueForAll(table => _ends.ContainsKey(table.Topic)) ? default : (await reader.InspectAsync(cancellation)).End;
+        _ends = ended.ToDictionary(table => table.Topic, table => _ends.GetValueOrDefault(table.Topic, end), StringComparer.Ordinal);
+        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Topic]), cancellation);
+    }
+
+    private async Task RetireAsync(List<TableState> tables, CancellationToken cancellation)
+    {
+        if (tables.Count > 0)
+        {
+            await destination.CommitAsync(null, state => state.Retire(tables), cancellation);
+            tables.ForEach(table => logger.TableRetired(UserText.Quote(table.Table.ToString()), table.Topic));
+        }
+    }
+
+    private async Task StartJobAsync(List<CatalogTable> surplus, List<WantedTable> added, CancellationToken cancellation)
+    {
+        if (surplus.Count == 0 && added.Count == 0)
+        {
+            status.WaitFor(null);
+            return;
+        }
+
+        // The state says first that it is the stream that leaves a gap in a table's changes.
+        var oids = surplus.Select(table => table.Oid).ToHashSet();
+        var leaving = destination.State.Live.Where(table => oids.Contains(table.Oid) && !table.IsLeaving).ToList();
+        await (leaving.Count == 0 ? destination.RequireUnfencedAsync(cancellation)
+            : destination.CommitAsync(null, state => state.With(leaving.Select(table => table with { IsLeaving = true })), cancellation));
+        (_jobEnd, _isAdmitting) = (new CancellationTokenSource(), added.Count > 0);
+        _job = RunJobAsync(surplus, added, _jobEnd.Token);
+    }
+
+    private async Task<Admission?> RunJobAsync(List<CatalogTable> surplus, List<WantedTable> added, CancellationToken cancellation)
+    {
+        try
+        {
+            if (surplus.Count > 0)
+            {
+                await setup.UnpublishAsync(surplus, cancellation);
+            }
+
+            return added.Count > 0 && await setup.AdmitAsync(added, cancellation) is { Tables.Count: > 0 } admission ? admission : null;
+        }
+        catch (Exception e) when (Failures.Of(e, _stream) is { IsTransient: true } failure)
+        {
+            status.WaitFor($"The stream publishes changes, but cannot change its tables now. {failure.Message}");
+            return null;
+        }
+    }
+
+    private async Task EndJobAsync()
+    {
+        if (_jobEnd is not null)
+        {
+            await _jobEnd.CancelAsync();
+            await ((Task)_job!).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _jobEnd.Dispose();
+        }
+
+        (_job, _jobEnd, _isAdmitting) = (null, null, false);
+    }
+}

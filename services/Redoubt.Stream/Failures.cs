@@ -1,0 +1,44 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Streaming;
+
+/// <summary>What the errors of PostgreSQL and of the network mean for a stream.</summary>
+internal static class Failures
+{
+    /// <summary>The advice where nothing else helps.</summary>
+    public const string BeginAgain = "delete the stream, and create it again with an empty destination";
+
+    /// <returns>Null for an error that nothing should cause.</returns>
+    public static StreamException? Of(Exception error, StreamDefinition stream) => error switch
+    {
+        StreamException known => known,
+        PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } => DatabaseMissing(stream),
+
+        // Classes 22 and 54: a value has no text in UTF-8, or its text exceeds 1 GB.
+        PostgresException { SqlState: ['2', '2', ..] or ['5', '4', ..] } e => new(
+            e.SqlState[0] == '2' ? StreamReasons.TableUnsupported : StreamReasons.EventTooLarge,
+            $"PostgreSQL cannot send a row ({TextOf(e)}{(e.Where is { } place ? $"; {place.ReplaceLineEndings(" ")}" : "")}); "
+            + $"correct the data, {BeginAgain}.",
+            e),
+        _ when IsOfConnection(error) => new(StreamReasons.DatabaseUnavailable, $"The database is unavailable: {TextOf(error)}.", error),
+        _ => null,
+    };
+
+    /// <summary>Whether a server or the way to it has failed.</summary>
+    public static bool IsOfConnection(Exception error) =>
+        error is NpgsqlException or IOException or SocketException or TimeoutException or AuthenticationException;
+
+    /// <summary>The cause, on one line and without a final period.</summary>
+    public static string TextOf(Exception error) =>
+        (error is PostgresException e ? e.MessageText : error.GetBaseException().Message).ReplaceLineEndings(" ").TrimEnd('.');
+
+    public static StreamException DatabaseMissing(StreamDefinition stream) => new(
+        StreamReasons.DatabaseMissing, $"The database {UserText.Quote(stream.Database)} does not exist; create it, or delete the stream.");
+
+    public static StreamException SlotLost(StreamDefinition stream, string why) => new(
+        StreamReasons.SlotLost, $"The replication slot {stream.Slot} is lost ({why.TrimEnd('.')}); {BeginAgain}.");
+}

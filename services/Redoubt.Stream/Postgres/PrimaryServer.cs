@@ -1,0 +1,89 @@
+using System.Net;
+using System.Security.Cryptography;
+using Npgsql;
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Postgres;
+
+/// <summary>Connects to the primary. Callers keep a connection only while they use it: an idle one would block DROP DATABASE and sleep.</summary>
+internal sealed class PrimaryServer(StreamOptions options)
+{
+    private const int WakeTimeoutSeconds = 150;
+
+    /// <summary>The superuser. The reader knows its name when a user has changed that.</summary>
+    public string User { get; set; } = "postgres";
+
+    /// <summary>Opens a session in the stream's database, or in <paramref name="database"/>, and wakes a sleeping cluster for that.</summary>
+    /// <exception cref="StreamException">It fails.</exception>
+    public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation, string? database = null)
+    {
+        try
+        {
+            return await OpenIfAwakeAsync(cancellation, database);
+        }
+        catch (StreamException e) when (e.IsTransient && options.Gateway is { } gateway)
+        {
+            try
+            {
+                await using var waking = await ConnectAsync(gateway, database, WakeTimeoutSeconds, cancellation);
+            }
+            catch (StreamException failure) when (failure.IsTransient)
+            {
+                // The primary's own answer says more.
+            }
+
+            return await OpenIfAwakeAsync(cancellation, database);
+        }
+    }
+
+    /// <exception cref="StreamException">It fails, as it does while the cluster sleeps.</exception>
+    public Task<NpgsqlConnection> OpenIfAwakeAsync(CancellationToken cancellation, string? database = null) =>
+        ConnectAsync(options.Primary, database, 10, cancellation);
+
+    /// <returns>Null when the primary does not say.</returns>
+    public async Task<bool?> IsDatabaseMissingAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await using var connection = await OpenIfAwakeAsync(cancellation);
+            return false;
+        }
+        catch (Exception e) when (e is StreamException or OperationCanceledException)
+        {
+            return e is StreamException { Reason: StreamReasons.DatabaseMissing } ? true : null;
+        }
+    }
+
+    private async Task<NpgsqlConnection> ConnectAsync(DnsEndPoint at, string? database, int seconds, CancellationToken cancellation)
+    {
+        try
+        {
+            var server = Sessions.For(User, database ?? options.Definition.Database);
+            (server.Host, server.Port, server.Timeout) = (at.Host, at.Port, seconds);
+            (server.TcpKeepAlive, server.TcpKeepAliveTime, server.TcpKeepAliveInterval) = (true, 5, 2);
+            if (options.PasswordFile is { } file)
+            {
+                server.Password = (await File.ReadAllTextAsync(file, cancellation)).TrimEnd('\r', '\n');
+            }
+
+            if (options.ServerTlsDir is { } folder)
+            {
+                // The certificate may be the user's, for names that only clients use.
+                string authorities = Path.Combine(folder, "ca.crt");
+                bool isKnown = new FileInfo(authorities) is { Exists: true, Length: > 0 };
+                (server.SslMode, server.RootCertificate) = isKnown ? (SslMode.VerifyCA, authorities) : (SslMode.Require, null);
+            }
+
+            return await Sessions.OpenAsync(server, cancellation);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InvalidCatalogName)
+        {
+            throw Failures.DatabaseMissing(options.Definition);
+        }
+        catch (Exception e) when (Failures.IsOfConnection(e) || e is UnauthorizedAccessException or CryptographicException)
+        {
+            throw new StreamException(
+                StreamReasons.DatabaseUnavailable, $"Cannot connect to the primary at {at.Host}:{at.Port}: {Failures.TextOf(e)}.", e);
+        }
+    }
+}

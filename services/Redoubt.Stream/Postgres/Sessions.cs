@@ -1,0 +1,105 @@
+using System.Globalization;
+using Npgsql;
+using Redoubt.Streaming.Events;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Postgres;
+
+/// <summary>The stream's own sessions, on the primary and on the reader.</summary>
+internal static class Sessions
+{
+    /// <summary>
+    /// Asked for at the start of a session, they come before what the configuration, the database and the role say. Snapshots and
+    /// decoding get the same, so that a value has one text.
+    /// </summary>
+    private static readonly (string Name, string Value)[] Settings =
+    [
+        .. SessionSettings.Values,
+        ("role", "none"),
+        ("default_transaction_read_only", "off"),
+        ("default_transaction_deferrable", "off"),
+        ("default_transaction_isolation", "read committed"),
+        ("statement_timeout", "0"),
+        ("lock_timeout", "0"),
+        ("transaction_timeout", "0"),
+        ("idle_session_timeout", "0"),
+        ("idle_in_transaction_session_timeout", "0"),
+        ("wal_sender_timeout", "0"),
+        ("temp_file_limit", "-1"),
+        ("exit_on_error", "off"),
+        ("event_triggers", "off"),
+        ("jit", "off"),
+        ("lc_messages", "C"),
+        ("client_min_messages", "error"),
+
+        // The flush is the quorum. With "on" a commit would wait for the user's synchronous standbys.
+        ("synchronous_commit", "local"),
+
+        // A statement that waits must not outlive a killed stream.
+        ("client_connection_check_interval", "1000"),
+    ];
+
+    /// <summary>The parts of a connection string that do not depend on the server.</summary>
+    public static NpgsqlConnectionStringBuilder For(string user, string database, params (string Name, string Value)[] more) => new()
+    {
+        Username = user,
+        Database = database,
+        Pooling = false,
+        Timeout = 30,
+        CommandTimeout = 0,
+        CancellationTimeout = -1,
+        ApplicationName = "redoubt stream",
+        ClientEncoding = "UTF8",
+        GssEncryptionMode = GssEncryptionMode.Disable,
+        Options = string.Join(' ', Settings.Concat(more).Append((Name: "session_authorization", Value: user)).Select(OptionOf)),
+        ["Server Compatibility Mode"] = "NoTypeLoading",
+    };
+
+    public static async Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder server, CancellationToken cancellation)
+    {
+        var connection = new NpgsqlConnection(server.ConnectionString);
+        try
+        {
+            await connection.OpenAsync(cancellation);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Runs one statement, whose columns are text, numbers or booleans, and returns its rows as PostgreSQL would print them.</summary>
+    public static async Task<List<string?[]>> QueryAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation)
+    {
+        // A batch's statement is sent as it is. Npgsql would search a command's for placeholders, also in users' names.
+        await using var batch = new NpgsqlBatch(connection) { BatchCommands = { new NpgsqlBatchCommand(sql) } };
+        await using var reader = await batch.ExecuteReaderAsync(cancellation);
+        var rows = new List<string?[]>();
+        while (await reader.ReadAsync(cancellation))
+        {
+            rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(i => TextOf(reader.GetValue(i)))]);
+        }
+
+        return rows;
+    }
+
+    /// <summary>The first value of the first row; null without one.</summary>
+    public static async Task<string?> ValueAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
+        (await connection.QueryAsync(sql, cancellation)).FirstOrDefault()?.FirstOrDefault();
+
+    /// <summary>The value of an expression of type <c>pg_lsn</c>; invalid for null.</summary>
+    public static async Task<Lsn> LsnAsync(this NpgsqlConnection connection, string expression, CancellationToken cancellation) =>
+        await connection.ValueAsync($"SELECT ({expression})::text", cancellation) is { } text ? Lsn.Parse(text) : Lsn.Invalid;
+
+    private static string? TextOf(object value) => value switch
+    {
+        DBNull => null,
+        bool truth => truth ? "t" : "f",
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+    };
+
+    private static string OptionOf((string Name, string Value) setting) =>
+        $"-c {setting.Name}={setting.Value.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}";
+}

@@ -1,0 +1,111 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Status;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Setup;
+
+/// <summary>Watches the primary's slot through storage, and advances it to what the destination has committed, in every state.</summary>
+internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, ReaderClient reader, StreamStatus status, ILogger logger)
+{
+    /// <summary>Less WAL than this, without an event, is not worth a session. It is several times what an advance itself writes.</summary>
+    private const ulong WorthwhileBytes = 32 << 10;
+
+    /// <summary>Advances after the last gain that come without a longer pause: the restart LSN follows one snapshot record behind.</summary>
+    private const int PromptAdvances = 3;
+
+    private const int LooksUntilLost = 5;
+
+    private volatile StorageView? _storage;
+    private int _looksWithoutSlot;
+
+    /// <summary>Whether storage has been without the slot for a while. The decoder's copy would hide that until its next start.</summary>
+    public bool IsMissing => Volatile.Read(ref _looksWithoutSlot) >= LooksUntilLost;
+
+    /// <summary>A decoder has just got a copy.</summary>
+    public void Found() => Volatile.Write(ref _looksWithoutSlot, 0);
+
+    public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(WatchAsync(cancellation), AdvanceAsync(cancellation));
+
+    private static async Task<bool> PauseAsync(TimeSpan pause, CancellationToken cancellation)
+    {
+        await Task.Delay(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !cancellation.IsCancellationRequested;
+    }
+
+    private async Task WatchAsync(CancellationToken cancellation)
+    {
+        do
+        {
+            try
+            {
+                var storage = _storage = await reader.InspectAsync(cancellation);
+                status.Inspected(storage);
+                Volatile.Write(ref _looksWithoutSlot, storage.SlotHeldBytes is null ? Math.Min(_looksWithoutSlot + 1, LooksUntilLost) : 0);
+            }
+            catch (Exception e) when (e is StreamException or OperationCanceledException)
+            {
+                // The run that needs the reader says so.
+            }
+        }
+        while (await PauseAsync(options.PollInterval, cancellation));
+    }
+
+    private async Task AdvanceAsync(CancellationToken cancellation)
+    {
+        Lsn goal = default, restart = default, seen = default;
+        long events = 0, advancedAt = 0;
+        int advances = 0;
+        string? failure = null;
+        while (await PauseAsync(options.AdvanceInterval, cancellation))
+        {
+            if (status.Position is not { } position || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume)
+            {
+                continue;
+            }
+
+            if (position.Lsn >= seen + WorthwhileBytes || status.Events != events)
+            {
+                (goal, seen, events, advances) = (position.Lsn, position.Lsn, status.Events, 0);
+            }
+
+            // An open transaction holds the restart LSN back, for as long as it likes.
+            var pause = options.AdvanceInterval * (1 << Math.Clamp(advances - PromptAdvances + 1, 0, 6));
+            if (restart >= goal || (advances >= PromptAdvances && Stopwatch.GetElapsedTime(advancedAt) < pause))
+            {
+                continue;
+            }
+
+            try
+            {
+                await using var connection = await primary.OpenIfAwakeAsync(cancellation);
+                restart = await AdvanceAsync(connection, position.Lsn, goal, cancellation);
+                (seen, advancedAt, advances, failure) = (position.Lsn, Stopwatch.GetTimestamp(), advances + 1, null);
+            }
+            catch (Exception e) when (e is StreamException or OperationCanceledException || Failures.IsOfConnection(e))
+            {
+                if (!cancellation.IsCancellationRequested && failure != (failure = Failures.TextOf(e)))
+                {
+                    logger.AdvanceFailed(failure);
+                }
+            }
+        }
+    }
+
+    /// <returns>The slot's restart LSN afterwards.</returns>
+    private async Task<Lsn> AdvanceAsync(NpgsqlConnection connection, Lsn to, Lsn goal, CancellationToken cancellation)
+    {
+        string slot = $"FROM pg_replication_slots WHERE slot_name = '{options.Definition.Slot}'";
+        await connection.QueryAsync(
+            $"SELECT pg_replication_slot_advance(slot_name, '{to}')::text {slot} AND confirmed_flush_lsn <= '{to}'", cancellation);
+        var restart = await connection.LsnAsync($"SELECT restart_lsn {slot}", cancellation);
+        if (restart < goal)
+        {
+            // A slot restarts only at such a record, and an idle primary writes none.
+            await connection.LsnAsync("pg_log_standby_snapshot()", cancellation);
+        }
+
+        return restart;
+    }
+}

@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+using Redoubt.Processes;
+using Redoubt.Streaming.Events;
+using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.State;
+using Redoubt.Streaming.Status;
+using Redoubt.Streaming.Tables;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Snapshots;
+
+/// <summary>
+/// Sends the rows that tables have at a pin. The plan (the pin's LSN and each table's ranges of blocks) is committed first, and each
+/// batch with the progress of its ranges, so a later run goes on with the same rows.
+/// </summary>
+internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, Destination destination, StreamStatus status, ILogger logger)
+{
+    /// <summary>A lock is a prepared transaction's, which never ends at a pin.</summary>
+    private static readonly (string, string)[] Settings = [("enable_tidscan", "on"), ("lock_timeout", "10s")];
+
+    private readonly StreamDefinition _stream = options.Definition;
+
+    private List<TableState> Unfinished => [.. destination.State.Live.Where(table => table.Ranges.Count > 0)];
+
+    /// <summary>Takes the snapshot of <paramref name="admission"/>, or goes on with an unfinished one, and leaves no pin.</summary>
+    public async Task RunAsync(Admission? admission, CancellationToken cancellation)
+    {
+        var pin = Unfinished.FirstOrDefault()?.Since;
+        if (pin is null && admission is { Tables.Count: > 0 })
+        {
+            await destination.RequireUnfencedAsync(cancellation);
+            pin = await reader.PinAsync(admission.From > destination.Position.Lsn ? admission.From : destination.Position.Lsn, cancellation);
+        }
+
+        if (pin is { } at)
+        {
+            try
+            {
+                await ReadAsync(at, admission, cancellation);
+            }
+            catch (Exception e) when (e is StreamException { Reason: StreamReasons.SlotLost }
+                or PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable })
+            {
+                await destination.CommitAsync(null, state => state.Retire(Unfinished), cancellation);
+                logger.SnapshotAbandoned(at, e is PostgresException ? "a prepared transaction has locked a table" : "its pin is gone");
+            }
+        }
+
+        await reader.UnpinAsync(cancellation);
+    }
+
+    private async Task ReadAsync(Lsn pin, Admission? admission, CancellationToken cancellation)
+    {
+        using var server = await reader.SnapshotAsync(pin, cancellation);
+        destination.Position.RequireVolume(server.Volume);
+        await using (var connection = await server.OpenAsync(cancellation, Settings))
+        {
+            var catalog = await Catalog.TablesAsync(connection, _stream, cancellation);
+            var selection = new TableSelection(_stream, catalog);
+            if (admission is not null)
+            {
+                await PlanAsync(connection, pin, admission, catalog, cancellation);
+            }
+            else if (selection.RemovedIn(destination.State) is { Count: > 0 } removed)
+            {
+                await destination.CommitAsync(null, state => state.Retire(removed), cancellation);
+            }
+
+            status.Selected(selection);
+        }
+
+        var tables = Unfinished;
+        if (tables.Count == 0)
+        {
+            return;
+        }
+
+        status.Enter(StreamStates.Snapshotting, $"The stream sends the rows of {Plural.Of(tables.Count, "table")} as of {pin}.");
+        var ranges = new ConcurrentQueue<(TableState, BlockRange)>(
+            tables.OrderByDescending(table => table.Blocks).SelectMany(table => table.Ranges.Select(range => (table, range))));
+        var workers = Enumerable.Repeat(WorkAsync, Math.Min(options.SnapshotWorkers, ranges.Count));
+        await TaskGroup.RunAsync(workers, untilFirst: false, cancellation);
+
+        Task WorkAsync(CancellationToken token) => new SnapshotWorker(options, destination, pin).RunAsync(server.Address(Settings), ranges, token);
+    }
+
+    private async Task PlanAsync(
+        NpgsqlConnection connection, Lsn pin, Admission admission, List<CatalogTable> catalog, CancellationToken cancellation)
+    {
+        var planned = new List<TableState>();
+        var truncates = new EventBatch();
+        var shapes = new TableCatalog();
+        var encoder = new EventEncoder();
+        encoder.BeginSnapshot(pin.Value, SnapshotWorker.NowMicros());
+
+        // A table that has changed since its admission is found again by the decoder.
+        var present = catalog.Where(table => !table.IsFiltered).Select(table => (table.Oid, table.Name, table.Membership)).ToHashSet();
+        foreach (var (table, topic, ancestors) in admission.Tables.Where(t => present.Contains((t.Table.Oid, t.Table.Name, t.Table.Membership))))
+        {
+            string size = $"SELECT pg_relation_size({table.Oid}::oid) / current_setting('block_size')::int";
+            long blocks = long.Parse((await connection.ValueAsync(size, cancellation))!, CultureInfo.InvariantCulture);
+            planned.Add(new TableState
+            {
+                Topic = topic,
+                Oid = table.Oid,
+                Table = table.Name,
+                Ancestors = ancestors,
+                Membership = table.Membership,
+                Since = pin,
+                Blocks = blocks,
+                Ranges = BlockRange.Cover(blocks),
+            });
+            if (destination.State.Tables.ContainsKey(topic))
+            {
+                var shape = await shapes.DescribeAsync(connection, table.Oid, cancellation);
+                encoder.WriteSnapshotTruncate(new TableEncoder(_stream, shape!, topic), truncates);
+            }
+        }
+
+        // Without another table, nothing before the pin is of interest.
+        await destination.CommitAsync(
+            truncates,
+            state => (state.Live.Any() ? state : state with { Position = state.Position! with { Lsn = pin, Split = null } }).With(planned),
+            cancellation);
+        foreach (var table in planned)
+        {
+            logger.TablePlanned(UserText.Quote(table.Table.ToString()), table.Topic, pin, table.Blocks);
+        }
+    }
+}

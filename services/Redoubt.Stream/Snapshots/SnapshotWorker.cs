@@ -1,0 +1,122 @@
+using System.Buffers.Text;
+using System.Collections.Concurrent;
+using Npgsql;
+using Redoubt.Streaming.Events;
+using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.State;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Snapshots;
+
+/// <summary>One connection of a snapshot. It reads ranges until none is left, and commits its batches with their ranges' progress.</summary>
+internal sealed class SnapshotWorker(StreamOptions options, Destination destination, Lsn pin)
+{
+    private readonly TableCatalog _catalog = new();
+    private readonly EventEncoder _encoder = new();
+    private readonly EventBatch _batch = new();
+
+    /// <summary>Where the batch leaves each of its ranges; null: at the end.</summary>
+    private readonly Dictionary<(string Topic, long EndBlock), long?> _progress = [];
+    private byte[] _text = new byte[64 << 10];
+
+    public static long NowMicros() => (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    public async Task RunAsync(NpgsqlConnectionStringBuilder server, ConcurrentQueue<(TableState, BlockRange)> ranges, CancellationToken cancellation)
+    {
+        await using var connection = await Sessions.OpenAsync(server, cancellation);
+        _encoder.BeginSnapshot(pin.Value, NowMicros());
+        while (ranges.TryDequeue(out var next))
+        {
+            var (table, range) = next;
+            var shape = await _catalog.DescribeAsync(connection, table.Oid, cancellation)
+                ?? throw new InvalidOperationException($"Table {table.Oid} is planned, but does not exist at {pin}.");
+            string copy = shape.CopyCommand(range.FirstBlock, range.EndBlock < table.Blocks ? range.EndBlock : null);
+            var export = await connection.BeginTextExportAsync(copy, cancellation);
+            try
+            {
+                await ReadAsync(((StreamReader)export).BaseStream, new TableEncoder(options.Definition, shape, table.Topic), range, cancellation);
+            }
+            catch
+            {
+                // Disposing of the export would read it to its end.
+                await export.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw;
+            }
+
+            await export.DisposeAsync();
+            _progress[(table.Topic, range.EndBlock)] = null;
+        }
+
+        await CommitAsync(cancellation);
+    }
+
+    /// <summary>The bytes of the whole lines at the start whose rows are sent already. A line begins with <c>(BLOCK,ITEM)</c>.</summary>
+    private static int SentBytes(ReadOnlySpan<byte> text, long after)
+    {
+        int at = 0;
+        while (text[at..].IndexOf((byte)'\n') is >= 0 and var length
+            && Utf8Parser.TryParse(text[(at + 1)..], out long block, out int digits)
+            && Utf8Parser.TryParse(text[(at + digits + 2)..], out long item, out _)
+            && ((block << BlockRange.ItemBits) | item) <= after)
+        {
+            at += length + 1;
+        }
+
+        return at;
+    }
+
+    private async Task ReadAsync(Stream rows, TableEncoder table, BlockRange range, CancellationToken cancellation)
+    {
+        long last = range.After;
+        int length = 0;
+        for (int read; (read = await rows.ReadAsync(_text.AsMemory(length), cancellation)) > 0;)
+        {
+            length += read;
+            if (_text.AsSpan(length - read, read).Contains((byte)'\n'))
+            {
+                int first = _batch.Events.Count;
+                int used = last == range.After ? SentBytes(_text.AsSpan(0, length), last) : 0;
+                used += _encoder.WriteRows(table, _text.AsSpan(used, length - used), _batch);
+                _text.AsSpan(used, length - used).CopyTo(_text);
+                length -= used;
+                for (int i = first; i < _batch.Events.Count; i++)
+                {
+                    long row = _batch.Events[i].Position.Index;
+                    last = row > last ? row : throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
+                }
+            }
+
+            if (length == _text.Length)
+            {
+                Array.Resize(ref _text, (int)Math.Min(2L * length, Array.MaxLength));
+            }
+
+            if (_batch.Bytes.WrittenCount >= options.BatchBytes / 2)
+            {
+                _progress[(table.Topic, range.EndBlock)] = last;
+                await CommitAsync(cancellation);
+            }
+        }
+
+        if (length > 0)
+        {
+            throw new InvalidDataException($"The rows of {table.Topic} end inside a line.");
+        }
+    }
+
+    private async Task CommitAsync(CancellationToken cancellation)
+    {
+        await destination.CommitAsync(_batch, state => _progress.Aggregate(state, Apply), cancellation);
+        _batch.Clear();
+        _progress.Clear();
+
+        static StreamState Apply(StreamState state, KeyValuePair<(string Topic, long EndBlock), long?> progress)
+        {
+            var table = state.Tables[progress.Key.Topic];
+            var ranges = table.Ranges.Select(range => range.EndBlock != progress.Key.EndBlock ? range
+                : progress.Value is { } after ? range with { After = after } : null);
+            return state.With([table with { Ranges = [.. ranges.OfType<BlockRange>()] }]);
+        }
+    }
+}

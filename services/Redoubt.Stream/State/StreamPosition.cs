@@ -1,0 +1,39 @@
+using Redoubt.Control.Streams;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.State;
+
+/// <summary>How far a stream has come. It is committed with every batch of events.</summary>
+internal sealed record StreamPosition
+{
+    /// <summary>Of all keys of the state.</summary>
+    public const int CurrentFormat = 1;
+
+    public int Format { get; init; } = CurrentFormat;
+
+    /// <summary><see cref="StreamDefinition.Id"/>.</summary>
+    public required Guid Stream { get; init; }
+
+    /// <summary>The volume whose WAL <see cref="Lsn"/> is in.</summary>
+    public required string Volume { get; init; }
+
+    /// <summary>OID and <c>xmin</c> of the publication's row: any change of its name or options gives another.</summary>
+    public required string Publication { get; init; }
+
+    /// <summary>Every transaction whose commit record begins before it is in the destination.</summary>
+    public required Lsn Lsn { get; init; }
+
+    /// <summary>What is in the destination of the transaction whose commit record begins at <see cref="Lsn"/>; null: nothing.</summary>
+    public ChangeCursor? Split { get; init; }
+
+    /// <exception cref="StreamException">The cluster runs on another volume.</exception>
+    public void RequireVolume(string volume)
+    {
+        if (volume != Volume)
+        {
+            throw new StreamException(
+                StreamReasons.VolumeChanged,
+                $"The stream began on volume {Volume}, and the cluster now runs on {volume}, as after a restore; {Failures.BeginAgain}.");
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Status;
+
+/// <summary>
+/// The age of the oldest WAL that a stream has not dealt with. Without a decoder no commit times are known, so it remembers when the
+/// WAL was seen to end where. Not thread-safe.
+/// </summary>
+internal sealed class LagClock
+{
+    private const int MostSamples = 4096;
+
+    private List<(Lsn End, DateTimeOffset At)> _samples = [];
+    private Lsn _done;
+
+    /// <summary>Commit time of the oldest transaction that is decoded and not in the destination.</summary>
+    public DateTimeOffset? OldestCommit { get; set; }
+
+    public void SawEnd(Lsn end, DateTimeOffset now)
+    {
+        if (end <= (_samples.Count > 0 ? _samples[^1].End : _done))
+        {
+            return;
+        }
+
+        if (_samples.Count == MostSamples)
+        {
+            _samples = [.. _samples.Where((_, i) => i % 2 == 0)];
+        }
+
+        _samples.Add((end, now));
+    }
+
+    /// <summary>No commit before <paramref name="lsn"/> is missing in the destination.</summary>
+    public void Reached(Lsn lsn)
+    {
+        _done = lsn > _done ? lsn : _done;
+        int first = _samples.FindIndex(sample => sample.End > _done);
+        _samples.RemoveRange(0, first < 0 ? _samples.Count : first);
+    }
+
+    public double SecondsAt(DateTimeOffset now) =>
+        Math.Max(0, Math.Max((now - OldestCommit)?.TotalSeconds ?? 0, _samples.Count > 0 ? (now - _samples[0].At).TotalSeconds : 0));
+}

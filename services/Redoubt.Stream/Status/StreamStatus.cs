@@ -1,0 +1,204 @@
+using System.Globalization;
+using Redoubt.Control.Streams;
+using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.State;
+using Redoubt.Streaming.Tables;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Status;
+
+/// <summary>
+/// What a stream says of itself, as status, metrics and log. A problem is shown until the stream has made progress again, so that
+/// its retries do not make an alert come and go.
+/// </summary>
+internal sealed class StreamStatus
+{
+    private const double WarnFrom = 0.5;
+
+    private readonly Lock _gate = new();
+    private readonly LagClock _lag = new();
+    private readonly string _name;
+    private readonly StreamMetrics _metrics;
+    private readonly ILogger _logger;
+    private readonly TimeProvider _clock;
+    private string _phase = StreamStates.Starting;
+    private string _message = "The stream opens its destination.";
+    private string? _wait;
+    private StreamException? _problem;
+    private StreamState _state = StreamState.Empty;
+    private TableSelection? _selection;
+    private StorageView? _storage;
+    private long _events;
+    private long _successes;
+    private (string, string) _logged;
+
+    public StreamStatus(string name, StreamMetrics metrics, ILogger logger, TimeProvider clock)
+    {
+        (_name, _metrics, _logger, _clock) = (name, metrics, logger, clock);
+        metrics.Registry.AddBeforeCollectCallback(() => metrics.Show(Summary(), SnapshotRemaining()));
+    }
+
+    /// <summary>Grows with each <see cref="Succeed"/>.</summary>
+    public long Successes => Interlocked.Read(ref _successes);
+
+    /// <summary>Events that this process has committed.</summary>
+    public long Events => Interlocked.Read(ref _events);
+
+    /// <summary>The last that the destination is known to have committed.</summary>
+    public StreamPosition? Position => Volatile.Read(ref _state).Position;
+
+    /// <summary>The stream does something else now.</summary>
+    public void Enter(string state, string message) => Change(() => (_phase, _message, _wait) = (state, message, null));
+
+    /// <summary>What tables that are to be added wait for; null: nothing.</summary>
+    public void WaitFor(string? sentence) => Change(() => _wait = sentence);
+
+    public void Fail(StreamException problem) => Change(() =>
+    {
+        (_problem, _phase, _wait) = (problem, StreamStates.Starting, null);
+        _message = "The stream starts over.";
+    });
+
+    /// <summary>Shows a problem that leaves the run alive.</summary>
+    public void Halt(StreamException problem) => Change(() => _problem = problem);
+
+    /// <summary>The stream has got past whatever was wrong.</summary>
+    public void Succeed()
+    {
+        Interlocked.Increment(ref _successes);
+        if (Volatile.Read(ref _problem) is not null)
+        {
+            Change(() => _problem = null);
+        }
+    }
+
+    public void Selected(TableSelection selection) => Volatile.Write(ref _selection, selection);
+
+    public void Opened(StreamState state)
+    {
+        lock (_gate)
+        {
+            _state = state;
+            _lag.Reached(state.Position?.Lsn ?? Lsn.Invalid);
+        }
+    }
+
+    public void Committed(StreamState state, EventBatch batch, TimeSpan duration)
+    {
+        Opened(state);
+        if (batch.Events.Count > 0)
+        {
+            Interlocked.Add(ref _events, batch.Events.Count);
+            _metrics.Events.Inc(batch.Events.Count);
+            _metrics.EventBytes.Inc(batch.Bytes.WrittenCount);
+            _metrics.CommitSeconds.Observe(duration.TotalSeconds);
+            Succeed();
+        }
+    }
+
+    /// <param name="reached">No commit before it is missing in the destination.</param>
+    /// <param name="oldestMicros">Commit time of the oldest decoded transaction that is missing, in Unix time; null: none.</param>
+    public void Decoded(Lsn reached, long? oldestMicros)
+    {
+        lock (_gate)
+        {
+            _lag.Reached(reached);
+            _lag.OldestCommit = oldestMicros is { } micros ? DateTimeOffset.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond) : null;
+        }
+    }
+
+    public void Inspected(StorageView storage)
+    {
+        lock (_gate)
+        {
+            if (SlotWarning(storage) is { } warning && SlotWarning(_storage) is null)
+            {
+                _logger.SlotAtRisk(warning);
+            }
+
+            _storage = storage;
+            _lag.SawEnd(storage.End, _clock.GetUtcNow());
+        }
+    }
+
+    public ChangeStreamReport Report()
+    {
+        ChangeStreamReport summary;
+        TableSelection? selection;
+        StreamState state;
+        string? wait;
+        lock (_gate)
+        {
+            (summary, selection, state, wait) = (Summary(), _selection, _state, _wait);
+        }
+
+        return summary with { Tables = selection?.Report(state, wait) };
+    }
+
+    private static string? SlotWarning(StorageView? storage) => storage?.SlotUsed is >= WarnFrom and var used
+        ? string.Create(
+            CultureInfo.InvariantCulture,
+            $"The slot holds {storage.SlotHeldBytes >> 20} MiB of WAL, {100 * used:F0} % of what it may hold before the stream is lost; "
+            + $"get the stream going, end long transactions, or give the volume more space.")
+        : null;
+
+    private ChangeStreamReport Summary()
+    {
+        lock (_gate)
+        {
+            var position = _state.Position;
+
+            // While the destination has never answered, the slot tells how far back the position is at most.
+            long? lagBytes = _storage is null ? null : position is null ? _storage.SlotHeldBytes
+                : position.Volume != _storage.Volume ? null
+                : _storage.End > position.Lsn ? (long)(_storage.End - position.Lsn) : 0;
+            return new ChangeStreamReport
+            {
+                Name = _name,
+                State = _problem is null ? _phase : _problem.IsTransient ? StreamStates.Waiting : StreamStates.Stopped,
+                Reason = _problem?.Reason,
+                Message = _problem?.Message ?? _wait ?? _message,
+
+                // Callers take a position as the sign that the definition's tables have been compared with the state.
+                Position = _selection is not null || _problem is { IsTransient: false } ? position?.Lsn.ToString() : null,
+                LagBytes = lagBytes,
+                LagSeconds = lagBytes is null ? null : Math.Round(_lag.SecondsAt(_clock.GetUtcNow()), 3),
+                Events = Events,
+                SlotUsed = _storage?.SlotUsed,
+                SlotWarning = SlotWarning(_storage),
+            };
+        }
+    }
+
+    private double SnapshotRemaining()
+    {
+        var tables = Volatile.Read(ref _state).Live.ToList();
+        return tables.Find(table => table.Ranges.Count > 0) is { } unfinished
+            ? (double)tables.Sum(table => table.BlocksLeft) / tables.Where(table => table.Since == unfinished.Since).Sum(table => table.Blocks)
+            : 0;
+    }
+
+    private void Change(Action change)
+    {
+        lock (_gate)
+        {
+            change();
+            var shown = Summary();
+            if (_logged == (shown.State!, shown.Message!))
+            {
+                return;
+            }
+
+            _logged = (shown.State!, shown.Message!);
+            if (shown.Reason is null)
+            {
+                _logger.StateChanged(shown.State!, shown.Message!);
+            }
+            else
+            {
+                _logger.ProblemFound(shown.State!, shown.Reason, shown.Message!);
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+using Redoubt.Processes;
+
+namespace Redoubt.Streaming;
+
+/// <summary>The settings of a change stream's process (docs/reference/configuration.md).</summary>
+internal sealed record StreamOptions
+{
+    public required StreamDefinition Definition { get; init; }
+
+    public required DnsEndPoint Primary { get; init; }
+
+    /// <summary>Wakes a sleeping cluster; null: there is no gateway.</summary>
+    public DnsEndPoint? Gateway { get; init; }
+
+    public string? PasswordFile { get; init; }
+
+    public string? ServerTlsDir { get; init; }
+
+    public required string ReaderSocket { get; init; }
+
+    public string? KafkaSecretsDir { get; init; }
+
+    public required IPEndPoint HttpListen { get; init; }
+
+    public bool JsonLogs { get; init; }
+
+    /// <summary>It drops its slot, publication and pin, and publishes nothing.</summary>
+    public bool Drop { get; init; }
+
+    /// <summary>A batch is committed when it has so many bytes of events. A transaction of half as many is never split.</summary>
+    public int BatchBytes { get; init; } = 8 << 20;
+
+    /// <summary>Connections that read a snapshot.</summary>
+    public int SnapshotWorkers { get; init; } = Math.Clamp(Environment.ProcessorCount, 2, 4);
+
+    /// <summary>Between looks at the catalog and at storage, and between commits that only move the position.</summary>
+    public TimeSpan PollInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Between advances of the primary's slot, and between checks of an idle destination.</summary>
+    public TimeSpan AdvanceInterval => 10 * PollInterval;
+
+    /// <exception cref="ConfigurationException">A setting is missing or invalid.</exception>
+    public static StreamOptions Read(Settings settings)
+    {
+        var defaults = new StreamOptions
+        {
+            Definition = ParseDefinition(settings.Required(Variables.StreamDefinition)),
+            Primary = ParseAddress(Variables.StreamPrimary, settings.Required(Variables.StreamPrimary)),
+            Gateway = settings.Optional(Variables.StreamGateway) is { } gateway ? ParseAddress(Variables.StreamGateway, gateway) : null,
+            PasswordFile = settings.Optional(Variables.SuperuserPasswordFile),
+            ServerTlsDir = settings.Optional(Variables.ServerTlsDir),
+            ReaderSocket = settings.Required(Variables.ReaderSocket),
+            KafkaSecretsDir = settings.Optional(Variables.KafkaSecretsDir),
+            HttpListen = settings.EndPoint(Variables.HttpListen),
+            JsonLogs = settings.JsonLogs,
+            Drop = settings.Number(Variables.StreamDrop, 0, 1, 0) == 1,
+        };
+        if (!ReaderSocketPath.IsValid(defaults.ReaderSocket))
+        {
+            throw new ConfigurationException($"{Variables.ReaderSocket} is {UserText.Quote(defaults.ReaderSocket)}; {ReaderSocketPath.Rule}.");
+        }
+
+        return defaults with
+        {
+            BatchBytes = settings.Number("REDOUBT_STREAM_BATCH_BYTES", 4096, 256 << 20, defaults.BatchBytes),
+            SnapshotWorkers = settings.Number("REDOUBT_STREAM_SNAPSHOT_WORKERS", 1, 16, defaults.SnapshotWorkers),
+        };
+    }
+
+    private static StreamDefinition ParseDefinition(string json)
+    {
+        StreamDefinition? definition;
+        try
+        {
+            definition = JsonSerializer.Deserialize(json, StreamJson.Default.StreamDefinition);
+        }
+        catch (JsonException e)
+        {
+            throw new ConfigurationException($"{Variables.StreamDefinition} is not a stream's definition in JSON: {e.Message}");
+        }
+
+        return (definition is null ? "It is null" : StreamRules.ProblemOf(definition)) is { } problem
+            ? throw new ConfigurationException($"{Variables.StreamDefinition} is invalid. {problem}.")
+            : definition!;
+    }
+
+    private static DnsEndPoint ParseAddress(string variable, string text)
+    {
+        int colon = text.LastIndexOf(':');
+        string host = text[..Math.Max(colon, 0)].Trim('[', ']');
+        return Uri.CheckHostName(host) != UriHostNameType.Unknown
+            && ushort.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0
+            ? new DnsEndPoint(host, port)
+            : throw new ConfigurationException($"{variable} is {UserText.Quote(text)}; write host:port, such as db-rw:5432.");
+    }
+}

@@ -1,0 +1,63 @@
+using System.Globalization;
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Streaming.Postgres;
+
+namespace Redoubt.Streaming.Tables;
+
+/// <summary>Reads tables and the publication from a server's catalogs, without a lock on any user's table.</summary>
+internal static class Catalog
+{
+    /// <summary>All users' relations that a name could mean, or only the one with <paramref name="oid"/>.</summary>
+    public static async Task<List<CatalogTable>> TablesAsync(
+        NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation, uint? oid = null)
+    {
+        // 17 publishes no generated column, and 18 no virtual one. Only 18 minds that with REPLICA IDENTITY FULL.
+        bool publishesStored = connection.PostgreSqlVersion.Major >= 18;
+        string sql = $"""
+            SELECT c.oid::int8, n.nspname::text, c.relname::text, c.relkind::text, coalesce(h.inhparent::int8, 0), c.relpersistence = 'u',
+                   EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e'),
+                   c.relreplident = 'f' OR i.indexrelid IS NOT NULL,
+                   EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND {(publishesStored
+                       ? "attgenerated = 'v' AND c.relreplident = 'f'"
+                       : "attgenerated <> '' AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])")}),
+                   coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL
+              FROM pg_class c
+              JOIN pg_namespace n ON n.oid = c.relnamespace
+              LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition
+              LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisvalid AND i.indislive AND i.indimmediate
+                   AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
+              LEFT JOIN pg_publication_rel r
+                   ON r.prrelid = c.oid AND r.prpubid = (SELECT oid FROM pg_publication WHERE pubname = '{stream.Slot}')
+             WHERE c.oid {(oid is null ? ">= 16384" : $"= {oid}")} AND c.relkind IN ('r', 'p', 'f', 'v', 'm') AND c.relpersistence <> 't'
+               AND n.nspname NOT IN ('pg_catalog', 'information_schema')
+             ORDER BY n.nspname, c.relname
+            """;
+        return [.. (await connection.QueryAsync(sql, cancellation)).Select(row => new CatalogTable(Oid(row[0]), new(row[1]!, row[2]!))
+        {
+            Kind = row[3]![0],
+            Parent = Oid(row[4]),
+            IsUnlogged = row[5] == "t",
+            IsOfExtension = row[6] == "t",
+            HasIdentity = row[7] == "t",
+            HasGeneratedIdentity = row[8] == "t",
+            Membership = Oid(row[9]),
+            IsFiltered = row[10] == "t",
+        })];
+    }
+
+    /// <summary>OID and <c>xmin</c> of the publication's row; null if there is none that publishes every kind of change.</summary>
+    public static Task<string?> PublicationAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation) =>
+        connection.ValueAsync(
+            $"""
+            SELECT concat(oid, '.', xmin) FROM pg_publication
+             WHERE pubname = '{stream.Slot}' AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
+            """,
+            cancellation);
+
+    public static StreamException PublicationChanged(StreamDefinition stream) => new(
+        StreamReasons.SlotLost,
+        $"Somebody has dropped or altered the publication {stream.Slot}, so changes may be missing; {Failures.BeginAgain}.");
+
+    private static uint Oid(string? text) => uint.Parse(text!, CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,33 @@
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Tables;
+
+/// <summary>A user's relation, as far as it decides whether a stream can publish it.</summary>
+/// <param name="Oid">In <c>pg_class</c>.</param>
+/// <param name="Name">With its schema.</param>
+internal sealed record CatalogTable(uint Oid, SqlTableName Name)
+{
+    /// <summary><c>relkind</c>.</summary>
+    public char Kind { get; init; } = 'r';
+
+    /// <summary>The partitioned table that it is a partition of; 0: none.</summary>
+    public uint Parent { get; init; }
+
+    public bool IsUnlogged { get; init; }
+
+    public bool IsOfExtension { get; init; }
+
+    public bool HasIdentity { get; init; } = true;
+
+    /// <summary>Its replica identity has a generated column that this PostgreSQL cannot publish.</summary>
+    public bool HasGeneratedIdentity { get; init; }
+
+    /// <summary>OID of its row in <c>pg_publication_rel</c> for the stream's publication; 0: it is not published.</summary>
+    public uint Membership { get; init; }
+
+    /// <summary>It is published with a row filter or a column list, which the stream never sets.</summary>
+    public bool IsFiltered { get; init; }
+
+    /// <summary>Publishing it would make PostgreSQL refuse its updates and deletes, or leave its events without a key.</summary>
+    public bool IsUnsafe => Kind == 'r' && (!HasIdentity || HasGeneratedIdentity);
+}
