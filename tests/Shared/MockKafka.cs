@@ -51,7 +51,7 @@ internal sealed partial class MockKafka : IAsyncDisposable
     {
         using var kcat = Kcat(
             "-C", "-b", address, "-t", topic, "-o", "beginning", "-e", "-q", "-J",
-            "-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10", "-X", "check.crcs=true");
+            "-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10");
         try
         {
             var errors = kcat.StandardError.ReadToEndAsync();

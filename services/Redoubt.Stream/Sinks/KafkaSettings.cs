@@ -101,7 +101,6 @@ internal sealed class KafkaSettings
         IsolationLevel = IsolationLevel.ReadCommitted,
         AutoOffsetReset = AutoOffsetReset.Earliest,
         EnablePartitionEof = true,
-        CheckCrcs = true,
         FetchWaitMaxMs = 20,
         FetchErrorBackoffMs = 50,
         FetchQueueBackoffMs = 10,

@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text;
 using Redoubt.Control.Streams;
+using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Sinks;
 
 /// <summary>
 /// The records of a state topic, folded. <c>state.KEY</c> are the stream's own. <c>partitions.TOPIC</c> is the number of partitions that
-/// a topic's keys are spread over. <c>commit</c> ends each transaction with the format, the stream's id and the number of those keys.
+/// a topic's keys are spread over. <c>commit</c> ends each transaction with the format, the stream's id and a checksum of those.
 /// </summary>
 internal sealed class KafkaState(string topic, Guid stream)
 {
@@ -26,6 +27,9 @@ internal sealed class KafkaState(string topic, Guid stream)
     private readonly Dictionary<string, byte[]> _values = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _changes = new(StringComparer.Ordinal);
     private string[]? _commit;
+
+    /// <summary>The sum of the records' CRCs, which does not depend on their order.</summary>
+    private uint _checksum;
     private long _renewInBytes;
     private long _renewAt;
 
@@ -38,13 +42,18 @@ internal sealed class KafkaState(string topic, Guid stream)
         {
             _commit = value.Length == 0 ? null : Encoding.UTF8.GetString(value).Split(' ');
         }
-        else if (value.Length == 0)
-        {
-            _values.Remove(key);
-        }
         else if (key.StartsWith(StatePrefix, StringComparison.Ordinal) || key.StartsWith(PartitionsPrefix, StringComparison.Ordinal))
         {
-            _values[key] = value;
+            if (_values.Remove(key, out byte[]? old))
+            {
+                _checksum -= ChecksumOf(key, old);
+            }
+
+            if (value.Length > 0)
+            {
+                _values[key] = value;
+                _checksum += ChecksumOf(key, value);
+            }
         }
     }
 
@@ -71,9 +80,9 @@ internal sealed class KafkaState(string topic, Guid stream)
     public Dictionary<string, byte[]> Complete()
     {
         CheckOwner();
-        if ((_commit?[2] ?? "0") != _values.Count.ToString(CultureInfo.InvariantCulture))
+        if ((_commit?[2] ?? "0") != _checksum.ToString(CultureInfo.InvariantCulture))
         {
-            throw Lost("has lost some of its records");
+            throw Lost("has lost records, or somebody has changed them");
         }
 
         return _values.Where(v => v.Key.StartsWith(StatePrefix, StringComparison.Ordinal))
@@ -106,7 +115,7 @@ internal sealed class KafkaState(string topic, Guid stream)
 
         bool renews = _renewInBytes <= 0 || Environment.TickCount64 >= _renewAt;
         List<KeyValuePair<string, byte[]>> records = renews ? [.. _values, .. _changes.Where(c => c.Value.Length == 0)] : [.. _changes];
-        records.Add(new(CommitKey, Encoding.UTF8.GetBytes($"{Format} {stream} {_values.Count}")));
+        records.Add(new(CommitKey, Encoding.UTF8.GetBytes($"{Format} {stream} {_checksum}")));
         _changes.Clear();
 
         long bytes = records.Sum(r => (long)r.Key.Length + r.Value.Length + OverheadBytes);
@@ -115,4 +124,7 @@ internal sealed class KafkaState(string topic, Guid stream)
             : (_renewInBytes - bytes, _renewAt);
         return records;
     }
+
+    private static uint ChecksumOf(string key, byte[] value) =>
+        Crc32C.Finish(Crc32C.Append(Crc32C.Append(Crc32C.Initial, Encoding.UTF8.GetBytes(key)), value));
 }

@@ -1,0 +1,148 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+using Confluent.Kafka;
+
+namespace Redoubt.Streaming.Tests.Sinks;
+
+/// <summary>A proxy on loopback that adds to a <see cref="BundledMock"/> what it lacks: TLS, SASL, CreateTopics and DescribeConfigs.</summary>
+internal sealed class KafkaFront : IAsyncDisposable
+{
+    private const short SaslHandshake = 17;
+    private const short ApiVersions = 18;
+    private const short CreateTopics = 19;
+    private const short DescribeConfigs = 32;
+    private const short SaslAuthenticate = 36;
+    private const short None = 0;
+    private const short NullText = -1;
+
+    private readonly BundledMock _mock = new();
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _accepting;
+
+    public KafkaFront()
+    {
+        _listener.Start();
+        _mock.LimitVersions(ApiVersions, 2);
+        _mock.Advertise(((IPEndPoint)_listener.LocalEndpoint).Port);
+        _accepting = AcceptAsync();
+    }
+
+    public string Address => _listener.LocalEndpoint.ToString()!;
+
+    public SslServerAuthenticationOptions? Tls { get; set; }
+
+    /// <summary>The only login that it takes; null: it asks for none.</summary>
+    public (string Mechanism, string User, string Password)? Login { get; set; }
+
+    public bool HasAdminRequests { get; init; } = true;
+
+    public ErrorCode CreateError { get; set; }
+
+    public ErrorCode DescribeError { get; set; }
+
+    public ConcurrentDictionary<string, (int Partitions, string CleanupPolicy)> Created { get; } = new();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _accepting;
+        _listener.Dispose();
+        _stop.Dispose();
+        _mock.Dispose();
+    }
+
+    private async Task AcceptAsync()
+    {
+        var connections = new List<Task>();
+        try
+        {
+            while (true)
+            {
+                connections.Add(ServeAsync(await _listener.AcceptTcpClientAsync(_stop.Token)));
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            await Task.WhenAll(connections);
+        }
+    }
+
+    private async Task ServeAsync(TcpClient accepted)
+    {
+        using var client = accepted;
+        using var broker = new TcpClient { NoDelay = true };
+        client.NoDelay = true;
+        try
+        {
+            await using Stream front = Tls is null ? client.GetStream() : new SslStream(client.GetStream());
+            if (front is SslStream tls)
+            {
+                await tls.AuthenticateAsServerAsync(Tls!, _stop.Token);
+            }
+
+            await broker.ConnectAsync(IPEndPoint.Parse(_mock.Address), _stop.Token);
+            var sasl = Login is var (mechanism, user, password) ? new SaslServer(mechanism, user, password) : null;
+            while (await KafkaFrame.ReadAsync(front, _stop.Token) is { } request && await AnswerAsync(request, sasl, broker) is { } answer)
+            {
+                await front.WriteAsync(KafkaFrame.Of(new KafkaFrame(answer)), _stop.Token);
+            }
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
+        {
+            // The connection ends, as a broker's would.
+        }
+    }
+
+    /// <returns>Null closes the connection.</returns>
+    private async Task<byte[]?> AnswerAsync(KafkaFrame request, SaslServer? sasl, TcpClient broker)
+    {
+        var (kind, version, correlation, _) = (request.Short(), request.Short(), request.Number(), request.Text());
+        switch (kind)
+        {
+            case SaslHandshake:
+                var offered = request.Text() == Login?.Mechanism ? ErrorCode.NoError : ErrorCode.UnsupportedSaslMechanism;
+                return KafkaFrame.Of(correlation, (short)offered, 1, Login?.Mechanism ?? "GSSAPI");
+            case SaslAuthenticate:
+                return sasl!.Answer(Encoding.UTF8.GetString(request.Take(request.Number()))) is { } reply
+                    ? KafkaFrame.Of(correlation, None, NullText, new KafkaFrame(Encoding.UTF8.GetBytes(reply)))
+                    : KafkaFrame.Of(correlation, (short)ErrorCode.SaslAuthenticationFailed, "Authentication failed: invalid credentials", 0);
+            case not ApiVersions when sasl is { IsLoggedIn: false }:
+                return null;
+            case CreateTopics:
+                return KafkaFrame.Of(correlation, 0, 1, Create(request), (short)CreateError, NullText);
+            case DescribeConfigs:
+                var (_, type, topic) = (request.Number(), request.Take(1), request.Text());
+                byte[] policy = KafkaFrame.Of("cleanup.policy", Created[topic].CleanupPolicy, (byte)0, (byte)1, (byte)0, 0);
+                return KafkaFrame.Of(correlation, 0, 1, (short)DescribeError, NullText, type, topic, 1, policy);
+        }
+
+        await broker.GetStream().WriteAsync(KafkaFrame.Of(request), _stop.Token);
+        var answer = await KafkaFrame.ReadAsync(broker.GetStream(), _stop.Token);
+        if (answer is null || kind != ApiVersions || version > 2)
+        {
+            return answer?.Bytes;
+        }
+
+        byte[] added = KafkaFrame.Of(SaslHandshake, None, (short)1, SaslAuthenticate, None, None);
+        added = HasAdminRequests ? KafkaFrame.Of(added, CreateTopics, None, (short)4, DescribeConfigs, None, (short)1) : added;
+        return KafkaFrame.Of(answer.Take(6), answer.Number() + (added.Length / 6), added, answer.Bytes[10..]);
+    }
+
+    private string Create(KafkaFrame request)
+    {
+        var (_, topic, partitions, _, _) = (request.Number(), request.Text(), request.Number(), request.Short(), request.Number());
+        var settings = Enumerable.Range(0, request.Number()).ToDictionary(_ => request.Text(), _ => request.Text());
+        if (CreateError == ErrorCode.NoError)
+        {
+            Created[topic] = (partitions, settings.GetValueOrDefault("cleanup.policy", "delete"));
+            _mock.CreateTopic(topic, partitions < 0 ? 1 : partitions);
+        }
+
+        return topic;
+    }
+}

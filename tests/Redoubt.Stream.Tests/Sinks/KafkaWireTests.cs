@@ -1,0 +1,184 @@
+using Confluent.Kafka;
+using Microsoft.Extensions.Logging.Abstractions;
+using Redoubt.Control.Streams;
+using Redoubt.Streaming.Sinks;
+using static Redoubt.Streaming.Tests.Sinks.SinkData;
+
+namespace Redoubt.Streaming.Tests.Sinks;
+
+/// <summary>The Kafka sink with the real client, against librdkafka's mock clusters, read by kcat.</summary>
+[Full]
+public sealed class KafkaWireTests
+{
+    [Fact]
+    public async Task Keys_headers_tombstones_and_partitions_are_as_Java_clients_expect()
+    {
+        await using var kafka = await MockKafka.StartAsync(brokers: 3);
+        var stream = NewStream(kafka.Address);
+        string topic = stream.Topic();
+        List<(string Topic, string? Key, string? Value)> events =
+        [
+            .. KafkaSinkTests.JavaHashes.Keys.Select(key => (topic, (string?)key, (string?)$"{{\"é\":\"{key}\"}}")),
+            (topic, "foobar", null), (topic, null, "first"), (topic, null, "second"),
+        ];
+
+        Assert.Equal("", await stream.Sink().OnceAsync("position=1 tables=t", events));
+
+        var records = (await kafka.ReadAsync(topic)).OrderBy(r => r.Position, StringComparer.Ordinal).ToList();
+        Assert.Equal(events.Select(e => (e.Key, e.Value)), records.Select(r => (r.Key, r.Value)));
+        Assert.Equal(events.Select((_, i) => $"00000000000000AB-000000000000000{i}"), records.Select(r => r.Position));
+        Assert.All(records, r => Assert.Equal(r.Key is null ? 0 : (KafkaSinkTests.JavaHashes[r.Key] & int.MaxValue) % 4, r.Partition));
+        Assert.Equal("position=1 tables=t", await stream.Sink().OnceAsync());
+    }
+
+    [Fact]
+    public async Task Batch_larger_than_the_client_queue_arrives_in_order()
+    {
+        await using var kafka = await MockKafka.StartAsync();
+        var stream = NewStream(kafka.Address);
+        string topic = stream.Topic();
+        string large = new('x', (1 << 20) - 2);
+        var values = Enumerable.Range(0, 400).Select(i => $"{i}").ToList();
+
+        await stream.Sink().OnceAsync(
+            "n=1",
+            values.SelectMany((value, i) => i % 10 == 0
+                ? new (string, string?, string?)[] { (topic, "k", value), (stream.Topic("large"), value[..1], large) }
+                : [(topic, "k", value)]));
+
+        Assert.Equal(values, (await kafka.ReadAsync(topic)).Select(r => r.Value));
+        Assert.Equal("n=1", await stream.Sink().OnceAsync());
+    }
+
+    [Fact]
+    public async Task Silent_broker_fails_or_cancels_every_call_and_loses_nothing()
+    {
+        await using var kafka = await MockKafka.StartAsync();
+        var stream = NewStream(kafka.Address);
+        string topic = stream.Topic();
+        await using (var sink = stream.Sink())
+        {
+            await sink.OpenAsync();
+            await sink.CommitAsync("n=1", (topic, "k", "1"));
+            kafka.Pause();
+            using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sink.CommitAsync(Batch((topic, "k", "2")), State("n=2"), soon.Token));
+        }
+
+        var impatient = new KafkaSettings(stream, null) { Timeout = TimeSpan.FromMilliseconds(300) };
+        await new KafkaSink(stream, () => new KafkaClient(impatient, NullLogger.Instance), NullLogger.Instance).OnceAsync()
+            .FailsAsync(StreamReasons.DestinationUnavailable, kafka.Address);
+
+        kafka.Resume();
+        Assert.Equal("n=1", await stream.Sink().OnceAsync("n=2", (topic, "k", "2")));
+        Assert.Equal(["1", "2"], (await kafka.ReadAsync(topic)).Select(r => r.Value).Distinct());
+    }
+
+    [Fact]
+    public async Task Broker_that_is_down_is_waited_for()
+    {
+        using var kafka = new BundledMock();
+        var stream = NewStream(kafka.Address);
+        string topic = stream.Topic();
+        await using (var sink = stream.Sink())
+        {
+            await sink.OpenAsync();
+            await sink.CommitAsync("n=1", (topic, "k", "1"));
+            kafka.Stop();
+            await sink.CommitAsync("n=2", (topic, "k", "lost")).FailsAsync(StreamReasons.DestinationUnavailable, kafka.Address);
+        }
+
+        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationUnavailable, "Connection refused");
+        kafka.Start();
+        Assert.Equal("n=1", await stream.Sink().OnceAsync("n=2", (topic, "k", "2")));
+        Assert.Equal(["1", "2"], (await MockKafka.ReadAsync(kafka.Address, topic)).Select(r => r.Value));
+    }
+
+    [Theory]
+    [InlineData(BundledMock.Produce, ErrorCode.MsgSizeTooLarge, StreamReasons.EventTooLarge, "key 'large'")]
+    [InlineData(BundledMock.Produce, ErrorCode.InvalidRecord, StreamReasons.DestinationRefused, "rejects records")]
+    [InlineData(BundledMock.Produce, ErrorCode.TopicAuthorizationFailed, StreamReasons.DestinationRefused, "allow its user")]
+    [InlineData(BundledMock.Produce, ErrorCode.InvalidProducerEpoch, StreamReasons.DestinationUnavailable, "fenced")]
+    [InlineData(BundledMock.AddPartitionsToTxn, ErrorCode.TopicAuthorizationFailed, StreamReasons.DestinationRefused, "allow its user")]
+    [InlineData(BundledMock.AddPartitionsToTxn, ErrorCode.ProducerFenced, StreamReasons.DestinationUnavailable, "fenced")]
+    [InlineData(BundledMock.EndTxn, ErrorCode.ProducerFenced, StreamReasons.DestinationUnavailable, "fenced")]
+    public async Task Error_of_a_broker_fails_the_commit_with_its_reason(short request, ErrorCode error, string reason, string words)
+    {
+        using var kafka = new BundledMock();
+        var stream = NewStream(kafka.Address);
+        string topic = stream.Topic();
+        kafka.CreateTopic(topic, 1);
+        await using (var sink = stream.Sink())
+        {
+            await sink.OpenAsync();
+            kafka.FailNext(request, error);
+            await sink.CommitAsync("n=1", (topic, "k", "1"), (topic, "large", "22222")).FailsAsync(reason, words);
+        }
+
+        // The mock does not abort what a fenced producer left open. It shows that the next sink reads on past an unstable offset.
+        Assert.Equal(request == BundledMock.EndTxn ? "n=1" : "", await stream.Sink().OnceAsync());
+    }
+
+    [Fact]
+    public async Task Passing_errors_are_retried_within_the_commit()
+    {
+        using var kafka = new BundledMock();
+        var stream = NewStream(kafka.Address);
+        await using var sink = stream.Sink();
+        kafka.FailNext(BundledMock.InitProducerId, ErrorCode.ConcurrentTransactions);
+        await sink.OpenAsync();
+        kafka.FailNext(BundledMock.AddPartitionsToTxn, ErrorCode.ConcurrentTransactions);
+        kafka.FailNext(BundledMock.Produce, ErrorCode.NotLeaderForPartition);
+        kafka.FailNext(BundledMock.EndTxn, ErrorCode.NotCoordinatorForGroup);
+
+        await sink.CommitAsync("n=1", (stream.Topic(), "k", "1"));
+        Assert.Equal(["1"], (await MockKafka.ReadAsync(kafka.Address, stream.Topic())).Select(r => r.Value));
+    }
+
+    [Fact]
+    public async Task Missing_permissions_are_named_when_the_sink_opens()
+    {
+        using var kafka = new BundledMock();
+        var stream = NewStream(kafka.Address);
+        string state = KafkaNames.StateTopic(stream.TopicPrefix);
+
+        kafka.FailNext(BundledMock.InitProducerId, ErrorCode.TransactionalIdAuthorizationFailed);
+        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"transactional id 'redoubt-{stream.TopicPrefix}'");
+        kafka.FailNext(BundledMock.Fetch, ErrorCode.TopicAuthorizationFailed);
+        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"read topic '{state}'");
+        kafka.FailTopic(state, ErrorCode.TopicAuthorizationFailed);
+        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"describe topic '{state}'");
+    }
+
+    [Fact]
+    public async Task Topics_are_created_with_their_settings_where_the_broker_has_admin_requests()
+    {
+        await using var front = new KafkaFront();
+        var stream = NewStream(front.Address);
+        stream = stream with { Kafka = stream.Kafka! with { Partitions = 7 } };
+        string state = KafkaNames.StateTopic(stream.TopicPrefix);
+
+        await stream.Sink().OnceAsync("n=1", (stream.Topic(), "k", "1"));
+        Assert.Equal((1, "compact"), front.Created[state]);
+        Assert.Equal((7, "delete"), front.Created[stream.Topic()]);
+
+        front.CreateError = ErrorCode.TopicAuthorizationFailed;
+        await stream.Sink().OnceAsync("n=2", (stream.Topic("u"), "k", "1")).FailsAsync(StreamReasons.DestinationRefused, stream.Topic("u"));
+        await NewStream(front.Address).Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, "cleanup.policy=compact");
+
+        front.Created[state] = (1, "delete");
+        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, "cleanup.policy 'delete'");
+        front.DescribeError = ErrorCode.TopicAuthorizationFailed;
+        Assert.Equal("n=1", await stream.Sink().OnceAsync());
+    }
+
+    [Fact]
+    public async Task Controller_without_admin_requests_creates_topics_on_first_use()
+    {
+        await using var front = new KafkaFront { HasAdminRequests = false };
+        var stream = NewStream(front.Address);
+
+        await stream.Sink().OnceAsync("n=1", (stream.Topic(), "k", "1"));
+        Assert.Equal(["1"], (await MockKafka.ReadAsync(front.Address, stream.Topic())).Select(r => r.Value));
+    }
+}
