@@ -1,6 +1,6 @@
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>An event of an <see cref="EventBatch"/>: its key, then its value, from <paramref name="Offset"/> of the batch's bytes.</summary>
+/// <summary>An event of an <see cref="EventBatch"/>: its key, then its value, in the batch's bytes.</summary>
 /// <param name="Topic">The same instance for all events of a table.</param>
 /// <param name="Position">For the header.</param>
 /// <param name="Offset">Where the key begins.</param>

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>The events of one commit to a destination, in order, as UTF-8 JSON without line breaks in one buffer that is used again.</summary>
+/// <summary>The events of one commit, in order, as UTF-8 JSON without line breaks in one buffer that is used again.</summary>
 internal sealed class EventBatch
 {
     private readonly List<BatchedEvent> _events = [];
@@ -13,7 +13,7 @@ internal sealed class EventBatch
 
     public IReadOnlyList<BatchedEvent> Events => _events;
 
-    /// <summary>Makes an event of all that was written since the last one; its first <paramref name="keyLength"/> bytes are the key.</summary>
+    /// <summary>Makes an event of all that was written since the last one: a key of the given length, and then the value.</summary>
     public void Add(string topic, EventPosition position, int keyLength)
     {
         _events.Add(new BatchedEvent(topic, position, _end, keyLength, Bytes.WrittenCount - _end - keyLength));

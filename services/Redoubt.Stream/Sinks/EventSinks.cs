@@ -11,7 +11,8 @@ internal static class EventSinks
     /// <param name="logger">Also gets librdkafka's messages.</param>
     public static IEventSink Create(StreamDefinition definition, string? kafkaSecretsDir, ILogger logger) => definition switch
     {
-        { Kafka: not null } => new KafkaSink(definition, () => new KafkaClient(new KafkaSettings(definition, kafkaSecretsDir), logger), logger),
+        { Kafka: not null } =>
+            new KafkaSink(definition, () => new KafkaClient(new KafkaSettings(definition, kafkaSecretsDir), logger), logger),
         { Folder: { } folder } => new FolderSink(folder, definition.Id, logger),
         _ => throw new ArgumentException("The stream has no destination.", nameof(definition)),
     };

@@ -35,7 +35,8 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
         {
             MakeFolder(Path.GetFullPath(folder));
             TakeLock();
-            if (_state.Load())
+            bool hasState = _state.Load();
+            if (hasState)
             {
                 Recover(cancellationToken);
             }
@@ -47,6 +48,13 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
             foreach (string uncommitted in Directory.GetFiles(folder, StagedPrefix + "*"))
             {
                 File.Delete(uncommitted);
+            }
+
+            // Last, since it needs the space that uncommitted lines took. The last commit may be in the page cache only.
+            if (hasState)
+            {
+                _state.Rewrite();
+                _lengths.Write(_state.Files);
             }
 
             return _state.Values.ToDictionary(v => v.Key, v => v.Value.ToArray(), StringComparer.Ordinal);
@@ -185,7 +193,7 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
             }
         }
 
-        // Nothing is cut before every file has proved to match the state. The cut also frees space for what follows.
+        // Nothing is cut before every file has proved to match the state.
         foreach (string topic in longer)
         {
             using var file = OpenCommitted(topic, FileAccess.ReadWrite);
@@ -196,10 +204,6 @@ internal sealed class FolderSink(string folder, Guid stream, ILogger logger, Act
             NativeIo.DataSync(file);
             logger.CutUncommitted(uncommitted, path);
         }
-
-        // The last commit may be in the page cache only, or have a torn one behind it.
-        _state.Rewrite();
-        _lengths.Write(_state.Files);
     }
 
     /// <param name="sweep">Also checks the files that get no events.</param>

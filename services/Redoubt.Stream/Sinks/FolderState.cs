@@ -148,7 +148,7 @@ internal sealed class FolderState(string folder, Guid stream, Action<FolderStep>
         {
             throw new StreamException(
                 StreamReasons.DestinationRefused,
-                $"The folder '{folder}' holds the events of another stream, or of a deleted one: choose another folder, or remove this one.");
+                $"The folder '{folder}' holds the events of another stream, or of a deleted one: choose another folder, or remove it.");
         }
     }
 

@@ -32,7 +32,8 @@ internal interface IKafkaClient : IDisposable
 
     /// <summary>Queues a record. An empty key or value is sent as null.</summary>
     void Produce(
-        string topic, int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EventPosition? position, CancellationToken cancellationToken);
+        string topic, int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EventPosition? position,
+        CancellationToken cancellationToken);
 
     /// <summary>Returns when every queued record is acknowledged.</summary>
     void Flush(CancellationToken cancellationToken);

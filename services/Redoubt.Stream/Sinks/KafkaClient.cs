@@ -80,13 +80,13 @@ internal sealed class KafkaClient : IKafkaClient
                     break;
                 }
             }
-            catch (KafkaException e) when (e.Error.Code != ErrorCode.GroupAuthorizationFailed)
+            catch (KafkaException e) when (e.Error.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.UnknownTopicOrPart)
+            {
+                // The client looks for its group's coordinator, though it needs none. A broker may not have heard of a new topic yet.
+            }
+            catch (KafkaException e)
             {
                 throw _errors.Failure($"read topic '{topic}'", e.Error);
-            }
-            catch (KafkaException)
-            {
-                // The client looks for its group's coordinator, though it needs none.
             }
 
             _errors.ThrowIfHopeless($"read topic '{topic}'", null, cancellationToken);
@@ -117,7 +117,8 @@ internal sealed class KafkaClient : IKafkaClient
     }
 
     public void Produce(
-        string topic, int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EventPosition? position, CancellationToken cancellationToken)
+        string topic, int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EventPosition? position,
+        CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         _message.Key = key.IsEmpty ? null : key.ToArray();
@@ -170,7 +171,8 @@ internal sealed class KafkaClient : IKafkaClient
         }
     }
 
-    public void Commit(CancellationToken cancellationToken) => Resume(_producer.CommitTransaction, "commit a transaction", cancellationToken);
+    public void Commit(CancellationToken cancellationToken) =>
+        Resume(_producer.CommitTransaction, "commit a transaction", cancellationToken);
 
     public void Abort()
     {

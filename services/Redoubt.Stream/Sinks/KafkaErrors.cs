@@ -78,8 +78,13 @@ internal sealed class KafkaErrors(KafkaSettings settings, ILogger logger)
         if (Stopwatch.GetElapsedTime(_progressAt) > (_areAllDown && AllDownTimeout < settings.Timeout ? AllDownTimeout : settings.Timeout))
         {
             string cause = (error is { IsBrokerError: true } ? error.Reason : _last ?? error?.Reason) ?? "timed out";
+
+            // A listener that wants TLS or SASL hangs up on a client without, and does not say why.
+            bool hangsUp = cause.Contains("Disconnected", StringComparison.Ordinal);
             throw new StreamException(
-                StreamReasons.DestinationUnavailable, $"Kafka at {settings.Brokers} does not answer a request to {doing} ({Tidy(cause)}).");
+                StreamReasons.DestinationUnavailable,
+                $"Kafka at {settings.Brokers} does not answer a request to {doing} ({Tidy(cause)})"
+                + (hangsUp ? ": if it is running, check that the stream's TLS and SASL settings match its listener." : "."));
         }
     }
 
@@ -107,14 +112,17 @@ internal sealed class KafkaErrors(KafkaSettings settings, ILogger logger)
     private string? AdviceFor(Error error) => error.Code switch
     {
         // With TLS 1.3 the broker's verdict on the client's certificate comes after the handshake, as an error of the transport.
-        ErrorCode.Local_Ssl or ErrorCode.Local_Transport when Has(error, "alert") && (Has(error, "certificate") || Has(error, "unknown ca")) =>
+        ErrorCode.Local_Ssl or ErrorCode.Local_Transport
+            when Has(error, "alert") && (Has(error, "certificate") || Has(error, "unknown ca")) =>
             $"give it a '{KafkaTarget.CertificateFile}' and '{KafkaTarget.KeyFile}' that the broker trusts",
         ErrorCode.Local_Ssl or ErrorCode.Local_Authentication when Disconnections.Any(words => Has(error, words)) => null,
-        ErrorCode.Local_Ssl => $"check that the port speaks TLS, and that its certificate has the broker's name and is signed by '{KafkaTarget.AuthoritiesFile}'",
+        ErrorCode.Local_Ssl =>
+            $"check that the port speaks TLS, with a certificate for the broker's name from a CA in '{KafkaTarget.AuthoritiesFile}'",
         ErrorCode.Local_Authentication or ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism =>
             "check the SASL mechanism, the user and the password",
         ErrorCode.TopicAuthorizationFailed => "allow its user Create, Describe, Write and Read on the topics of its prefix",
-        ErrorCode.TransactionalIdAuthorizationFailed => $"allow its user Write and Describe on the transactional id '{settings.TransactionalId}'",
+        ErrorCode.TransactionalIdAuthorizationFailed =>
+            $"allow its user Write and Describe on the transactional id '{settings.TransactionalId}'",
         ErrorCode.ClusterAuthorizationFailed => "allow its user that operation on the cluster",
         ErrorCode.InvalidTransactionTimeout => "raise the brokers' transaction.max.timeout.ms to two minutes or more",
         ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion or ErrorCode.UnsupportedForMessageFormat =>

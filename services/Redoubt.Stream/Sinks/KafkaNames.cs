@@ -31,7 +31,8 @@ internal static class KafkaNames
     /// <exception cref="StreamException">Kafka would not take the name. One that it takes is also a safe name for a file.</exception>
     public static void CheckTopic(string topic)
     {
-        if (topic is "" or "." or ".." || topic.Length > LongestTopic || !topic.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
+        if (topic is "" or "." or ".." || topic.Length > LongestTopic
+            || !topic.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
         {
             throw new StreamException(
                 StreamReasons.DestinationRefused,

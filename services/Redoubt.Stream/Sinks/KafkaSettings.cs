@@ -110,7 +110,8 @@ internal sealed class KafkaSettings
     /// <summary>For a client whose questions about a topic make the broker create it.</summary>
     public AdminClientConfig AutoCreator() => new(Common()) { AllowAutoCreateTopics = true };
 
-    private static StreamException Refused(string message, Exception? cause = null) => new(StreamReasons.DestinationRefused, message, cause);
+    private static StreamException Refused(string message, Exception? cause = null) =>
+        new(StreamReasons.DestinationRefused, message, cause);
 
     private Dictionary<string, string> Common() => new(_common);
 

@@ -120,8 +120,8 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
             Client.Begin();
             foreach (var item in batch.Events)
             {
-                Client.Produce(
-                    item.Topic, PartitionOf(batch, item), batch.KeyOf(item).Span, batch.ValueOf(item).Span, item.Position, cancellationToken);
+                int partition = PartitionOf(batch, item);
+                Client.Produce(item.Topic, partition, batch.KeyOf(item).Span, batch.ValueOf(item).Span, item.Position, cancellationToken);
             }
 
             // Where aborted records stay visible, as in librdkafka's mock, a position must never be ahead of its events.
@@ -160,7 +160,9 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
             : suspects.Any(e => e.KeyLength == 0) ? "a compacted topic takes no event without a key, so set its cleanup.policy to delete"
             : "see the broker's log";
         return new StreamException(
-            StreamReasons.DestinationRefused, $"Kafka rejects records for topic '{rejected.Topic}' ({rejected.Message}): {advice}.", rejected);
+            StreamReasons.DestinationRefused,
+            $"Kafka rejects records for topic '{rejected.Topic}' ({rejected.Message}): {advice}.",
+            rejected);
     }
 
     private void PrepareStateTopic(CancellationToken cancellationToken)

@@ -100,7 +100,7 @@ internal sealed class KafkaState(string topic, Guid stream)
     public void SetPartitions(string eventTopic, int count) =>
         _changes[PartitionsPrefix + eventTopic] = Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>The records of a commit. Now and then they repeat all keys, for a broker that drops old records and does not compact.</summary>
+    /// <summary>The records of a commit. Now and then they repeat all keys, for a broker that drops old records.</summary>
     public List<KeyValuePair<string, byte[]>> RecordsOf(IReadOnlyDictionary<string, byte[]> state)
     {
         foreach (var (key, value) in state)

@@ -13,7 +13,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
     private const string StateSegmentBytes = "52428800";
 
     private const int FirstSliceMs = 250;
-    private const int LongestSliceMs = 2000;
+    private const int LongestSliceMs = 1500;
     private const int RetryMs = 50;
 
     private readonly IAdminClient _admin = new DependentAdminClientBuilder(producer.Handle).Build();
@@ -32,7 +32,8 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
         {
             _autoCreator ??= new AdminClientBuilder(settings.AutoCreator())
                 .SetLogHandler((_, message) => errors.Log(message)).SetErrorHandler((_, error) => errors.Report(error)).Build();
-            _ = Describe(_autoCreator, topic, false, cancellationToken) ?? throw CannotCreate(topic, "the broker offers no way to", compacted);
+            _ = Describe(_autoCreator, topic, false, cancellationToken)
+                ?? throw CannotCreate(topic, "the broker neither takes the request nor creates topics on first use", compacted);
         }
 
         return Describe(_admin, topic, isComing: true, cancellationToken)!.Value;
@@ -47,19 +48,28 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
         }
 
         string doing = $"read the settings of topic '{topic}'";
-        try
+        errors.Progress();
+        while (true)
         {
-            var described = _admin.DescribeConfigsAsync(
-                [new ConfigResource { Type = ResourceType.Topic, Name = topic }], new() { RequestTimeout = settings.Timeout });
-            Await(described, doing, cancellationToken);
-            return described.GetAwaiter().GetResult()[0].Entries.GetValueOrDefault(CleanupPolicy)?.Value;
-        }
-        catch (KafkaException e)
-        {
-            var error = e is DescribeConfigsException each ? each.Results[0].Error : e.Error;
-            return IsUnsupported(error) || error.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed
-                ? null
-                : throw errors.Failure(doing, error);
+            try
+            {
+                var described = _admin.DescribeConfigsAsync(
+                    [new ConfigResource { Type = ResourceType.Topic, Name = topic }], new() { RequestTimeout = settings.Timeout });
+                Await(described, doing, cancellationToken);
+                return described.GetAwaiter().GetResult()[0].Entries.GetValueOrDefault(CleanupPolicy)?.Value;
+            }
+            catch (KafkaException e)
+            {
+                var error = e is DescribeConfigsException each ? each.Results[0].Error : e.Error;
+                if (error.Code != ErrorCode.UnknownTopicOrPart)
+                {
+                    bool isHidden = error.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed;
+                    return isHidden || IsUnsupported(error) ? null : throw errors.Failure(doing, error);
+                }
+
+                // This broker has not heard of the new topic yet.
+                BackOff(doing, error, cancellationToken);
+            }
         }
     }
 
@@ -89,6 +99,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
         };
         try
         {
+            errors.Progress();
             var options = new CreateTopicsOptions { RequestTimeout = settings.Timeout, OperationTimeout = settings.Timeout };
             Await(_admin.CreateTopicsAsync([wanted], options), doing, cancellationToken);
             return true;
@@ -110,7 +121,6 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
 
     private void Await(Task request, string doing, CancellationToken cancellationToken)
     {
-        errors.Progress();
         while (Task.WaitAny([request], FirstSliceMs, cancellationToken) < 0)
         {
             producer.Poll(TimeSpan.Zero);
@@ -156,9 +166,14 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
                 error = e.Error;
             }
 
-            _ = cancellationToken.WaitHandle.WaitOne(RetryMs);
-            producer.Poll(TimeSpan.Zero);
-            errors.ThrowIfHopeless(doing, error, cancellationToken);
+            BackOff(doing, error, cancellationToken);
         }
+    }
+
+    private void BackOff(string doing, Error error, CancellationToken cancellationToken)
+    {
+        _ = cancellationToken.WaitHandle.WaitOne(RetryMs);
+        producer.Poll(TimeSpan.Zero);
+        errors.ThrowIfHopeless(doing, error, cancellationToken);
     }
 }

@@ -18,7 +18,7 @@ internal static partial class SinkLog
         + "set the stream's partitions to the new number to use all")]
     public static partial void PartitionsAdded(this ILogger logger, string topic, int partitions, int used);
 
-    [LoggerMessage(LogLevel.Warning, "Topic {Topic} has {Partitions} partition(s); the stream's {Wanted} apply only to topics that it creates")]
+    [LoggerMessage(LogLevel.Warning, "Topic {Topic} has {Partitions} partition(s); the stream's {Wanted} apply only to new topics")]
     public static partial void PartitionsDiffer(this ILogger logger, string topic, int partitions, int wanted);
 
     [LoggerMessage(Message = "librdkafka {Facility}: {Text}")]

@@ -6,16 +6,16 @@ namespace Redoubt.Streaming.Tests.Sinks;
 
 /// <summary>
 /// The mock cluster of the librdkafka that ships with the stream, in this process and on loopback (rdkafka_mock.h). Unlike kcat's it
-/// takes orders, and has transaction markers and a last stable offset. It does not fence.
+/// takes orders, and writes transaction markers. It too shows aborted records, and does not fence.
 /// </summary>
 internal sealed class BundledMock : IDisposable
 {
     public const short Produce = 0;
-    public const short Fetch = 1;
     public const short InitProducerId = 22;
     public const short AddPartitionsToTxn = 24;
     public const short EndTxn = 26;
 
+    private const short Fetch = 1;
     private const int Broker = 1;
 
     private readonly IProducer<Null, Null> _owner;
@@ -34,6 +34,8 @@ internal sealed class BundledMock : IDisposable
 
     private delegate void ErrorsOrder(nint cluster, short request, nint count, int[] errors);
 
+    private delegate void PartitionErrorOrder(nint cluster, string topic, int partition, short request, nint count, int error);
+
     private delegate void AddressOrder(nint cluster, int broker, string host, int port);
 
     private delegate void TopicOrder(nint cluster, string topic, int first, int second);
@@ -50,6 +52,9 @@ internal sealed class BundledMock : IDisposable
     /// <summary>Answers the next request of a kind with an error.</summary>
     public void FailNext(short request, ErrorCode error) =>
         Librdkafka.Function<ErrorsOrder>("rd_kafka_mock_push_request_errors_array")(_cluster, request, 1, [(int)error]);
+
+    public void FailNextFetch(string topic, ErrorCode error) =>
+        Librdkafka.Function<PartitionErrorOrder>("rd_kafka_mock_partition_push_request_errors")(_cluster, topic, 0, Fetch, 1, (int)error);
 
     public void FailTopic(string topic, ErrorCode error) =>
         Librdkafka.Function<TopicOrder>("rd_kafka_mock_topic_set_error")(_cluster, topic, (int)error, 0);

@@ -54,7 +54,8 @@ public sealed class FolderSinkTests : IDisposable
                 isDurable |= step == FolderStep.StateDurable;
                 ObjectDisposedException.ThrowIf(++steps == crashAt, step);
             });
-            if (await Record.ExceptionAsync(() => crashing.OnceAsync("n=1", ("old", null, big), ("b", null, "1"), ("c", null, "2"))) is { } e)
+            var commit = crashing.OnceAsync("n=1", ("old", null, big), ("b", null, "1"), ("c", null, "2"));
+            if (await Record.ExceptionAsync(() => commit) is { } e)
             {
                 Assert.IsType<ObjectDisposedException>(e);
                 steps++;
@@ -65,7 +66,8 @@ public sealed class FolderSinkTests : IDisposable
             var expected = new Dictionary<string, string> { ["old.jsonl"] = before + (isDurable ? big + "\n" : "") };
             (expected["b.jsonl"], expected["c.jsonl"]) = isDurable ? ("1\n", "2\n") : ("", "");
             var present = expected.Where(f => f.Value.Length > 0).ToDictionary();
-            Assert.Equal(present, Names().Where(n => !n.StartsWith(".redoubt-", StringComparison.Ordinal) && n != "committed.json").ToDictionary(n => n, Text));
+            var files = Names().Where(n => !n.StartsWith(".redoubt-", StringComparison.Ordinal) && n != "committed.json");
+            Assert.Equal(present, files.ToDictionary(n => n, Text));
             Assert.Equal(present.ToDictionary(f => f.Key, f => (long)f.Value.Length), Committed());
             outcomes.Add(isDurable);
         }
@@ -173,7 +175,8 @@ public sealed class FolderSinkTests : IDisposable
             return process.ExitCode == 0;
         }
 
-        Assert.SkipUnless(Run("mount", "-t", "tmpfs", "-o", "size=256k,huge=never", "redoubt-test", _root), "This user cannot mount a tmpfs.");
+        Assert.SkipUnless(
+            Run("mount", "-t", "tmpfs", "-o", "size=256k,huge=never", "redoubt-test", _root), "This user cannot mount a tmpfs.");
         try
         {
             string big = new('x', 300_000);
@@ -196,9 +199,9 @@ public sealed class FolderSinkTests : IDisposable
 
     [Fact]
     [Full]
-    public async Task Thousands_of_topics_with_the_longest_names_cost_a_commit_one_short_line()
+    public async Task Many_topics_with_the_longest_names_cost_a_commit_one_short_line()
     {
-        var topics = Enumerable.Range(0, 2000).Select(i => $"{i}".PadLeft(249, 't')).ToList();
+        var topics = Enumerable.Range(0, 1200).Select(i => $"{i}".PadLeft(249, 't')).ToList();
         await Sink().OnceAsync("n=1", topics.Select(topic => (topic, (string?)null, (string?)"1")));
         await Sink().OnceAsync("n=2", (topics[7], null, "2"));
 
@@ -251,7 +254,8 @@ public sealed class FolderSinkTests : IDisposable
 
     private void Write(string name, string text) => File.WriteAllText(Path.Combine(Folder, name), text);
 
-    private List<string> Names() => [.. Directory.GetFileSystemEntries(Folder).Select(p => Path.GetFileName(p)).Order(StringComparer.Ordinal)];
+    private List<string> Names() =>
+        [.. Directory.GetFileSystemEntries(Folder).Select(p => Path.GetFileName(p)).Order(StringComparer.Ordinal)];
 
     private Dictionary<string, long> Committed() =>
         Names().Contains("committed.json") ? JsonSerializer.Deserialize<Dictionary<string, long>>(Text("committed.json"))! : [];

@@ -8,9 +8,13 @@ using Confluent.Kafka;
 
 namespace Redoubt.Streaming.Tests.Sinks;
 
-/// <summary>A proxy on loopback that adds to a <see cref="BundledMock"/> what it lacks: TLS, SASL, CreateTopics and DescribeConfigs.</summary>
+/// <summary>
+/// A proxy on loopback that adds to a <see cref="BundledMock"/> what it lacks: TLS, SASL, CreateTopics and DescribeConfigs.
+/// It allows no consumer group, and denies a topic's existence to the first DescribeConfigs, as a broker that is behind does.
+/// </summary>
 internal sealed class KafkaFront : IAsyncDisposable
 {
+    private const short FindCoordinator = 10;
     private const short SaslHandshake = 17;
     private const short ApiVersions = 18;
     private const short CreateTopics = 19;
@@ -23,6 +27,7 @@ internal sealed class KafkaFront : IAsyncDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _accepting;
+    private readonly ConcurrentDictionary<string, bool> _described = new();
 
     public KafkaFront()
     {
@@ -110,15 +115,18 @@ internal sealed class KafkaFront : IAsyncDisposable
             case SaslAuthenticate:
                 return sasl!.Answer(Encoding.UTF8.GetString(request.Take(request.Number()))) is { } reply
                     ? KafkaFrame.Of(correlation, None, NullText, new KafkaFrame(Encoding.UTF8.GetBytes(reply)))
-                    : KafkaFrame.Of(correlation, (short)ErrorCode.SaslAuthenticationFailed, "Authentication failed: invalid credentials", 0);
+                    : KafkaFrame.Of(correlation, (short)ErrorCode.SaslAuthenticationFailed, "invalid credentials", 0);
             case not ApiVersions when sasl is { IsLoggedIn: false }:
                 return null;
+            case FindCoordinator when request.Text().Length > 0 && request.Take(1) is [0]:
+                return KafkaFrame.Of(correlation, 0, (short)ErrorCode.GroupAuthorizationFailed, NullText, -1, "", -1);
             case CreateTopics:
                 return KafkaFrame.Of(correlation, 0, 1, Create(request), (short)CreateError, NullText);
             case DescribeConfigs:
                 var (_, type, topic) = (request.Number(), request.Take(1), request.Text());
                 byte[] policy = KafkaFrame.Of("cleanup.policy", Created[topic].CleanupPolicy, (byte)0, (byte)1, (byte)0, 0);
-                return KafkaFrame.Of(correlation, 0, 1, (short)DescribeError, NullText, type, topic, 1, policy);
+                var error = _described.TryAdd(topic, true) ? ErrorCode.UnknownTopicOrPart : DescribeError;
+                return KafkaFrame.Of(correlation, 0, 1, (short)error, NullText, type, topic, 1, policy);
         }
 
         await broker.GetStream().WriteAsync(KafkaFrame.Of(request), _stop.Token);

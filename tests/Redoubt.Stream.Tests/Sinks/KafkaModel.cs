@@ -158,7 +158,8 @@ internal sealed class KafkaModel
             CancellationToken.None);
 
         public void Produce(
-            string topic, int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EventPosition? position, CancellationToken cancellationToken)
+            string topic, int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, EventPosition? position,
+            CancellationToken cancellationToken)
         {
             var entry = new Entry(topic, partition, key.ToArray(), value.ToArray(), position, _transaction!);
             Call(

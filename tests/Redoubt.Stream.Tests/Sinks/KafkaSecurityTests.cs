@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
@@ -35,7 +36,8 @@ public sealed class KafkaSecurityTests : IAsyncDisposable, ILogger
 
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+    void ILogger.Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         _log.Enqueue((logLevel, formatter(state, exception)));
 
     [Fact]
@@ -80,12 +82,52 @@ public sealed class KafkaSecurityTests : IAsyncDisposable, ILogger
 
         Write("tls.crt", client.ExportCertificatePem());
         await OnceAsync(tls: true).FailsAsync(StreamReasons.DestinationRefused, "'tls.key'");
-        Write("tls.key", key.ExportEncryptedPkcs8PrivateKeyPem("secret", new(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1)));
+        var encryption = new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1);
+        Write("tls.key", key.ExportEncryptedPkcs8PrivateKeyPem("secret", encryption));
         await OnceAsync(tls: true).FailsAsync(StreamReasons.DestinationRefused, "unencrypted");
 
         Write("tls.key", key.ExportPkcs8PrivateKeyPem());
         Assert.Equal("", await OnceAsync(tls: true));
         Assert.Equal(["CN=stream"], seen.Distinct());
+    }
+
+    /// <summary>.NET's server only hangs up. OpenSSL's sends an alert, which in TLS 1.3 comes after the handshake.</summary>
+    [Theory]
+    [InlineData("-tls1_2")]
+    [InlineData("-tls1_3")]
+    public async Task Client_certificate_that_the_server_rejects_is_named(string version)
+    {
+        using var broker = Certificate("broker", _authority);
+        using var stranger = Certificate("CA", null);
+        Write("ca.crt", _authority.ExportCertificatePem());
+        Write("tls.crt", stranger.ExportCertificatePem());
+        Write("tls.key", stranger.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
+        Write("server.pem", $"{broker.ExportCertificatePem()}\n{broker.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}");
+        string arguments = $"s_server {version} -accept 127.0.0.1:0 -cert server.pem -CAfile ca.crt -Verify 1 -verify_return_error";
+        using var server = Process.Start(new ProcessStartInfo("openssl", arguments)
+        {
+            WorkingDirectory = _secrets,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        try
+        {
+            string? line;
+            do
+            {
+                line = await server.StandardOutput.ReadLineAsync();
+                Assert.NotNull(line);
+            }
+            while (!line.StartsWith("ACCEPT 127.0.0.1:", StringComparison.Ordinal));
+
+            var stream = _stream with { Kafka = new KafkaTarget { Brokers = [line["ACCEPT ".Length..]], Tls = true } };
+            await stream.Sink(_secrets).OnceAsync().FailsAsync(StreamReasons.DestinationRefused, "that the broker trusts");
+        }
+        finally
+        {
+            server.Kill();
+        }
     }
 
     [Theory]
@@ -111,15 +153,15 @@ public sealed class KafkaSecurityTests : IAsyncDisposable, ILogger
     }
 
     [Theory]
-    [InlineData(true, "SSL")]
-    [InlineData(false, "SASL")]
-    public async Task Listener_that_hangs_up_for_lack_of_TLS_or_SASL_gives_a_hint(bool tls, string hint)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Listener_that_hangs_up_for_lack_of_TLS_or_SASL_gives_a_hint(bool tls)
     {
         using var broker = Certificate("broker", _authority);
         _front.Tls = tls ? Serving(broker) : null;
         _front.Login = ("PLAIN", "stream", Password);
 
-        await OnceAsync(tls: false).FailsAsync(StreamReasons.DestinationUnavailable, hint);
+        await OnceAsync(tls: false).FailsAsync(StreamReasons.DestinationUnavailable, "TLS and SASL settings");
     }
 
     private static SslServerAuthenticationOptions Serving(X509Certificate2 certificate) => new()

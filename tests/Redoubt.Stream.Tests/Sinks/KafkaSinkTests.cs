@@ -152,7 +152,8 @@ public sealed class KafkaSinkTests
         await _kafka.Sink(With(7)).OnceAsync("n=4", events);
         await _kafka.Sink(With(null)).OnceAsync("n=5", events);
 
-        Assert.Equal([.. Spread(3), .. Spread(3), .. Spread(3), .. Spread(7), .. Spread(7)], _kafka.Committed(Topic).Select(r => r.Partition));
+        Assert.Equal(
+            [.. Spread(3), .. Spread(3), .. Spread(3), .. Spread(7), .. Spread(7)], _kafka.Committed(Topic).Select(r => r.Partition));
     }
 
     [Fact]
@@ -188,7 +189,8 @@ public sealed class KafkaSinkTests
     public async Task Event_without_a_key_for_a_compacted_topic_says_what_to_do()
     {
         _kafka.SetTopic(Topic, 1, "compact");
-        await _kafka.Sink(_stream).OnceAsync("n=1", (Topic, null, "truncate")).FailsAsync(StreamReasons.DestinationRefused, "without a key");
+        await _kafka.Sink(_stream).OnceAsync("n=1", (Topic, null, "truncate"))
+            .FailsAsync(StreamReasons.DestinationRefused, "without a key");
     }
 
     /// <summary>Commits three batches as the stream does: after each failure it goes on from the state of a new sink.</summary>

@@ -62,7 +62,8 @@ public sealed class KafkaWireTests
             await sink.CommitAsync("n=1", (topic, "k", "1"));
             kafka.Pause();
             using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sink.CommitAsync(Batch((topic, "k", "2")), State("n=2"), soon.Token));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(
+                () => sink.CommitAsync(Batch((topic, "k", "2")), State("n=2"), soon.Token));
         }
 
         var impatient = new KafkaSettings(stream, null) { Timeout = TimeSpan.FromMilliseconds(300) };
@@ -115,7 +116,7 @@ public sealed class KafkaWireTests
             await sink.CommitAsync("n=1", (topic, "k", "1"), (topic, "large", "22222")).FailsAsync(reason, words);
         }
 
-        // The mock does not abort what a fenced producer left open. It shows that the next sink reads on past an unstable offset.
+        // The mock shows aborted records, so the state may be there only if all events were acknowledged.
         Assert.Equal(request == BundledMock.EndTxn ? "n=1" : "", await stream.Sink().OnceAsync());
     }
 
@@ -144,7 +145,7 @@ public sealed class KafkaWireTests
 
         kafka.FailNext(BundledMock.InitProducerId, ErrorCode.TransactionalIdAuthorizationFailed);
         await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"transactional id 'redoubt-{stream.TopicPrefix}'");
-        kafka.FailNext(BundledMock.Fetch, ErrorCode.TopicAuthorizationFailed);
+        kafka.FailNextFetch(state, ErrorCode.TopicAuthorizationFailed);
         await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"read topic '{state}'");
         kafka.FailTopic(state, ErrorCode.TopicAuthorizationFailed);
         await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"describe topic '{state}'");

@@ -35,10 +35,10 @@ public sealed class SinkContractTests
     /// <summary>The test for a real broker, less what the mock lacks.</summary>
     [Fact]
     [Full]
-    public async Task Bundled_mock_keeps_the_contract_but_for_fencing()
+    public async Task Bundled_mock_keeps_the_contract_but_for_fences_and_aborts()
     {
         using var kafka = new BundledMock();
-        await CheckKafkaAsync(kafka.Address, fences: false);
+        await CheckKafkaAsync(kafka.Address, isAtomic: false);
     }
 
     /// <summary>It leaves three topics whose names begin with <c>test-</c>.</summary>
@@ -48,22 +48,25 @@ public sealed class SinkContractTests
     {
         string? brokers = Environment.GetEnvironmentVariable("REDOUBT_TEST_KAFKA");
         Assert.SkipWhen(string.IsNullOrEmpty(brokers), "REDOUBT_TEST_KAFKA names no broker.");
-        await CheckKafkaAsync(brokers, fences: true);
+        await CheckKafkaAsync(brokers, isAtomic: true);
     }
 
-    private static Task CheckKafkaAsync(string brokers, bool fences) => CheckAsync(
+    private static Task CheckKafkaAsync(string brokers, bool isAtomic) => CheckAsync(
         NewStream(brokers),
         stream => stream.Sink(),
         async topic => (await MockKafka.ReadAsync(brokers, topic)).Select(r => r.Value!),
-        fences);
+        isAtomic);
 
     private static async Task CheckAsync(
-        StreamDefinition stream, Func<StreamDefinition, IEventSink> sinkOf, Func<string, Task<IEnumerable<string>>> read, bool fences = true)
+        StreamDefinition stream, Func<StreamDefinition, IEventSink> sinkOf, Func<string, Task<IEnumerable<string>>> read,
+        bool isAtomic = true)
     {
         string[] topics = [stream.Topic("a"), stream.Topic("b")];
         var rival = stream with { Id = Guid.NewGuid() };
-        EventBatch Numbered(int n) => Batch(Enumerable.Range(0, 20).Select(i => (topics[i % 2], (string?)$"k{i % 5}", (string?)$"{n}.{i}")));
-        Task CommitAsync(IEventSink sink, int n, CancellationToken token = default) => sink.CommitAsync(Numbered(n), State($"n={n}"), token);
+        EventBatch Numbered(int n) =>
+            Batch(Enumerable.Range(0, 20).Select(i => (topics[i % 2], (string?)$"k{i % 5}", (string?)$"{n}.{i}")));
+        Task CommitAsync(IEventSink sink, int n, CancellationToken token = default) =>
+            sink.CommitAsync(Numbered(n), State($"n={n}"), token);
 
         // A stream that has committed nothing does not own the destination. Keys outlive commits that do not name them.
         Assert.Equal("", await sinkOf(rival).OnceAsync());
@@ -81,10 +84,11 @@ public sealed class SinkContractTests
 
             // Of two processes of the stream, exactly one can commit.
             await using var second = sinkOf(stream);
-            if (fences)
+            if (isAtomic)
             {
                 var refused = await Record.ExceptionAsync(async () => Assert.Equal("n=1", await second.OpenAsync()));
-                await (refused is null ? CommitAsync(first, 1000) : Task.FromException(refused)).FailsAsync(StreamReasons.DestinationUnavailable);
+                await (refused is null ? CommitAsync(first, 1000) : Task.FromException(refused))
+                    .FailsAsync(StreamReasons.DestinationUnavailable);
                 await CommitAsync(refused is null ? second : first, next++);
             }
         }
@@ -115,8 +119,10 @@ public sealed class SinkContractTests
         for (int t = 0; t < topics.Length; t++)
         {
             static int KeyOf(string value) => int.Parse(value.Split('.')[1], CultureInfo.InvariantCulture) % 5;
-            var expected = Enumerable.Range(1, last).SelectMany(n => Enumerable.Range(0, 20).Where(i => i % 2 == t).Select(i => $"{n}.{i}"));
-            Assert.Equal(expected.OrderBy(KeyOf), (await read(topics[t])).OrderBy(KeyOf));
+            var expected = Enumerable.Range(1, last)
+                .SelectMany(n => Enumerable.Range(0, 20).Where(i => i % 2 == t).Select(i => $"{n}.{i}"));
+            var found = await read(topics[t]);
+            Assert.Equal(expected.OrderBy(KeyOf), (isAtomic ? found : found.Distinct()).OrderBy(KeyOf));
         }
     }
 }

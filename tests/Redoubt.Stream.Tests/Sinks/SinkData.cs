@@ -44,7 +44,8 @@ internal static class SinkData
     /// <summary>Returns the state as <c>KEY=VALUE</c> in order of the keys, with spaces between.</summary>
     public static async Task<string> OpenAsync(this IEventSink sink) => string.Join(
         ' ',
-        (await sink.OpenAsync(CancellationToken.None)).Select(v => $"{v.Key}={Encoding.UTF8.GetString(v.Value)}").Order(StringComparer.Ordinal));
+        (await sink.OpenAsync(CancellationToken.None))
+            .Select(v => $"{v.Key}={Encoding.UTF8.GetString(v.Value)}").Order(StringComparer.Ordinal));
 
     public static Dictionary<string, byte[]> State(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
         .Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => Encoding.UTF8.GetBytes(pair[1]));
@@ -54,7 +55,8 @@ internal static class SinkData
 
     /// <summary>Opens a sink, commits, and closes it.</summary>
     /// <returns>The state that it found.</returns>
-    public static async Task<string> OnceAsync(this IEventSink sink, string state = "", params IEnumerable<(string, string?, string?)> events)
+    public static async Task<string> OnceAsync(
+        this IEventSink sink, string state = "", params IEnumerable<(string, string?, string?)> events)
     {
         await using (sink)
         {
