@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Confluent.Kafka;
 using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Sinks;
 
 /// <summary>Collects what librdkafka reports in the background, decides when a wait has failed, and words the failure.</summary>
-internal sealed class KafkaErrors(KafkaSettings settings, ILogger logger)
+internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger)
 {
     private const int LogEveryMs = 60_000;
 
@@ -104,7 +105,11 @@ internal sealed class KafkaErrors(KafkaSettings settings, ILogger logger)
     }
 
     /// <summary>Text of librdkafka or a broker, fit for the middle of a sentence.</summary>
-    public static string Tidy(string text) => text.ReplaceLineEndings(" ").Trim().TrimEnd('.');
+    public static string Tidy(string text) => Noise().Replace(text.ReplaceLineEndings(" "), "").Trim().TrimEnd('.');
+
+    /// <summary>Timings, which would make every retry's message a new one, and advice about librdkafka's own settings.</summary>
+    [GeneratedRegex(@" \(after \d+ ?ms[^()]*(\(s\)[^()]*)?\)|, verify that ssl\.ca\.location .*|^\S+/bootstrap: ")]
+    private static partial Regex Noise();
 
     private static bool Has(Error error, string words) => error.Reason.Contains(words, StringComparison.OrdinalIgnoreCase);
 
@@ -116,6 +121,8 @@ internal sealed class KafkaErrors(KafkaSettings settings, ILogger logger)
             when Has(error, "alert") && (Has(error, "certificate") || Has(error, "unknown ca")) =>
             $"give it a '{KafkaTarget.CertificateFile}' and '{KafkaTarget.KeyFile}' that the broker trusts",
         ErrorCode.Local_Ssl or ErrorCode.Local_Authentication when Disconnections.Any(words => Has(error, words)) => null,
+        ErrorCode.Local_Ssl when Has(error, "alert handshake failure") =>
+            $"give it a '{KafkaTarget.CertificateFile}' and '{KafkaTarget.KeyFile}' that the broker trusts, or check the broker's ciphers",
         ErrorCode.Local_Ssl =>
             $"check that the port speaks TLS, with a certificate for the broker's name from a CA in '{KafkaTarget.AuthoritiesFile}'",
         ErrorCode.Local_Authentication or ErrorCode.SaslAuthenticationFailed or ErrorCode.UnsupportedSaslMechanism =>

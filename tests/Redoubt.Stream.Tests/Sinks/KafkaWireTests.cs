@@ -89,7 +89,7 @@ public sealed class KafkaWireTests
             await sink.CommitAsync("n=2", (topic, "k", "lost")).FailsAsync(StreamReasons.DestinationUnavailable, kafka.Address);
         }
 
-        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationUnavailable, "Connection refused");
+        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationUnavailable, "Connection refused).");
         kafka.Start();
         Assert.Equal("n=1", await stream.Sink().OnceAsync("n=2", (topic, "k", "2")));
         Assert.Equal(["1", "2"], (await MockKafka.ReadAsync(kafka.Address, topic)).Select(r => r.Value));
@@ -143,6 +143,7 @@ public sealed class KafkaWireTests
         var stream = NewStream(kafka.Address);
         string state = KafkaNames.StateTopic(stream.TopicPrefix);
 
+        await stream.Sink().OnceAsync("n=1");
         kafka.FailNext(BundledMock.InitProducerId, ErrorCode.TransactionalIdAuthorizationFailed);
         await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationRefused, $"transactional id 'redoubt-{stream.TopicPrefix}'");
         kafka.FailNextFetch(state, ErrorCode.TopicAuthorizationFailed);
