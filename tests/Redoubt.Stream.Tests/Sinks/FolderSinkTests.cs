@@ -52,12 +52,15 @@ public sealed class FolderSinkTests : IDisposable
             var crashing = Sink(step =>
             {
                 isDurable |= step == FolderStep.StateDurable;
-                ObjectDisposedException.ThrowIf(++steps == crashAt, step);
+                if (++steps == crashAt)
+                {
+                    throw new OperationCanceledException("The process dies here.");
+                }
             });
             var commit = crashing.OnceAsync("n=1", ("old", null, big), ("b", null, "1"), ("c", null, "2"));
             if (await Record.ExceptionAsync(() => commit) is { } e)
             {
-                Assert.IsType<ObjectDisposedException>(e);
+                Assert.IsType<OperationCanceledException>(e);
                 steps++;
             }
 

@@ -122,7 +122,10 @@ public sealed class SinkContractTests
             var expected = Enumerable.Range(1, last)
                 .SelectMany(n => Enumerable.Range(0, 20).Where(i => i % 2 == t).Select(i => $"{n}.{i}"));
             var found = await read(topics[t]);
-            Assert.Equal(expected.OrderBy(KeyOf), (isAtomic ? found : found.Distinct()).OrderBy(KeyOf));
+
+            // The mock also shows aborted commits: those that were repeated, and the last.
+            found = isAtomic ? found : found.Distinct().Where(value => !value.StartsWith($"{last + 1}.", StringComparison.Ordinal));
+            Assert.Equal(expected.OrderBy(KeyOf), found.OrderBy(KeyOf));
         }
     }
 }
