@@ -167,6 +167,20 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         throw new CliException($"{name} was not complete within ten minutes; see {_paths.Logs}.");
     }
 
+    /// <summary>Waits until all copies have applied what was written, and the disks have it.</summary>
+    public async Task SettleAsync(CancellationToken cancellation)
+    {
+        await BenchSql.ExecuteAsync(ConnectionString, "CHECKPOINT", cancellation);
+        var copies = (await StatusAsync()).Processes.Where(p => p.Segments is { Count: > 0 }).ToList();
+        var end = copies.Max(copy => copy.Segments!.Min(segment => Lsn.Parse(segment.Scl).Value));
+        foreach (var copy in copies)
+        {
+            await CompleteAsync(copy.Name, new Lsn(end), cancellation);
+        }
+
+        CommitTurn.FlushDisks();
+    }
+
     /// <summary>Waits until all copies have all pages of what the cluster was made from.</summary>
     public async Task WholeAsync(CancellationToken cancellation)
     {

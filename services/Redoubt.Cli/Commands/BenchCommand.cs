@@ -6,6 +6,7 @@ using Redoubt.Cli.Bench.Branches;
 using Redoubt.Cli.Bench.Cold;
 using Redoubt.Cli.Bench.Gateway;
 using Redoubt.Cli.Bench.Replicas;
+using Redoubt.Cli.Bench.Streams;
 using Redoubt.Verify;
 
 namespace Redoubt.Cli.Commands;
@@ -22,7 +23,7 @@ internal static class BenchCommand
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
-        Gateway(), Branch(), BenchFailoverCommand.Create(),
+        Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(),
     };
 
     private static Command Traffic()
@@ -227,6 +228,42 @@ internal static class BenchCommand
             return BranchBench.RunAsync(
                 options with { Seconds = parsed.GetValue(seconds), MiB = parsed.GetValue(mib)!.Values },
                 new BranchBenchOptions(only, parsed.GetValue(rounds), parsed.GetValue(branches)),
+                cancellation);
+        });
+    }
+
+    private static Command Stream()
+    {
+        static Option<int> Number(string name, string description, int usual, int least, int most) =>
+            new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual }.Within(least, most);
+        var seconds = Seconds(5);
+        var rows = Number("--rows", "Number of rows in the snapshot and in the backlog.", 1_000_000, 100, 500_000_000);
+        var rate = Number("--rate", "Commits per second at which the latency is measured.", 200, 1, 10_000);
+        var mib = Number("--mb", "Size of the large transaction in MiB.", 1024, 1, MostMiB);
+        var rounds = Number("--rounds", "Number of pgbench turns on each cluster.", 3, 1, 1000);
+        var part = new Option<string?>("--part")
+        {
+            Description = "Run one part. throughput: rows per second of a snapshot and of a backlog; latency: commit to event; "
+                + "memory: one large transaction; cost: the primary's throughput, CPU time and WAL.",
+        };
+        part.AcceptOnlyFromAmong(StreamBench.Parts);
+        const string does = "Measure a change stream's throughput against pg_recvlogical, its latency and memory, and its cost to the primary.";
+        Option[] all = [seconds, rows, rate, mib, rounds];
+        return Make("stream", does, "stream --part throughput", [.. all, part], (options, parsed, cancellation) =>
+        {
+            string? only = parsed.GetValue(part);
+            Option[] used = only switch
+            {
+                null => all,
+                StreamBench.Throughput => [rows],
+                StreamBench.Latency => [seconds, rate],
+                StreamBench.Memory => [mib],
+                _ => [seconds, rounds],
+            };
+            parsed.WarnNoEffect($"with --part {only}", [.. all.Except(used)]);
+            return StreamBench.RunAsync(
+                options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] },
+                new StreamBenchOptions(only, parsed.GetValue(rows), parsed.GetValue(rate), parsed.GetValue(rounds)),
                 cancellation);
         });
     }

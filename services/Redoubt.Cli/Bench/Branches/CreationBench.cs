@@ -4,7 +4,6 @@ using Redoubt.Cli.Branches;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Processes;
-using Redoubt.Wal;
 
 namespace Redoubt.Cli.Bench.Branches;
 
@@ -38,7 +37,7 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
         await using var cluster = await BenchCluster.StartAsync(options, cancellation, CacheMiB, hasGateway: true);
         await new PgBench(cluster.ConnectionString).InitializeAsync(BranchBench.ScaleOf(mib), cancellation);
         long bytes = await BenchSql.QueryAsync<long>(cluster.ConnectionString, "SELECT pg_database_size('postgres')", cancellation);
-        await SettleAsync(cluster, cancellation);
+        await cluster.SettleAsync(cancellation);
 
         options.Say($"{mib} MiB: {rounds} rounds of a branch through the API, one through the command, and a first answer");
         await using var control = new ControlServer(cluster.Supervisor, cluster.Paths.ControlSocket);
@@ -87,20 +86,6 @@ internal sealed class CreationBench(BenchOptions given, int mib, int rounds)
         long began = Stopwatch.GetTimestamp();
         var run = await Tool.RunAsync(RepositoryLayout.DotnetHost, arguments, cancellation: cancellation);
         return run.ExitCode == 0 ? Stopwatch.GetElapsedTime(began).TotalMilliseconds : throw new CliException(run.LastLine);
-    }
-
-    /// <summary>Waits until all copies have applied the load.</summary>
-    private static async Task SettleAsync(BenchCluster cluster, CancellationToken cancellation)
-    {
-        await BenchSql.ExecuteAsync(cluster.ConnectionString, "CHECKPOINT", cancellation);
-        var copies = (await cluster.StatusAsync()).Processes.Where(p => p.Segments is { Count: > 0 }).ToList();
-        var end = copies.Max(copy => copy.Segments!.Min(segment => Lsn.Parse(segment.Scl).Value));
-        foreach (var copy in copies)
-        {
-            await cluster.CompleteAsync(copy.Name, new Lsn(end), cancellation);
-        }
-
-        CommitTurn.FlushDisks();
     }
 
     private int CopiesThatFit()
