@@ -1,0 +1,94 @@
+using Npgsql;
+using Redoubt.Cli.Local;
+using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Status;
+using static Redoubt.Cluster.Tests.Commands;
+
+namespace Redoubt.Cluster.Tests.Streams;
+
+/// <summary>A cluster that the commands have started. As a fixture it has one copy and PostgreSQL 18, and each test has a database.</summary>
+public sealed class StreamCluster : IAsyncLifetime
+{
+    private const string Name = "source";
+    private int _port;
+
+    internal CommandClusters Clusters { get; } = new();
+
+    public ClusterPaths Paths => new(Clusters.Dir(Name));
+
+    public async ValueTask InitializeAsync() => await UpAsync(version: 18, "wal_level: logical", "--copies", "1");
+
+    /// <summary>Starts it with the parameters of a YAML flow mapping.</summary>
+    public async Task UpAsync(int version, string parameters, params string[] options)
+    {
+        string manifest = Clusters.Dir("source.yaml");
+        await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
+            + $"spec: {{postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");
+        await RestartAsync(["up", "-f", manifest, "--port", FreePort(), .. options]);
+    }
+
+    /// <summary>Runs a command that starts the cluster.</summary>
+    public async Task RestartAsync(params string[] arguments)
+    {
+        await OnAsync([.. arguments, "--detach"]);
+        _port = new Uri((await StatusAsync()).Endpoints!.Primary!).Port;
+    }
+
+    /// <summary>Runs a command that must succeed; the result is its output.</summary>
+    public Task<string> OnAsync(params string[] arguments) => SucceedAsync([.. arguments, "--dir", Paths.Folder]);
+
+    public Task<ToolResult> TryAsync(params string[] arguments) => RunAsync([.. arguments, "--dir", Paths.Folder]);
+
+    public Task<ClusterStatus> StatusAsync() => Clusters.StatusAsync(Name);
+
+    /// <summary>Asks the supervisor for a drill, a failover or a switchover, without the cost of a command.</summary>
+    public Task DrillAsync(string kind, string? target = null) => ControlClient.AskAsync(Paths, new ControlRequest(kind, target), default);
+
+    public Task ReadyAsync() => TestCluster.UntilAsync(async () => (await StatusAsync()).Phase == ClusterPhases.Ready, "the phase Ready");
+
+    /// <summary>A session on the primary, as soon as that takes one.</summary>
+    public async Task<NpgsqlConnection> ConnectAsync(string database)
+    {
+        var session = new NpgsqlConnection(LocalDatabase.ConnectionString(_port, database));
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                try
+                {
+                    await session.OpenAsync();
+                    return true;
+                }
+                catch (NpgsqlException e) when (e is not PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName })
+                {
+                    return false;
+                }
+            },
+            "the primary to take connections");
+        return session;
+    }
+
+    /// <summary>Runs statements; the result is the first value as text.</summary>
+    public async Task<string?> SqlAsync(string database, string sql)
+    {
+        await using var session = await ConnectAsync(database);
+        await using var command = new NpgsqlCommand(sql, session);
+        return (await command.ExecuteScalarAsync())?.ToString();
+    }
+
+    /// <summary>The ends of all logs, for the message of a failure.</summary>
+    public string LogsTail() => string.Join('\n', Directory.GetFiles(Paths.Logs).Order(StringComparer.Ordinal).SelectMany(file =>
+    {
+        using var reader = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        return reader.ReadToEnd().Split('\n').TakeLast(30).Prepend($"== {Path.GetFileName(file)}");
+    }));
+
+    public ValueTask DisposeAsync() => Clusters.DisposeAsync();
+
+    /// <summary>Creates a database, and names a stream of it that is not created yet.</summary>
+    internal async Task<TestStream> PrepareAsync(string name, string? database = null)
+    {
+        database ??= name;
+        await SqlAsync("postgres", $"CREATE DATABASE \"{database.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
+        return new TestStream(this, name, database);
+    }
+}

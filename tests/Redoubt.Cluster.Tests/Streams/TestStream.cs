@@ -1,0 +1,142 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Npgsql;
+using Redoubt.Cli.Bench;
+using Redoubt.Cli.Streams;
+using Redoubt.Control.Streams;
+using Redoubt.Wal;
+
+namespace Redoubt.Cluster.Tests.Streams;
+
+/// <summary>A stream of a <see cref="StreamCluster"/> as its user sees it. Disposal deletes it, if it exists.</summary>
+internal sealed class TestStream(StreamCluster cluster, string name, string database) : IAsyncDisposable
+{
+    public StreamCluster Cluster => cluster;
+
+    public string Name => name;
+
+    public string Database => database;
+
+    public string Process => $"stream-{name}";
+
+    public string Reader => $"stream-{name}-reader";
+
+    public string Folder { get; init; } = cluster.Clusters.Dir($"events-{name}");
+
+    /// <summary>The arguments of <c>stream create</c> into <see cref="Folder"/>.</summary>
+    public string[] Create => ["stream", "create", name, "--database", database, "--to", $"file://{Folder}"];
+
+    public Task<string> CreateAsync(params string[] options) => cluster.OnAsync([.. Create, .. options]);
+
+    /// <summary>Creates it with a Kafka broker as its destination, and its name as the prefix.</summary>
+    public Task<string> CreateAtAsync(string broker, params string[] options) =>
+        cluster.OnAsync(["stream", "create", name, "--database", database, "--to", $"kafka://{broker}/{name}", .. options]);
+
+    public Task<string?> SqlAsync(string sql) => cluster.SqlAsync(database, sql);
+
+    public string TopicOf(string table) => $"{name}.public.{table}";
+
+    /// <summary>Null: there is no such stream.</summary>
+    public async Task<ListedStream?> FindAsync() => (await StreamClient.ListAsync(cluster.Paths, default)).SingleOrDefault(s => s.Name == name);
+
+    /// <summary>Waits for a status. A stream that stops meanwhile fails the test, unless it may.</summary>
+    public async Task<ListedStream> UntilAsync(string what, Func<ListedStream, bool> condition, bool mayStop = false)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
+        {
+            var status = (await FindAsync())!;
+            if (condition(status))
+            {
+                return status;
+            }
+
+            if (clock.Elapsed > TestCluster.Patience || (status.State == StreamStates.Stopped && !mayStop))
+            {
+                Assert.Fail($"Waited in vain for {what}: {JsonSerializer.Serialize(status)}\n{cluster.LogsTail()}");
+            }
+        }
+    }
+
+    /// <summary>Waits until it has stopped for a reason that its metrics and the status command show too; the result is its sentence.</summary>
+    public async Task<string> StoppedAsync(string reason)
+    {
+        var status = await UntilAsync(reason, s => s.State == StreamStates.Stopped);
+        Assert.True(status.Reason == reason, $"{status.Reason}: {status.Message}");
+        Assert.Matches(@"\A[^\n]+\.\z", status.Message);
+        Assert.Equal(1, (await MetricsAsync())[$"redoubt_stream_stopped{{reason=\"{reason}\"}}"]);
+        Assert.Contains(reason, (await cluster.TryAsync("stream", "status", name)).Output, StringComparison.Ordinal);
+        return status.Message!;
+    }
+
+    /// <summary>Waits until the status says that every commit so far is in the destination, for so many tables if given.</summary>
+    public async Task<ListedStream> CatchUpAsync(int? tables = null, bool mayStop = false)
+    {
+        var end = Lsn.Parse(await SqlAsync("SELECT pg_current_wal_flush_lsn()::text"));
+        return await UntilAsync(
+            $"the position {end}",
+            s => s.State == StreamStates.Streaming && Lsn.TryParse(s.Position, out var position) && position >= end
+                && (tables is null || s.Tables.Count(t => t.State == StreamStates.Streaming) == tables),
+            mayStop);
+    }
+
+    public async Task<Dictionary<string, double>> MetricsAsync()
+    {
+        using var http = new HttpClient();
+        return MetricsText.Parse(await http.GetStringAsync((await FindAsync())!.Metrics));
+    }
+
+    /// <summary>A topic's events in the folder, each as its operation and its row's <c>id</c>: <c>r1 c2 d1</c>.</summary>
+    public string Outline(string topic) => string.Join(' ', new EventFolder(Folder).ReadNew(topic).Select(e => e.GetProperty("op").GetString() switch
+    {
+        "t" => "t",
+        var op => $"{op}{e.GetProperty(op == "d" ? "before" : "after").GetProperty("id")}",
+    }));
+
+    /// <summary>Folds a <see cref="Workload"/> table's events from the folder's first line on, and compares the result with the table.</summary>
+    public async Task<TableFold> AssertFoldsAsync(string table)
+    {
+        var fold = new TableFold(table);
+        fold.Apply(new EventFolder(Folder).ReadNew(TopicOf(table)));
+        fold.AssertEquals(await RowsAsync(table));
+        return fold;
+    }
+
+    /// <summary>A table's rows on the primary, as JSON.</summary>
+    public async Task<List<JsonElement>> RowsAsync(string table)
+    {
+        await using var session = await cluster.ConnectAsync(database);
+        await using var command = new NpgsqlCommand($"SELECT to_json(t)::text FROM {table} t", session);
+        await using var reader = await command.ExecuteReaderAsync();
+        var rows = new List<JsonElement>();
+        while (await reader.ReadAsync())
+        {
+            rows.Add(JsonElement.Parse(reader.GetString(0)));
+        }
+
+        return rows;
+    }
+
+    /// <summary>Neither the stream nor a slot, a publication, a pin or a process of it exists.</summary>
+    public async Task AssertGoneAsync()
+    {
+        Assert.Null(await FindAsync());
+        Assert.Equal("0 0", await SqlAsync("SELECT (SELECT count(*) FROM pg_replication_slots) || ' ' || count(*) FROM pg_publication"));
+        Assert.DoesNotContain((await cluster.StatusAsync()).Processes, p => p.Name == Process || p.Name == Reader);
+        Assert.Empty(await PinsAsync());
+    }
+
+    /// <summary>The names of all pins that storage has.</summary>
+    public async Task<List<string>> PinsAsync()
+    {
+        using var storage = await Cli.Snapshots.SnapshotClient.OpenAsync(cluster.Paths, default);
+        return [.. (await storage.ListAsync(default)).Select(pin => pin.Name)];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (await FindAsync() is not null)
+        {
+            await StreamClient.DeleteAsync(cluster.Paths, name, default);
+        }
+    }
+}
