@@ -247,7 +247,7 @@ internal static class BenchCommand
                 + "memory: one large transaction; cost: the primary's throughput, CPU time and WAL.",
         };
         part.AcceptOnlyFromAmong(StreamBench.Parts);
-        const string does = "Measure a change stream's throughput against pg_recvlogical, its latency and memory, and its cost to the primary.";
+        const string does = "Measure a change stream's throughput against pg_recvlogical, its latency, memory and cost to the primary.";
         Option[] all = [seconds, rows, rate, mib, rounds];
         return Make("stream", does, "stream --part throughput", [.. all, part], (options, parsed, cancellation) =>
         {

@@ -6,7 +6,7 @@ using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Streams;
 
-/// <summary>A cluster that the commands have started. As a fixture it has one copy and PostgreSQL 18, and each test has a database.</summary>
+/// <summary>A cluster that the commands have started. The fixture has one copy, PostgreSQL 18, and a database for each test.</summary>
 public sealed class StreamCluster : IAsyncLifetime
 {
     private const string Name = "source";

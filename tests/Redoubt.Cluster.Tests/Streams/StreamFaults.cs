@@ -21,7 +21,7 @@ internal sealed class StreamFaults(TestStream stream, Random random)
         ("kill storage", () => Cluster.DrillAsync("kill", $"storage-{random.Next(3)}")),
     ];
 
-    /// <summary>Those and their combinations. The stream's own death, which may cut a commit to its destination short, is the commonest.</summary>
+    /// <summary>Those and their combinations. The stream's own death, which may cut a commit short, is the commonest.</summary>
     public (string Name, Func<Task> Inflict)[] All =>
     [
         .. Basic, Basic[0], Basic[0],

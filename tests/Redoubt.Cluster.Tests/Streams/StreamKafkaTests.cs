@@ -46,7 +46,8 @@ public sealed class StreamKafkaTests(StreamCluster cluster)
         await workload.WriteAsync(50);
         await stream.UntilAsync("the wait", s => s is { State: StreamStates.Waiting, Reason: StreamReasons.DestinationUnavailable });
         await WriteLogAsync(stream, megabytes: 80);
-        await stream.UntilAsync("the warning", s => s is { SlotWarning: not null, SlotUsed: > 0.5, LagBytes: > 80_000_000, LagSeconds: > 0 });
+        await stream.UntilAsync(
+            "the warning", s => s is { SlotWarning: not null, SlotUsed: > 0.5, LagBytes: > 80_000_000, LagSeconds: > 0 });
         Assert.InRange((await stream.MetricsAsync())["redoubt_stream_slot_used_ratio"], 0.5, 1);
 
         kafka.Resume();
@@ -89,7 +90,7 @@ public sealed class StreamKafkaTests(StreamCluster cluster)
 
     /// <summary>A topic as a consumer reads it that does not read committed only: it skips a position that it has seen.</summary>
     private static async Task<List<KafkaRecord>> ReadAsync(MockKafka kafka, string topic) =>
-        [.. (await kafka.ReadAsync(topic)).OrderBy(r => (r.Partition, r.Offset)).DistinctBy(r => r.Headers["redoubt.position"])];
+        [.. (await kafka.ReadAsync(topic)).DistinctBy(r => r.Position)];
 
     private static async Task AssertFoldsAsync(MockKafka kafka, TestStream stream, string table)
     {

@@ -56,7 +56,8 @@ public sealed class StreamKillTests
                 Assert.Equal(_folds[table].Counts, (await stream.AssertFoldsAsync(table)).Counts);
             }
 
-            var counts = _folds.Values.SelectMany(fold => fold.Counts).GroupBy(c => c.Key, c => c.Value).ToDictionary(g => g.Key, g => g.Sum());
+            var counts = _folds.Values.SelectMany(fold => fold.Counts)
+                .GroupBy(c => c.Key, c => c.Value).ToDictionary(g => g.Key, g => g.Sum());
             _steps.Add($"{workload.Committed} commits, {tables.Length} tables, events {string.Join(' ', counts)}, {_clock.Elapsed}");
             Assert.Superset(new HashSet<string> { "r", "c", "u", "d" }, counts.Keys.ToHashSet());
             await cluster.OnAsync("stream", "delete", stream.Name);
@@ -91,7 +92,8 @@ public sealed class StreamKillTests
             bool isEarly = round < Math.Max(1, _kills / 20);
             var (awaitsChore, awaitsEvents, jitter) = (random.Next(3) > 0, random.Next(4) > 0, random.Next(150));
             int committed = workload.Committed;
-            await TestCluster.UntilAsync(() => Task.FromResult(isEarly || clients.IsCompleted || workload.Committed > committed + 10), "commits");
+            await TestCluster.UntilAsync(
+                () => Task.FromResult(isEarly || clients.IsCompleted || workload.Committed > committed + 10), "commits");
             await (clients.IsCompleted ? clients : Task.CompletedTask);
             var chore = workload.DoAsync(chores[round]);
             await (awaitsChore && !isEarly ? chore.WaitAsync(TestCluster.Patience) : Task.CompletedTask);
@@ -99,7 +101,8 @@ public sealed class StreamKillTests
             // Without new events the kill hits the recovery from the one before.
             long bytes = isEarly && round == 0 ? 0 : consumer.Committed().Values.Sum();
             var status = await stream.UntilAsync(
-                "more events", s => s.State != StreamStates.Stopped && (!(awaitsEvents || isEarly) || consumer.Committed().Values.Sum() > bytes));
+                "more events",
+                s => s.State != StreamStates.Stopped && (!(awaitsEvents || isEarly) || consumer.Committed().Values.Sum() > bytes));
             await Task.Delay(isEarly ? 0 : jitter);
             _steps.Add($"{_clock.Elapsed:mm\\:ss} {round}: {chores[round]}, {schedule[round].Name}; {status.State} at {status.Position}");
             await schedule[round].Inflict();

@@ -45,7 +45,8 @@ public sealed class StreamLifeTests
         await stream.CatchUpAsync();
         Assert.Equal("r1 c2 c3 c4 c5", stream.Outline(stream.TopicOf("t")));
         var listed = Assert.Single(JsonElement.Parse(await cluster.OnAsync("stream", "list", "-o", "json")).EnumerateArray());
-        Assert.Equal((stream.Name, StreamStates.Streaming), (listed.GetProperty("name").GetString(), listed.GetProperty("state").GetString()));
+        Assert.Equal(
+            (stream.Name, StreamStates.Streaming), (listed.GetProperty("name").GetString(), listed.GetProperty("state").GetString()));
 
         await cluster.DrillAsync("sleep");
         await cluster.OnAsync("stream", "delete", stream.Name);

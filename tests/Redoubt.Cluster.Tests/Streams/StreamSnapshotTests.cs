@@ -23,7 +23,7 @@ public sealed class StreamSnapshotTests(StreamCluster cluster)
         await new Workload(stream, seed: 1).AddTableAsync("plain", 1_000_000);
         await stream.CreateAsync();
         await cluster.DrillAsync("stop", stream.Process);
-        Assert.Single(await stream.PinsAsync());
+        Assert.True(await stream.HasPinAsync());
         await cluster.OnAsync("stream", "delete", stream.Name);
         await stream.AssertGoneAsync();
     }
@@ -46,7 +46,8 @@ public sealed class StreamSnapshotTests(StreamCluster cluster)
         {
             await TestCluster.UntilAsync(
                 async () => await Gateway.GatewayCluster.ScalarAsync(
-                    session, $"SELECT restart_lsn > '{written}', pg_log_standby_snapshot(), pg_sleep(0.2) FROM pg_replication_slots") is true,
+                    session,
+                    $"SELECT restart_lsn > '{written}', pg_log_standby_snapshot(), pg_sleep(0.2) FROM pg_replication_slots") is true,
                 "the slot to release the other table's log");
         }
 
@@ -85,7 +86,7 @@ public sealed class StreamSnapshotTests(StreamCluster cluster)
         }
 
         // The rest of the snapshot shows the same point in time as its beginning, and these changes follow it.
-        Assert.Single(await stream.PinsAsync());
+        Assert.True(await stream.HasPinAsync());
         await workload.WriteAsync(20);
         await ForgetScansAsync(stream);
         await cluster.DrillAsync("wipe", stream.Reader);
@@ -103,7 +104,7 @@ public sealed class StreamSnapshotTests(StreamCluster cluster)
         // The new process has published only the rest. Its count includes tombstones, which a folder leaves out.
         Assert.InRange(status.Events, 1, fold.Counts.Values.Sum() + fold.Counts.GetValueOrDefault("d") - before);
         Assert.Equal(StreamStates.Streaming, Assert.Single(status.Tables).State);
-        await TestCluster.UntilAsync(async () => await stream.PinsAsync() is [], "the pin to go");
+        await TestCluster.UntilAsync(async () => !await stream.HasPinAsync(), "the pin to go");
 
         await cluster.OnAsync("stream", "delete", stream.Name);
         await stream.AssertGoneAsync();

@@ -28,7 +28,8 @@ public sealed class StreamTableTests(StreamCluster cluster)
         await stream.SqlAsync("DELETE FROM later");
         await stream.CatchUpAsync();
         Assert.Equal(("r2 c4", "r3 d3"), (stream.Outline(stream.TopicOf("first")), stream.Outline(stream.TopicOf("later"))));
-        Assert.DoesNotContain(await stream.MetricsAsync(), m => m.Key.StartsWith("redoubt_stream_stopped", StringComparison.Ordinal) && m.Value > 0);
+        Assert.DoesNotContain(
+            await stream.MetricsAsync(), m => m.Key.StartsWith("redoubt_stream_stopped", StringComparison.Ordinal) && m.Value > 0);
     }
 
     [Fact]

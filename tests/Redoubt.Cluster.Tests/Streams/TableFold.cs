@@ -39,7 +39,7 @@ internal sealed class TableFold(string table, bool isOnePartition = true)
     {
         if (_open.Count > 0)
         {
-            throw new InvalidDataException($"{table}: the events of transactions differ from their tallies: {string.Join(' ', _open.Take(10))}");
+            throw new InvalidDataException($"{table}: events differ from their tallies: {string.Join(' ', _open.Take(10))}");
         }
 
         foreach (var row in rows.Select(RowOf))
@@ -57,13 +57,14 @@ internal sealed class TableFold(string table, bool isOnePartition = true)
     }
 
     private static Row RowOf(JsonElement row) => new(
-        row.EnumerateObject().Where(column => column.Value.ValueKind != JsonValueKind.Null).ToDictionary(c => c.Name, c => c.Value.ToString()),
+        row.EnumerateObject().Where(column => column.Value.ValueKind != JsonValueKind.Null)
+            .ToDictionary(c => c.Name, c => c.Value.ToString()),
         StringComparer.Ordinal);
 
     private static long Number(Row row, string column) => long.Parse(row[column], CultureInfo.InvariantCulture);
 
     private static string Show(Row? row) =>
-        row is null ? "no row" : string.Join(' ', row.Select(column => $"{column.Key}={column.Value[..Math.Min(column.Value.Length, 40)]}"));
+        row is null ? "no row" : string.Join(' ', row.Select(c => $"{c.Key}={c.Value[..Math.Min(c.Value.Length, 40)]}"));
 
     /// <returns>What is wrong with it; null if it fits.</returns>
     private string? Apply(JsonElement change)

@@ -34,7 +34,8 @@ public sealed class TableFoldTests
     public void Swapped_transactions_and_a_change_that_was_rolled_back_are_found()
     {
         Assert.Throws<InvalidDataException>(() => Fold([.. Events[..2], .. Events[4..7], .. Events[2..4], .. Events[7..]]));
-        Assert.Throws<InvalidDataException>(() => Fold([.. Events[..4], Event("c", 8, Row(2, 1, note: Workload.RolledBack)), .. Events[5..]]));
+        Assert.Throws<InvalidDataException>(
+            () => Fold([.. Events[..4], Event("c", 8, Row(2, 1, note: Workload.RolledBack)), .. Events[5..]]));
     }
 
     private static void Fold(JsonElement[] events)

@@ -1,9 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Grpc.Net.Client;
 using Npgsql;
 using Redoubt.Cli.Bench;
 using Redoubt.Cli.Streams;
+using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Streams;
@@ -11,6 +15,8 @@ namespace Redoubt.Cluster.Tests.Streams;
 /// <summary>A stream of a <see cref="StreamCluster"/> as its user sees it. Disposal deletes it, if it exists.</summary>
 internal sealed class TestStream(StreamCluster cluster, string name, string database) : IAsyncDisposable
 {
+    private string? _slot;
+
     public StreamCluster Cluster => cluster;
 
     public string Name => name;
@@ -37,7 +43,12 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     public string TopicOf(string table) => $"{name}.public.{table}";
 
     /// <summary>Null: there is no such stream.</summary>
-    public async Task<ListedStream?> FindAsync() => (await StreamClient.ListAsync(cluster.Paths, default)).SingleOrDefault(s => s.Name == name);
+    public async Task<ListedStream?> FindAsync()
+    {
+        var found = (await StreamClient.ListAsync(cluster.Paths, default)).SingleOrDefault(s => s.Name == name);
+        _slot = found?.Slot ?? _slot;
+        return found;
+    }
 
     /// <summary>Waits for a status. A stream that stops meanwhile fails the test, unless it may.</summary>
     public async Task<ListedStream> UntilAsync(string what, Func<ListedStream, bool> condition, bool mayStop = false)
@@ -57,7 +68,7 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
         }
     }
 
-    /// <summary>Waits until it has stopped for a reason that its metrics and the status command show too; the result is its sentence.</summary>
+    /// <summary>Waits until it has stopped for a reason that its metrics and the status command show too; returns its sentence.</summary>
     public async Task<string> StoppedAsync(string reason)
     {
         var status = await UntilAsync(reason, s => s.State == StreamStates.Stopped);
@@ -86,13 +97,15 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     }
 
     /// <summary>A topic's events in the folder, each as its operation and its row's <c>id</c>: <c>r1 c2 d1</c>.</summary>
-    public string Outline(string topic) => string.Join(' ', new EventFolder(Folder).ReadNew(topic).Select(e => e.GetProperty("op").GetString() switch
+    public string Outline(string topic) => string.Join(' ', new EventFolder(Folder).ReadNew(topic).Select(Outline));
+
+    private static string Outline(JsonElement e) => e.GetProperty("op").GetString() switch
     {
         "t" => "t",
         var op => $"{op}{e.GetProperty(op == "d" ? "before" : "after").GetProperty("id")}",
-    }));
+    };
 
-    /// <summary>Folds a <see cref="Workload"/> table's events from the folder's first line on, and compares the result with the table.</summary>
+    /// <summary>Folds a <see cref="Workload"/> table's events from the first line on, and compares the result with the table.</summary>
     public async Task<TableFold> AssertFoldsAsync(string table)
     {
         var fold = new TableFold(table);
@@ -122,14 +135,19 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
         Assert.Null(await FindAsync());
         Assert.Equal("0 0", await SqlAsync("SELECT (SELECT count(*) FROM pg_replication_slots) || ' ' || count(*) FROM pg_publication"));
         Assert.DoesNotContain((await cluster.StatusAsync()).Processes, p => p.Name == Process || p.Name == Reader);
-        Assert.Empty(await PinsAsync());
+        Assert.False(await HasPinAsync());
     }
 
-    /// <summary>The names of all pins that storage has.</summary>
-    public async Task<List<string>> PinsAsync()
+    /// <summary>Whether storage has a pin of the stream last seen under this name. <c>snapshot list</c> leaves those out.</summary>
+    public async Task<bool> HasPinAsync()
     {
-        using var storage = await Cli.Snapshots.SnapshotClient.OpenAsync(cluster.Paths, default);
-        return [.. (await storage.ListAsync(default)).Select(pin => pin.Name)];
+        _ = await FindAsync();
+        var spec = cluster.Paths.TryLoad()!;
+        var storage = (await cluster.StatusAsync()).Processes.First(p => p.Role == ProcessRoles.Storage);
+        using var handler = TlsIdentity.Use(new SocketsHttpHandler { UseProxy = false }, cluster.Paths.Identity(spec));
+        using var channel = GrpcChannel.ForAddress(storage.Endpoint!, new GrpcChannelOptions { HttpHandler = handler });
+        var request = new ListSnapshotsRequest { Volume = spec.Volume.ToString("D"), Stream = _slot ?? "" };
+        return (await new SnapshotService.SnapshotServiceClient(channel).ListAsync(request)).Snapshots.Count > 0;
     }
 
     public async ValueTask DisposeAsync()

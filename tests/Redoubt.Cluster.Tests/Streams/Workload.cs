@@ -100,7 +100,8 @@ internal sealed class Workload(TestStream stream, int seed)
 
     /// <summary>A condition for up to so many rows that nobody else has locked, often among the newest, so that clients meet.</summary>
     private static string Some(string table, Random random, int rows) =>
-        $"id = ANY (ARRAY(SELECT id FROM {table} WHERE id > 0 AND id <= (SELECT max(id) * {(random.Next(2) == 0 ? 100 : random.Next(100))} / 100 "
+        $"id = ANY (ARRAY(SELECT id FROM {table} WHERE id > 0 "
+        + $"AND id <= (SELECT max(id) * {(random.Next(2) == 0 ? 100 : random.Next(100))} / 100 "
         + $"FROM {table}) ORDER BY id DESC LIMIT {rows} FOR UPDATE SKIP LOCKED))";
 
     private static string Update(string table, Random random, string set = "note = md5(random()::text)") =>
@@ -123,13 +124,15 @@ internal sealed class Workload(TestStream stream, int seed)
     /// <returns>The number of events that it must give.</returns>
     private static async Task<int> ChangeAsync(NpgsqlConnection session, string table, Random random) => random.Next(10) switch
     {
-        0 or 1 => await ExecuteAsync(session, $"INSERT INTO {table} (note) SELECT 'ü\"\\' || g FROM generate_series(0, {random.Next(3)}) g"),
+        0 or 1 => await ExecuteAsync(
+            session, $"INSERT INTO {table} (note) SELECT 'ü\"\\' || g FROM generate_series(0, {random.Next(3)}) g"),
         2 => await ExecuteAsync(session, $"INSERT INTO {table} (body) VALUES ({Toasted})"),
         3 => await ExecuteAsync(session, Update(table, random, $"body = {(random.Next(2) == 0 ? Toasted : "NULL")}")),
         4 => await ExecuteAsync(session, $"DELETE FROM {table} WHERE {Some(table, random, random.Next(1, 4))}"),
 
         // A changed key is a delete and a create.
-        5 => 2 * await ExecuteAsync(session, $"UPDATE {table} SET id = DEFAULT, version = 1, body = body || '.' WHERE {Some(table, random, 1)}"),
+        5 => 2 * await ExecuteAsync(
+            session, $"UPDATE {table} SET id = DEFAULT, version = 1, body = body || '.' WHERE {Some(table, random, 1)}"),
         6 => 0 * await ExecuteAsync(session, $"SAVEPOINT doomed; {Doomed(table, random)}; ROLLBACK TO doomed"),
         7 => await ExecuteAsync(session, $"SAVEPOINT kept; {Update(table, random)}; RELEASE kept"),
         _ => await ExecuteAsync(session, Update(table, random)),

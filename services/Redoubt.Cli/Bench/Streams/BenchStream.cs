@@ -37,7 +37,8 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
     /// <returns>The end of that WAL.</returns>
     public async Task<Lsn> CatchUpAsync(CancellationToken cancellation)
     {
-        var end = Lsn.Parse(await BenchSql.QueryAsync<string>(cluster.ConnectionString, "SELECT pg_current_wal_flush_lsn()::text", cancellation));
+        var end = Lsn.Parse(
+            await BenchSql.QueryAsync<string>(cluster.ConnectionString, "SELECT pg_current_wal_flush_lsn()::text", cancellation));
         await StreamBench.UntilAsync(
             async () => await StatusAsync(cancellation) is { State: StreamStates.Streaming } now
                 && Lsn.TryParse(now.Position, out var position) && position >= end,

@@ -28,7 +28,8 @@ internal static class PrimaryCostBench
         await using var decoding = await BenchCluster.StartAsync(logical, cancellation, suffix: "-decoding");
         Side[] sides =
         [
-            new(Peer, plain), new("wal_level = logical", unread), new("with a stream", streamed), new($"with {RecvLogical.Program}", decoding),
+            new(Peer, plain), new("wal_level = logical", unread), new("with a stream", streamed),
+            new($"with {RecvLogical.Program}", decoding),
         ];
         await Task.WhenAll(sides.Select(side => LoadAsync(side.Cluster, cancellation)));
         await using var stream = new BenchStream(streamed);
@@ -87,8 +88,10 @@ internal static class PrimaryCostBench
     {
         await using var connection = new NpgsqlConnection(cluster.ConnectionString);
         await connection.OpenAsync(cancellation);
-        await using var command = new NpgsqlCommand($"SELECT bool_and(confirmed_flush_lsn >= '{end}') FROM pg_replication_slots", connection);
-        await StreamBench.UntilAsync(async () => await command.ExecuteScalarAsync(cancellation) is true, "the slot to advance", cancellation);
+        await using var command = new NpgsqlCommand(
+            $"SELECT bool_and(confirmed_flush_lsn >= '{end}') FROM pg_replication_slots", connection);
+        await StreamBench.UntilAsync(
+            async () => await command.ExecuteScalarAsync(cancellation) is true, "the slot to advance", cancellation);
     }
 
     /// <summary>The CPU time, in µs, of one backend that moves the unread slot over all turns.</summary>
@@ -96,9 +99,11 @@ internal static class PrimaryCostBench
     {
         await using var connection = new NpgsqlConnection(cluster.ConnectionString);
         await connection.OpenAsync(cancellation);
-        double Used() => double.Parse(File.ReadAllText($"/proc/{connection.ProcessID}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
+        double Used() =>
+            double.Parse(File.ReadAllText($"/proc/{connection.ProcessID}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
         double before = Used();
-        await using var command = new NpgsqlCommand($"SELECT pg_replication_slot_advance('{IdleSlot}', pg_current_wal_flush_lsn())", connection);
+        await using var command = new NpgsqlCommand(
+            $"SELECT pg_replication_slot_advance('{IdleSlot}', pg_current_wal_flush_lsn())", connection);
         await command.ExecuteNonQueryAsync(cancellation);
         return (Used() - before) / 1000;
     }

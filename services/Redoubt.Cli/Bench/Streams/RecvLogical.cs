@@ -45,7 +45,8 @@ internal sealed class RecvLogical : IDisposable
         long[] held = await BenchSql.QueryAsync<long[]>(
             cluster.ConnectionString,
             "SELECT ARRAY[count(*) FILTER (WHERE get_byte(data, 0) = ascii('I')), coalesce(sum(length(data) + 1), 0)] "
-                + $"FROM pg_logical_slot_peek_binary_changes('{slot}', NULL, NULL, 'proto_version', '1', 'publication_names', '{Publication}')",
+                + $"FROM pg_logical_slot_peek_binary_changes('{slot}', NULL, NULL, "
+                + $"'proto_version', '1', 'publication_names', '{Publication}')",
             cancellation);
         return held[0] == inserts ? held[1]
             : throw new CliException($"The baseline's slot holds {held[0]} inserts for {inserts} rows; report this as a bug.");
