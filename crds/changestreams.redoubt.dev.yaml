@@ -231,7 +231,7 @@ spec:
                             anyOf: [{type: integer}, {type: string}]
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     cacheSize:
-                      description: Disk space on the node that it uses as its cache. Defaults to the cluster's spec.compute.cacheSize.
+                      description: Disk space on the node that it uses as its cache. Defaults to the cluster's spec.compute.cacheSize. Below a quarter of that, SlotAtRisk warns earlier than it must.
                       type: string
                       maxLength: 24
                       pattern: ^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$

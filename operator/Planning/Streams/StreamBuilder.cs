@@ -10,9 +10,7 @@ using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Protocol.Tls;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Planning.Streams;
-#pragma warning restore CA1716
 
 /// <summary>
 /// The pod of a change stream, and its reader's ConfigMap. The reader is a replica's container that takes orders on a socket. Neither

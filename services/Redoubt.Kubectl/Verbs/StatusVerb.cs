@@ -17,7 +17,8 @@ internal sealed class StatusVerb : Verb
 
     public override string Summary => "List the clusters, or show one in detail.";
 
-    public override string Details => "With NAME: the storage copies, the primary, replicas, gateways, branches, streams, archive and events.";
+    public override string Details =>
+        "With NAME: the storage copies, the primary, replicas, gateways, branches, streams, archive and events.";
 
     public override IReadOnlyList<string> Examples => ["status shop"];
 

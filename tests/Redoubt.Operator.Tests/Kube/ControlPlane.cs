@@ -13,7 +13,10 @@ internal sealed class ControlPlane : IDisposable
     public const string OperatorName = "redoubt";
 
     private static readonly ResourceType[] CustomKinds =
-        [ResourceType.DatabaseClusters, ResourceType.DatabaseBranches, ResourceType.DatabaseSnapshots, ResourceType.SnapshotSchedules, ResourceType.ChangeStreams];
+    [
+        ResourceType.DatabaseClusters, ResourceType.DatabaseBranches, ResourceType.DatabaseSnapshots, ResourceType.SnapshotSchedules,
+        ResourceType.ChangeStreams,
+    ];
 
     private readonly EtcdSnapshot _snapshot;
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using k8s;
 using k8s.Models;
@@ -5,6 +6,7 @@ using k8s.Models;
 namespace Redoubt.Control.Resources;
 
 /// <summary>The custom resource <c>changestreams.redoubt.dev/v1alpha1</c>: a database's committed changes as events.</summary>
+[SuppressMessage("Naming", "CA1711:Identifiers should not have incorrect suffix", Justification = "It is the name of the kind.")]
 public sealed class ChangeStream : IKubernetesObject<V1ObjectMeta>
 {
     public const string KindName = "ChangeStream";
