@@ -99,6 +99,16 @@ public static partial class NativeFile
         return ((long)(s[4] * s[1]), (long)(s[2] * s[1]), s[5] == 0 ? null : (long)s[7]);
     }
 
+    /// <summary>The user who owns a file, or the symbolic link of that name.</summary>
+    /// <exception cref="IOException">It is not there.</exception>
+    public static unsafe uint OwnerOf(string path)
+    {
+        // AT_SYMLINK_NOFOLLOW, STATX_UID; stx_uid at 20.
+        byte* s = stackalloc byte[256];
+        Check(StatX(WorkingDirectory, path, 0x100, 0x8, s), "stat", path);
+        return *(uint*)(s + 20);
+    }
+
     /// <summary>What tells a folder from a copy of it: its inode, and the nanosecond of its birth, 0 where the file system does not keep it.</summary>
     /// <exception cref="IOException">It is not there.</exception>
     public static unsafe (ulong Inode, long Born) Identity(string path)

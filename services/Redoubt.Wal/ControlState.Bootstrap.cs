@@ -36,7 +36,7 @@ public sealed partial class ControlState
     public static bool CanBeginStandby(in WalRecord record) =>
         (record.Rmgr, record.Info & 0xF0) is (RmgrId.Standby, StandbySnapshot.RunningXacts) or (RmgrId.Xlog, CheckpointShutdown);
 
-    /// <summary>Has one standby replay from an earlier record on (docs/decisions/0147). It does not learn of the locks that were held there.</summary>
+    /// <summary>Has one standby replay from an earlier record on (docs/decisions/0147). It misses the locks held there.</summary>
     /// <param name="record">One for which <see cref="CanBeginStandby"/> is true.</param>
     /// <param name="now">For a checkpoint that is made.</param>
     /// <returns>As <see cref="BeginStandbyWith"/>; none when the record is a checkpoint itself.</returns>

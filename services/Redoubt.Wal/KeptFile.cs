@@ -44,7 +44,8 @@ public static class KeptFile
     public static string PathOfSlot(string slot) => $"{Slots}{slot}/state";
 
     /// <summary>True for what PostgreSQL takes as the name of a slot (<c>ReplicationSlotValidateName</c>, slot.c).</summary>
-    public static bool IsSlotName(string name) => name.Length is > 0 and < 64 && name.All(c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_');
+    public static bool IsSlotName(string name) =>
+        name.Length is > 0 and < 64 && name.All(c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_');
 
     /// <summary>From where on a slot needs the log.</summary>
     /// <param name="state">Its file (<c>ReplicationSlotOnDisk</c>, slot.c).</param>

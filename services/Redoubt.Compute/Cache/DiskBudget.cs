@@ -28,8 +28,11 @@ internal sealed class DiskBudget
         _there = Usable(0);
     }
 
+    /// <summary>Bytes that the folder may take at most when it was given no size.</summary>
+    public long MostByDefault { get; init; } = long.MaxValue;
+
     /// <summary>Bytes that the folder may take, with the reserve.</summary>
-    public long Size => Math.Min(Volatile.Read(ref _given), _there);
+    public long Size => Math.Min(Volatile.Read(ref _given) is < long.MaxValue and var given ? given : MostByDefault, _there);
 
     /// <summary>With less room than this, pages go.</summary>
     public long Low => Reserve / 2;

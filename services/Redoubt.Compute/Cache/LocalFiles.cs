@@ -29,7 +29,7 @@ internal sealed partial class LocalFiles(string root)
     /// <summary>The data directory.</summary>
     public string Root => root;
 
-    /// <summary>True where pgshim takes the spill files of logical decoding for temporary files (<c>wal_is_spill_path</c>, wal.c).</summary>
+    /// <summary>True where pgshim takes the spill files of logical decoding for temporary files (wal.c).</summary>
     public bool MovesDecodedChanges { get; init; }
 
     /// <summary>Bytes on the disk, at the last look.</summary>
@@ -90,7 +90,8 @@ internal sealed partial class LocalFiles(string root)
                         Relations.Add(new RelationFile(path, first, inode, length, allocated));
                     }
                 }
-                else if (allocated > 0 && path[(root.Length + 1)..] is var name && (IsTemporary(name) || (MovesDecodedChanges && IsDecodedChanges(name))))
+                else if (allocated > 0 && path[(root.Length + 1)..] is var name
+                    && (IsTemporary(name) || (MovesDecodedChanges && IsDecodedChanges(name))))
                 {
                     Relations.Add(new RelationFile(path, default, inode, length, allocated, name));
                 }

@@ -46,7 +46,7 @@ public sealed record ComputeOptions
     /// <summary>File with the scripts that run before a branch admits anybody; null: there are none.</summary>
     public string? BranchScriptsFile { get; init; }
 
-    /// <summary>Socket on which it takes the orders of a change stream, and runs no PostgreSQL without one; null: it is no reader.</summary>
+    /// <summary>Socket on which it takes the orders of a change stream; null: it is no reader.</summary>
     public string? ReaderSocket { get; init; }
 
     public required string Volume { get; init; }
@@ -239,7 +239,8 @@ public sealed record ComputeOptions
             return null;
         }
 
-        string? other = Array.Find([Variables.RoleFile, Variables.AsOf, Variables.Follow, Variables.FollowFile], v => s.Optional(v) is not null);
+        string[] ofOtherRoles = [Variables.RoleFile, Variables.AsOf, Variables.Follow, Variables.FollowFile];
+        string? other = Array.Find(ofOtherRoles, v => s.Optional(v) is not null);
         string? problem = !ReaderSocketPath.IsValid(path) ? $"is {UserText.Quote(path)}; {ReaderSocketPath.Rule}"
             : other is not null ? $"is set with {other}; a change stream's reader has no other role, so leave that out"
             : !isReplica ? $"is set for a primary; set {Variables.Role} to 'replica'"

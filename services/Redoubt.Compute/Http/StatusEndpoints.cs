@@ -22,7 +22,8 @@ public static class StatusEndpoints
     }
 
     private static bool IsReady(AgentStatus status) =>
-        status.IsReader || IsSleeping(status) || (status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true));
+        status.IsReader || IsSleeping(status)
+        || (status.State == ProcessStates.Ready && (status.Replica is not null || status.Writer?.HasWriteQuorum == true));
 
     /// <summary>Also while it falls asleep, and while it wakes in the usual time.</summary>
     private static bool IsSleeping(AgentStatus status) =>

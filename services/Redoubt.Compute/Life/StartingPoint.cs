@@ -89,10 +89,12 @@ internal sealed class StartingPoint(VolumeWatch volume, AgentStatus status, bool
     }
 
     /// <summary>The counters at the VDL, which is not before a snapshot that was seen.</summary>
-    private Task<ControlState> ControlAsync(CancellationToken cancellationToken) => ControlAsync(volume, status, _snapshot.End, cancellationToken);
+    private Task<ControlState> ControlAsync(CancellationToken cancellationToken) =>
+        ControlAsync(volume, status, _snapshot.End, cancellationToken);
 
     /// <summary>The counters at the VDL, once that has reached a position.</summary>
-    public static async Task<ControlState> ControlAsync(VolumeWatch volume, AgentStatus status, Lsn atLeast, CancellationToken cancellationToken)
+    public static async Task<ControlState> ControlAsync(
+        VolumeWatch volume, AgentStatus status, Lsn atLeast, CancellationToken cancellationToken)
     {
         while (true)
         {

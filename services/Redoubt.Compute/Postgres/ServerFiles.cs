@@ -20,6 +20,9 @@ public sealed class ServerFiles
     /// <summary>A unix socket's path may have 107 bytes; the longest name in the folder is <c>.s.PGSQL.65535.lock</c>.</summary>
     private const int LongestSocketFolder = 80;
 
+    /// <summary>A change stream's reader reads no page of a table twice, so more would only fill the disk.</summary>
+    private const long ReaderDisk = 2L << 30;
+
     private const string SharedMemory = "/dev/shm";
     private const string Prefix = "redoubt-";
     private const string InUse = "in-use";
@@ -74,7 +77,7 @@ public sealed class ServerFiles
     /// <summary>Where pgshim asks for the WAL that a logical decoder reads.</summary>
     public string WalSocket => Path.Combine(SocketFolder, "wal.sock");
 
-    /// <summary>The local WAL is not the volume's below it, so decoders ask at <see cref="WalSocket"/>; invalid: nobody answers there.</summary>
+    /// <summary>Decoders ask at <see cref="WalSocket"/> for the WAL below it; invalid: nobody answers there.</summary>
     public Lsn DecodedLocallyFrom { get; set; }
 
     /// <summary>True when the postmaster says in its lock file that it accepts connections (line 8, <c>PM_STATUS_READY</c>, utils/pidfile.h).</summary>
@@ -160,7 +163,10 @@ public sealed class ServerFiles
         _inUse.Write(Encoding.UTF8.GetBytes(_options.DataDir));
         _inUse.Flush();
         NativeFile.CreateZeroed(Locks, LockSlots * 64, _account);
-        Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile, _options.DiskKeepFreePercent);
+        Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile, _options.DiskKeepFreePercent)
+        {
+            MostByDefault = _options.ReaderSocket is null ? long.MaxValue : ReaderDisk,
+        };
         NativeFile.CreateZeroed(CachePage, Cache.CachePage.LengthFor(Budget.Size), _account);
         long length = Cache.ChangedPages.LengthFor(Budget.Size);
         NativeFile.CreateZeroed(ChangedPages, length, _account);

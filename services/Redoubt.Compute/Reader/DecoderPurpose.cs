@@ -7,9 +7,10 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>A hot standby with a copy of one slot of the primary, whose backends read the volume's WAL from that slot's restart LSN on.</summary>
+/// <summary>A hot standby with a copy of one slot of the primary. Its backends read the volume's WAL, not only its own.</summary>
 internal sealed class DecoderPurpose(
-    string slot, ComputeOptions options, OsAccount account, AgentStatus status, string socketFolder, ServerSettings settings, ILogger logger)
+    string slot, ComputeOptions options, OsAccount account, AgentStatus status, string socketFolder, ServerSettings settings,
+    ILogger logger)
     : ReaderPurpose(socketFolder, settings)
 {
     private VolumeWatch? _volume;
@@ -23,7 +24,8 @@ internal sealed class DecoderPurpose(
 
         // As of the same LSN as the snapshots and mappings, and as the catalog rows that it has kept.
         Lsn restart = Require(_slot! with { State = data.Files.Find(f => f.Path == path).Contents });
-        foreach (var (name, contents) in data.Files.Where(f => f.Path == path || (KeptFile.IsOfSlots(f.Path) && KeptFile.SlotOf(f.Path) is null)))
+        var needed = data.Files.Where(f => f.Path == path || (KeptFile.IsOfSlots(f.Path) && KeptFile.SlotOf(f.Path) is null));
+        foreach (var (name, contents) in needed)
         {
             directory.WriteMissing(name, contents.Span);
         }
@@ -40,7 +42,8 @@ internal sealed class DecoderPurpose(
         _wal = new DecoderWalServer(
             files.WalSocket,
             account,
-            socket => new DecoderWalSession(socket, start.Control, restart, from => new LogTail(volume, from, logger), options.PageTimeoutMs, logger),
+            socket => new DecoderWalSession(
+                socket, start.Control, restart, from => new LogTail(volume, from, logger), options.PageTimeoutMs, logger),
             logger);
     }
 

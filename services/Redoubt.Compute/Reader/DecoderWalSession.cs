@@ -5,7 +5,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>Answers one backend's requests for the volume's WAL (pgshim's wal.c) from storage. It expects them in ascending order.</summary>
+/// <summary>Answers one backend's requests for the volume's WAL (pgshim's wal.c) from storage. Ascending ones are quick.</summary>
 /// <param name="socket">The backend's connection.</param>
 /// <param name="control">Version, timeline and system.</param>
 /// <param name="restart">The slot's restart LSN: storage need not have the WAL before it, and no decoder looks at that.</param>

@@ -37,9 +37,8 @@ internal sealed class OrderConnection(Socket socket) : IDisposable
 
         try
         {
-            return JsonSerializer.Deserialize(line.AsSpan(0, end), StreamJson.Default.ReaderOrder) is { Verb: not null, Slot: not null } order
-                ? order
-                : throw new JsonException();
+            var order = JsonSerializer.Deserialize(line.AsSpan(0, end), StreamJson.Default.ReaderOrder);
+            return order is { Verb: not null, Slot: not null } ? order : throw new JsonException();
         }
         catch (JsonException)
         {

@@ -21,7 +21,6 @@ internal sealed class ReaderAgent(
     ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, AgentMetrics metrics, AgentStatus status,
     ILogger logger, ILogger serverLog) : IAgent
 {
-    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private readonly SlotReport _report = new(options, storage, status);
     private string _lastProblem = "";
@@ -30,12 +29,13 @@ internal sealed class ReaderAgent(
     public async Task<int> RunAsync(CancellationToken stop)
     {
         ProcessTree.BeginKillIn(options.PgData);
+        using var folder = new SocketFolder(options, account);
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         using var pins = new StreamPins(storage, options.Volume);
-        using var server = new ReaderServer(options, account, storage, pins, metrics, status, logger, serverLog);
+        using var server = new ReaderServer(options, account, storage, folder, pins, metrics, status, logger, serverLog);
         try
         {
-            Listen(listener, options.ReaderSocket!);
+            folder.Listen(listener);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {
@@ -77,24 +77,6 @@ internal sealed class ReaderAgent(
     private static bool IsExpected(Exception e) =>
         e is GoneException or OrderFailedException or NoSuchMomentException or IOException or UnauthorizedAccessException or SocketException
             or ConfigurationException or Postgres.PostgresException or NpgsqlException or LockedOutException or PageUnavailableException;
-
-    private void Listen(Socket listener, string path)
-    {
-        // PostgreSQL's user passes through it to its own folder.
-        const UnixFileMode passable = Private | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
-        Directory.CreateDirectory(options.DataDir);
-        string folder = Path.GetDirectoryName(path)!;
-        if (!Directory.Exists(folder))
-        {
-            Directory.CreateDirectory(folder);
-            File.SetUnixFileMode(folder, passable);
-        }
-
-        File.Delete(path);
-        listener.Bind(new UnixDomainSocketEndPoint(path));
-        File.SetUnixFileMode(path, Private);
-        listener.Listen();
-    }
 
     private async Task ServeAsync(Socket socket, ReaderServer server, StreamPins pins, CancellationToken stop)
     {

@@ -7,7 +7,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Compute.Reader;
 
-/// <summary>What both servers of a reader have in common: where they listen, and parameters that no setting of the user's changes.</summary>
+/// <summary>What both servers of a reader have in common: where they listen, and parameters that the user cannot change.</summary>
 /// <param name="socketFolder">Where the stream connects.</param>
 /// <param name="settings">The user's.</param>
 internal abstract class ReaderPurpose(string socketFolder, ServerSettings settings) : IReplicaPurpose, IAsyncDisposable
@@ -45,7 +45,8 @@ internal abstract class ReaderPurpose(string socketFolder, ServerSettings settin
         ("superuser_reserved_connections", "0"),
     ];
 
-    private static readonly (string Name, int Least)[] Minimums = [("max_connections", 32), ("max_wal_senders", 4), ("max_replication_slots", 10)];
+    private static readonly (string Name, int Least)[] Minimums =
+        [("max_connections", 32), ("max_wal_senders", 4), ("max_replication_slots", 10)];
 
     private readonly TaskCompletionSource<AgentLogin> _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -24,19 +24,18 @@ internal sealed class ReaderServer : IDisposable
     private readonly ILogger _logger;
     private readonly ServerSettings _settings;
     private readonly Func<Moment?, ReaderPurpose, ReplicaLife> _makeLife;
-    private readonly string _socketFolder;
+    private readonly SocketFolder _sockets;
     private readonly SemaphoreSlim _one = new(1);
     private TaskCompletionSource? _replaced;
 
     public ReaderServer(
-        ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, StreamPins pins, AgentMetrics metrics,
-        AgentStatus status, ILogger logger, ILogger serverLog)
+        ComputeOptions options, OsAccount account, IReadOnlyList<StorageProcess> storage, SocketFolder sockets, StreamPins pins,
+        AgentMetrics metrics, AgentStatus status, ILogger logger, ILogger serverLog)
     {
         // Nobody reaches it by TCP, and what it reads says nothing of the pages that clients use.
         _options = options with { ListenAddresses = "", HbaFile = null, ServerTlsDir = null, WarmsCache = false };
-        (_account, _pins, _status, _logger) = (account, pins, status, logger);
+        (_account, _sockets, _pins, _status, _logger) = (account, sockets, pins, status, logger);
         _settings = new ServerSettings(_options, account, status, logger);
-        _socketFolder = Path.Combine(Path.GetDirectoryName(options.ReaderSocket)!, "pg");
         var minimums = new StandbyMinimums(options.PgVersion);
         _makeLife = (asOf, purpose) =>
             new(_options with { AsOf = asOf }, account, storage, metrics, status, _settings, minimums, isAgain: false, logger, serverLog)
@@ -62,8 +61,8 @@ internal sealed class ReaderServer : IDisposable
             for (int starts = 1; ; starts++)
             {
                 await using ReaderPurpose purpose = pin is { } at
-                    ? new SnapshotPurpose(slot, at, _pins, _socketFolder, _settings, _logger)
-                    : new DecoderPurpose(slot, _options, _account, _status, _socketFolder, _settings, _logger);
+                    ? new SnapshotPurpose(slot, at, _pins, _sockets.OfPostgres, _settings, _logger)
+                    : new DecoderPurpose(slot, _options, _account, _status, _sockets.OfPostgres, _settings, _logger);
                 string reason = await LiveAsync(purpose, pin, answer, replaced.Task, cancellationToken).ConfigureAwait(false);
                 if (purpose.Served.IsCompleted || replaced.Task.IsCompleted || starts == MostStarts)
                 {
@@ -99,13 +98,7 @@ internal sealed class ReaderServer : IDisposable
     private async Task<string> LiveAsync(
         ReaderPurpose purpose, Lsn? pin, Func<ReaderAnswer, Task> answer, Task replaced, CancellationToken cancellationToken)
     {
-        if (Directory.Exists(_socketFolder))
-        {
-            Directory.Delete(_socketFolder, recursive: true);
-        }
-
-        Directory.CreateDirectory(_socketFolder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        NativeFile.ChangeOwner(_socketFolder, _account);
+        _sockets.RenewForPostgres();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await using var life = _makeLife(pin is null ? null : new Moment(pin, default), purpose);
         var running = Task.Run(() => life.RunAsync(end.Token), CancellationToken.None);
@@ -134,7 +127,11 @@ internal sealed class ReaderServer : IDisposable
         await (await login.OpenAsync(cancellationToken).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
         await answer(new ReaderAnswer
         {
-            Volume = _options.Volume, Lsn = purpose.Lsn.ToString(), SocketFolder = _socketFolder, Port = _options.Port, User = login.Role,
+            Volume = _options.Volume,
+            Lsn = purpose.Lsn.ToString(),
+            SocketFolder = _sockets.OfPostgres,
+            Port = _options.Port,
+            User = login.Role,
         }).ConfigureAwait(false);
     }
 }

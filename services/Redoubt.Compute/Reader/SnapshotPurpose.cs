@@ -16,7 +16,7 @@ internal sealed class SnapshotPurpose(string slot, Lsn pin, StreamPins pins, str
     {
         if (await pins.FindAsync(slot, cancellationToken).ConfigureAwait(false) is var found && found != pin)
         {
-            throw new GoneException(found is null ? $"the pin at {pin} does not exist" : $"the pin at {pin} was replaced by one at {found}");
+            throw new GoneException($"the pin at {pin} {(found is null ? "does not exist" : $"was replaced by one at {found}")}");
         }
 
         // The copies that took the pin know that it is durable; the first to answer may be others.

@@ -68,10 +68,16 @@ internal sealed record StoredSlot(string Name, Lsn End, ReadOnlyMemory<byte> Sta
         {
             try
             {
+                var request = new GetSlotRequest
+                {
+                    Segment = copy.Id,
+                    Epoch = volume.Epoch,
+                    ReadPoint = at.At,
+                    CompleteAt = at.GroupEnd,
+                    Name = name,
+                };
                 var reply = await copy.Process.Client.GetSlotAsync(
-                    new GetSlotRequest { Segment = copy.Id, Epoch = volume.Epoch, ReadPoint = at.At, CompleteAt = at.GroupEnd, Name = name },
-                    deadline: DateTime.UtcNow + CallTimeout,
-                    cancellationToken: cancellationToken).ConfigureAwait(false);
+                    request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
                 return new StoredSlot(name, new Lsn(vdl), reply.State.Memory, (long)reply.LimitBytes);
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)

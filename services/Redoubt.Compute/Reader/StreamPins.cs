@@ -27,7 +27,8 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
             for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellationToken).ConfigureAwait(false))
             {
                 await DeleteAsync(client, slot, call()).ConfigureAwait(false);
-                var pin = await client.CreateAsync(new CreateSnapshotRequest { Volume = volume, Stream = slot }, call()).ConfigureAwait(false);
+                var request = new CreateSnapshotRequest { Volume = volume, Stream = slot };
+                var pin = await client.CreateAsync(request, call()).ConfigureAwait(false);
 
                 // PostgreSQL's insert position lies behind the header of a page on which no record begins yet.
                 var at = new Lsn(pin.Lsn);
@@ -52,7 +53,8 @@ internal sealed class StreamPins(IReadOnlyList<StorageProcess> storage, string v
         {
             // An older release ignores the slot, and answers with the snapshots, whose names have no colon.
             var reply = await client.ListAsync(new ListSnapshotsRequest { Volume = volume, Stream = slot }, call()).ConfigureAwait(false);
-            return reply.Snapshots.LastOrDefault(s => s.Name.EndsWith($":{slot}", StringComparison.Ordinal)) is { } pin ? new Lsn(pin.Lsn) : null;
+            var pin = reply.Snapshots.LastOrDefault(s => s.Name.EndsWith($":{slot}", StringComparison.Ordinal));
+            return pin is null ? null : new Lsn(pin.Lsn);
         },
         cancellationToken);
 

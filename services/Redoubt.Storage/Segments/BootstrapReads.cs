@@ -38,7 +38,7 @@ internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledge
         try
         {
             using var lease = reads.Acquire(request.CompleteAt);
-            byte[] name = Encoding.UTF8.GetBytes(KeptFile.PathOfSlot(request.Name) + '\0');
+            byte[] name = StoreKeys.PathName(KeptFile.PathOfSlot(request.Name));
             return lease.Store.Newest(StoreKeys.SmallFile, name, request.ReadPoint, out _) is [1, ..] value
                 ? ByteString.CopyFrom(value.AsSpan(1))
                 : ByteString.Empty;

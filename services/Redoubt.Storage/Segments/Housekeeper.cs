@@ -120,6 +120,10 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         }
 
         TrimLog(store);
+        if (SlotRetention.Orphans(store, ledger.Pins) is [_, ..] orphans)
+        {
+            ledger.Merge(orphans.Select(pin => pin.Deleted(ledger.NowUnixMs())));
+        }
 
         // What was merged since the last time may have left garbage; perhaps nothing is written, and so flushed, any more.
         store.CollectBlobs(context.Space.Room.Free);

@@ -1,5 +1,6 @@
 using System.Text;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -26,4 +27,12 @@ internal static class SlotRetention
         });
         return needed;
     }
+
+    /// <summary>The pins of change streams whose slots were dropped after them. Such a stream cannot go on, and may never unpin.</summary>
+    public static List<SnapshotPin> Orphans(PageStore store, IEnumerable<SnapshotPin> pins) =>
+    [
+        .. pins.Where(pin => pin.IsInForce() && pin.IsOfStream()
+            && StoreKeys.PathName(KeptFile.PathOfSlot(pin.Name[SnapshotPin.StreamPrefix.Length..])) is var name
+            && store.Newest(StoreKeys.SmallFile, name, ulong.MaxValue, out ulong dropped) is [0, ..] && dropped > pin.At),
+    ];
 }

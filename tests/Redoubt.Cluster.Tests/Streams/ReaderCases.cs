@@ -37,7 +37,8 @@ public abstract partial class ReaderCases(ReaderCluster shared)
         await slot.ChangeAsync();
         await slot.AssertDecodesAsync(decoder, await slot.ExpectAsync());
         Assert.Equal("0 0 off", await decoder.QueryAsync<string>(
-            "SELECT concat_ws(' ', current_setting('statement_timeout'), current_setting('wal_sender_timeout'), current_setting('hot_standby_feedback'))"));
+            "SELECT concat_ws(' ', current_setting('statement_timeout'), current_setting('wal_sender_timeout'), "
+            + "current_setting('hot_standby_feedback'))"));
     }
 
     [Fact]
@@ -55,8 +56,10 @@ public abstract partial class ReaderCases(ReaderCluster shared)
 
         // It replays from the end, and its own WAL has a checkpoint where the volume's has rows.
         const string Checkpoints = "SELECT checkpoint_lsn::text FROM pg_control_checkpoint()";
+        int logged = SnapshotsLogged;
         string checkpoint = await Cluster.QueryAsync<string>(Checkpoints);
         await slot.AssertDecodesAsync(Reader, await slot.ExpectWithoutAsync(30));
+        await TestCluster.UntilAsync(() => Task.FromResult(SnapshotsLogged > logged), "the primary to log its running transactions");
         Assert.Equal(checkpoint, await Cluster.QueryAsync<string>(Checkpoints));
 
         // No replica could start now.
@@ -90,6 +93,7 @@ public abstract partial class ReaderCases(ReaderCluster shared)
         using (var decoder = await Reader.OrderAsync(ReaderVerbs.Decode, slot.Name))
         {
             await Cluster.DrillAsync("start", "compute");
+            await Cluster.ExecuteAsync("SELECT pg_switch_wal()");
             await slot.ChangeAsync();
             await slot.AssertDecodesAsync(decoder, expected = await slot.ExpectWithoutAsync(5));
         }
@@ -142,7 +146,13 @@ public abstract partial class ReaderCases(ReaderCluster shared)
         }
 
         Assert.Equal(await Cluster.QueryAsync<int[]>(Rows), rows.Order());
-        Assert.Null((await Reader.AskAsync(ReaderVerbs.Unpin, slot.Name)).Error);
+
+        // A pin that its stream forgets goes with the slot.
+        decoder.Dispose();
+        await slot.DisposeAsync();
+        await TestCluster.UntilAsync(
+            async () => (await Reader.AskAsync(ReaderVerbs.Snapshot, slot.Name, "0/1")).Error == "the pin at 0/1 does not exist",
+            "the pin to go");
     }
 
     [Fact]
@@ -213,13 +223,26 @@ public abstract partial class ReaderCases(ReaderCluster shared)
             Assert.Equal((error, false), (reply.Answer.Error, reply.Answer.IsGone));
         }
 
-        await TestCluster.UntilAsync(() => Task.FromResult(!Directory.Exists(Path.Combine(Reader.DataDir, "pgdata"))), "its disk to be freed");
+        string data = Path.Combine(Reader.DataDir, "pgdata");
+        await TestCluster.UntilAsync(() => Task.FromResult(!Directory.Exists(data)), "its disk to be freed");
         Assert.Equal("ready\n", await Reader.GetAsync("/readyz"));
         await TestCluster.UntilAsync(
-            async () => (await Reader.GetAsync("/status")).Contains("\"state\":\"ready\",\"message\":\"\"", StringComparison.Ordinal), "the state ready");
+            async () => (await Reader.GetAsync("/status")).Contains("\"state\":\"ready\",\"message\":\"\"", StringComparison.Ordinal),
+            "the state ready");
     }
 
-    /// <summary>The keys of the rows that transactions insert whose commit record begins at or after an LSN, by the streaming protocol.</summary>
+    [Theory]
+    [InlineData("REDOUBT_READER_SOCKET", "reader.sock", "it must be an absolute path")]
+    [InlineData("REDOUBT_ROLE", "primary", "is set for a primary")]
+    [InlineData("REDOUBT_AS_OF", "0/1000000", "has no other role")]
+    public async Task It_does_not_start_with_a_setting_that_it_would_ignore(string variable, string value, string words)
+    {
+        var (status, error) = await Reader.RunAnotherAsync(variable, value);
+        Assert.Equal(2, status);
+        Assert.Contains(words, error, StringComparison.Ordinal);
+    }
+
+    /// <summary>The inserted keys of the transactions whose commit begins at or after an LSN, by the streaming protocol.</summary>
     private static async IAsyncEnumerable<int> InsertedAsync(ReaderReply decoder, string slot, NpgsqlLogSequenceNumber from)
     {
         await using var connection = new LogicalReplicationConnection(decoder.ConnectionString);

@@ -99,6 +99,22 @@ internal sealed class ReaderProcess : IAsyncDisposable
 
     public async Task<double> MetricAsync(string name) => MetricsText.Parse(await GetAsync("/metrics"))[name];
 
+    /// <summary>Runs a second one to its end, with one variable changed.</summary>
+    public async Task<(int Status, string Error)> RunAnotherAsync(string variable, string value)
+    {
+        var start = new ProcessStartInfo(_start.FileName) { RedirectStandardError = true };
+        foreach (var (name, given) in _start.Environment.Append(new(variable, value)))
+        {
+            start.Environment[name] = given;
+        }
+
+        // If it starts after all, it ends at its HTTP port, which is taken.
+        using var process = Process.Start(start)!;
+        string error = await process.StandardError.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        return (process.ExitCode, error);
+    }
+
     /// <summary>Kills it, and starts it again.</summary>
     public async Task CrashAsync()
     {
@@ -115,8 +131,8 @@ internal sealed class ReaderProcess : IAsyncDisposable
         await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(TestCluster.Patience));
         bool hasEnded = process.HasExited;
         process.Kill();
-        Directory.Delete(Path.GetDirectoryName(SocketPath)!, recursive: true);
         Assert.True(hasEnded && process.ExitCode == 0, Log);
+        Assert.Equal(Path.GetDirectoryName(SocketPath) == DataDir, Directory.Exists(Path.GetDirectoryName(SocketPath)));
     }
 
     private static string Line(string verb, string slot, string? lsn) =>

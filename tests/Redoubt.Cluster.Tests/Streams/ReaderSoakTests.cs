@@ -14,17 +14,15 @@ public sealed class ReaderSoakTests
 {
     private static readonly Dictionary<string, string> Logical = new() { ["wal_level"] = "logical" };
 
-    [Theory, Soak]
-    [InlineData(200)]
-    [InlineData(1000)]
-    public async Task A_transaction_that_is_larger_than_the_readers_disk_is_decoded(int megabytes)
+    [Fact, Soak]
+    public async Task A_transaction_of_a_gigabyte_is_decoded_on_a_disk_of_128_MiB()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: Logical);
         await using var reader = new ReaderProcess(cluster, "reader", diskMb: 128);
         await using var slot = await ReaderSlot.CreateAsync(cluster, "large");
         await cluster.ExecuteAsync("ALTER TABLE large ALTER filler SET STORAGE PLAIN");
         using var decoder = await reader.OrderAsync(ReaderVerbs.Decode, slot.Name);
-        await cluster.ExecuteAsync(slot.Insert(megabytes * 250, bytes: 4000));
+        await cluster.ExecuteAsync(slot.Insert(250_000, bytes: 4000));
         var decoding = slot.AssertDecodesAsync(decoder, await slot.ExpectAsync());
         double spilled = 0;
         long most = 0;
@@ -109,7 +107,8 @@ public sealed class ReaderSoakTests
         await slot.AssertDecodesAsync(decoder, expected);
         await cluster.SleepAsync();
         await TestCluster.UntilAsync(
-            async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes > 0 && (await AttendAsync(cluster)).State.Idle,
+            async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes > 0
+                && (await AttendAsync(cluster)).State.Idle,
             "storage to be idle");
         await cluster.Supervisor.WakeAsync();
     }
@@ -128,7 +127,8 @@ public sealed class ReaderSoakTests
         }
 
         await cluster.ExecuteAsync("CHECKPOINT");
-        await TestCluster.UntilAsync(async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes is null, "the slot's end");
+        await TestCluster.UntilAsync(
+            async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes is null, "the slot's end");
         var gone = await reader.AskAsync(ReaderVerbs.Decode, slot.Name);
         Assert.Equal((true, "PostgreSQL has invalidated replication slot lost"), (gone.IsGone, gone.Error));
     }
@@ -137,9 +137,10 @@ public sealed class ReaderSoakTests
     private static async Task<AttendReply> AttendAsync(TestCluster cluster)
     {
         var identity = cluster.Paths.Identity(ClusterSpec.Load(cluster.Paths.Spec)!);
+        var handler = TlsIdentity.Use(new SocketsHttpHandler { UseProxy = false }, identity);
         using var channel = GrpcChannel.ForAddress(
             cluster.Supervisor.Definitions.First(d => d.Role == ProcessRoles.Storage).Endpoint!,
-            new GrpcChannelOptions { HttpHandler = TlsIdentity.Use(new SocketsHttpHandler { UseProxy = false }, identity), DisposeHttpClient = true });
+            new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
         var request = new AttendRequest { Segment = new SegmentId { Volume = cluster.Volume.ToString("D") } };
         return await new SegmentService.SegmentServiceClient(channel).AttendAsync(request);
     }

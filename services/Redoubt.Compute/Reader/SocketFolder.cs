@@ -1,0 +1,79 @@
+using System.Net.Sockets;
+using Redoubt.Compute.Configuration;
+using Redoubt.Control.Streams;
+using Redoubt.Processes;
+
+namespace Redoubt.Compute.Reader;
+
+/// <summary>The folder that a reader shares with its stream: the socket for orders, and a folder for PostgreSQL's socket.</summary>
+/// <remarks>PostgreSQL asks for no password there, so only the agent's user and PostgreSQL's can reach either socket.</remarks>
+internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : IDisposable
+{
+    private const UnixFileMode PrivateFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode PrivateFolder = PrivateFile | UnixFileMode.UserExecute;
+    private readonly string _folder = Path.GetDirectoryName(options.ReaderSocket)!;
+    private bool _listens;
+
+    /// <summary>Where PostgreSQL listens.</summary>
+    public string OfPostgres => Path.Combine(_folder, "pg");
+
+    /// <summary>Has a socket listen for orders, in place of one that a killed reader has left.</summary>
+    /// <exception cref="IOException">The folder is another user's, who could put sockets there.</exception>
+    public void Listen(Socket listener)
+    {
+        Directory.CreateDirectory(options.DataDir);
+        if (!Directory.Exists(_folder))
+        {
+            // PostgreSQL's user passes through it to its own folder.
+            Directory.CreateDirectory(_folder, PrivateFolder);
+            File.SetUnixFileMode(_folder, PrivateFolder | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
+        }
+
+        if (NativeFile.OwnerOf(_folder) is not 0 and var owner && owner != account.Uid)
+        {
+            throw new IOException("its folder belongs to another user; remove that folder");
+        }
+
+        File.Delete(options.ReaderSocket!);
+        listener.Bind(new UnixDomainSocketEndPoint(options.ReaderSocket!));
+        File.SetUnixFileMode(options.ReaderSocket!, PrivateFile);
+        listener.Listen();
+        _listens = true;
+    }
+
+    /// <summary>Makes <see cref="OfPostgres"/> anew: the lock file of a killed server may name a process that exists again.</summary>
+    public void RenewForPostgres()
+    {
+        DeleteOfPostgres();
+        Directory.CreateDirectory(OfPostgres, PrivateFolder);
+        NativeFile.ChangeOwner(OfPostgres, account);
+    }
+
+    /// <summary>Removes what is left in it; and itself where it is in shared memory, which goes with no cluster.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            if (_listens)
+            {
+                DeleteOfPostgres();
+                if (_folder != options.DataDir && options.ReaderSocket == ReaderSocketPath.For(options.DataDir))
+                {
+                    Directory.Delete(_folder, recursive: true);
+                }
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The next start makes it anew.
+        }
+    }
+
+    private void DeleteOfPostgres()
+    {
+        if (Directory.Exists(OfPostgres))
+        {
+            Directory.Delete(OfPostgres, recursive: true);
+        }
+    }
+}
