@@ -63,7 +63,7 @@ public sealed class KafkaWireTests
             kafka.Pause();
             using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
             await Assert.ThrowsAnyAsync<OperationCanceledException>(
-                () => sink.CommitAsync(Batch((topic, "k", "2")), State("n=2"), soon.Token));
+                () => sink.CommitAsync(Batch((topic, "k", "2")), StateOf("n=2"), soon.Token));
         }
 
         var impatient = new KafkaSettings(stream, null) { Timeout = TimeSpan.FromMilliseconds(300) };

@@ -66,7 +66,7 @@ public sealed class SinkContractTests
         EventBatch Numbered(int n) =>
             Batch(Enumerable.Range(0, 20).Select(i => (topics[i % 2], (string?)$"k{i % 5}", (string?)$"{n}.{i}")));
         Task CommitAsync(IEventSink sink, int n, CancellationToken token = default) =>
-            sink.CommitAsync(Numbered(n), State($"n={n}"), token);
+            sink.CommitAsync(Numbered(n), StateOf($"n={n}"), token);
 
         // A stream that has committed nothing does not own the destination. Keys outlive commits that do not name them.
         Assert.Equal("", await sinkOf(rival).OnceAsync());

@@ -47,11 +47,11 @@ internal static class SinkData
         (await sink.OpenAsync(CancellationToken.None))
             .Select(v => $"{v.Key}={Encoding.UTF8.GetString(v.Value)}").Order(StringComparer.Ordinal));
 
-    public static Dictionary<string, byte[]> State(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+    public static Dictionary<string, byte[]> StateOf(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
         .Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => Encoding.UTF8.GetBytes(pair[1]));
 
     public static Task CommitAsync(this IEventSink sink, string state, params IEnumerable<(string, string?, string?)> events) =>
-        sink.CommitAsync(Batch(events), State(state), CancellationToken.None);
+        sink.CommitAsync(Batch(events), StateOf(state), CancellationToken.None);
 
     /// <summary>Opens a sink, commits, and closes it.</summary>
     /// <returns>The state that it found.</returns>
