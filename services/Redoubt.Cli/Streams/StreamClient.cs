@@ -36,6 +36,8 @@ internal static class StreamClient
             say?.Invoke(restart);
         }
 
+        string? newFolder = stream.Folder is { } folder && !Path.Exists(folder) ? folder : null;
+
         // The supervisor would go on without us, and the deletion must come after it.
         _ = await AskAsync(paths, request with { Verb = StreamVerb.Create }, CancellationToken.None);
         try
@@ -49,6 +51,7 @@ internal static class StreamClient
             try
             {
                 await DeleteAsync(paths, request with { Verb = StreamVerb.Delete, Change = null }, say, CancellationToken.None);
+                StreamDestination.RemoveIfUnused(newFolder);
             }
             catch (CliException left)
             {

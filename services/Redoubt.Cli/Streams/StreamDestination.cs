@@ -14,6 +14,8 @@ internal static class StreamDestination
     /// <summary>In a folder that has events.</summary>
     private const string LengthsFile = "committed.json";
 
+    private const string StateFile = ".redoubt-state";
+
     private const string KafkaScheme = "kafka://", FileScheme = "file://";
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
@@ -102,6 +104,17 @@ internal static class StreamDestination
             string why = !Directory.Exists(existing) ? e.Message
                 : e is IOException ? $"no file can be made in {existing}" : "permission denied";
             throw new CliException($"The folder {folder} cannot be written ({why}); choose another one with --to.");
+        }
+    }
+
+    /// <summary>Removes a folder that a stream has made, unless it holds more than that stream's lock and position.</summary>
+    public static void RemoveIfUnused(string? folder)
+    {
+        if (Directory.Exists(folder) && Directory.GetFileSystemEntries(folder) is var entries
+            && entries.All(entry => Path.GetFileName(entry) is LockFile or StateFile))
+        {
+            Array.ForEach(entries, File.Delete);
+            Directory.Delete(folder);
         }
     }
 

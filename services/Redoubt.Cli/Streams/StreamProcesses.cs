@@ -20,6 +20,9 @@ internal sealed class StreamProcesses : IAsyncDisposable
     private readonly LogFile _streamLog, _readerLog;
     private volatile StreamRecord _record;
 
+    /// <summary>A process that is stopped is so for a moment, or for good, and by no drill.</summary>
+    private volatile bool _isChanging = true;
+
     /// <exception cref="CliException">The stream's program is not built.</exception>
     public StreamProcesses(StreamHost host, StreamRecord record)
     {
@@ -47,6 +50,7 @@ internal sealed class StreamProcesses : IAsyncDisposable
     {
         await Reader.StartAsync();
         await Stream.StartAsync();
+        _isChanging = false;
     }
 
     /// <summary>Restarts the stream's process with another record, or with other credentials.</summary>
@@ -83,11 +87,13 @@ internal sealed class StreamProcesses : IAsyncDisposable
         // The record first: a report is never of an earlier one.
         var record = _record;
         var report = await AskAsync();
-        var listed = report?.State is not { } state ? Silent(record) : ListedStream.Of(record, state, NullIfEmpty(report.Message));
+        string? absence = report?.State is null ? await AbsenceAsync(Stream)
+            : report.Reason == StreamReasons.DatabaseUnavailable ? await AbsenceAsync(Reader) : null;
+        string state = report?.State ?? (absence is null ? StreamStates.Starting : ListedStream.Down);
+        var listed = ListedStream.Of(record, state, absence ?? NullIfEmpty(report?.Message));
         return listed with
         {
             Reason = NullIfEmpty(report?.Reason),
-            Message = report?.Reason == StreamReasons.DatabaseUnavailable && Absence(Reader) is { } absence ? absence : listed.Message,
             Position = NullIfEmpty(report?.Position),
             LagBytes = report?.LagBytes,
             LagSeconds = report?.LagSeconds,
@@ -131,6 +137,7 @@ internal sealed class StreamProcesses : IAsyncDisposable
     /// <summary>Stops both: the stream first, which would otherwise report that its reader is gone.</summary>
     public async ValueTask DisposeAsync()
     {
+        _isChanging = true;
         await Stream.StopAsync(StopTimeout);
         await Reader.StopAsync(StopTimeout);
         _streamLog.Dispose();
@@ -144,27 +151,28 @@ internal sealed class StreamProcesses : IAsyncDisposable
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
     /// <summary>A process that a drill has stopped stays stopped; one that has given up gets another chance.</summary>
-    private static async Task RestartAsync(ManagedProcess process, ManagedProcess.Definition wanted, Action? stopped = null)
+    private async Task RestartAsync(ManagedProcess process, ManagedProcess.Definition wanted, Action? stopped = null)
     {
         bool starts = await process.IsKeptAliveAsync() || process.State != ProcessStates.Stopped;
-        await process.StopAsync(StopTimeout);
-        process.Become(wanted);
-        stopped?.Invoke();
-        if (starts)
+        _isChanging = true;
+        try
         {
-            await process.StartAsync();
+            await process.StopAsync(StopTimeout);
+            process.Become(wanted);
+            stopped?.Invoke();
+            await (starts ? process.StartAsync() : Task.CompletedTask);
+        }
+        finally
+        {
+            _isChanging = false;
         }
     }
 
-    private ListedStream Silent(StreamRecord record) => Absence(Stream) is { } absence
-        ? ListedStream.Of(record, ListedStream.Down, absence)
-        : ListedStream.Of(record, StreamStates.Starting, null);
-
     /// <summary>Why a process does not run and will not by itself; null: it does, or will.</summary>
-    private string? Absence(ManagedProcess process) =>
+    private async Task<string?> AbsenceAsync(ManagedProcess process) =>
         process.Failure is { } failure
             ? $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}."
-        : process.State == ProcessStates.Stopped
+        : process.State == ProcessStates.Stopped && !_isChanging && !await process.IsKeptAliveAsync()
             ? $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {_host.Options}"
         : null;
 

@@ -124,6 +124,18 @@ public sealed class StreamUsageTests : IDisposable
     }
 
     [Fact]
+    public void A_folder_is_removed_after_a_failed_creation_only_if_it_has_no_events()
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "out")).FullName, events = Write("out/t.jsonl", "{}");
+        string state = Write("out/.redoubt-state", "");
+        StreamDestination.RemoveIfUnused(folder);
+        Assert.True(File.Exists(events) && File.Exists(state));
+        File.Delete(events);
+        StreamDestination.RemoveIfUnused(folder);
+        Assert.False(Directory.Exists(folder));
+    }
+
+    [Fact]
     public async Task One_broker_that_takes_a_connection_is_enough()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
