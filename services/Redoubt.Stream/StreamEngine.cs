@@ -1,12 +1,13 @@
 using System.Diagnostics;
+using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 using Redoubt.Streaming.Decoding;
 using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Setup;
 using Redoubt.Streaming.Sinks;
 using Redoubt.Streaming.Snapshots;
-using Redoubt.Streaming.State;
 using Redoubt.Streaming.Status;
 using Redoubt.Streaming.Tables;
 
@@ -26,7 +27,7 @@ internal sealed class StreamEngine
     private readonly ReaderClient _reader;
     private readonly PrimarySetup _setup;
     private readonly SlotKeeper _slot;
-    private bool? _isDatabaseMissing;
+    private bool _hasSeenDatabase;
 
     public StreamEngine(StreamOptions options, Func<IEventSink> sinks, StreamStatus status, ILogger logger)
     {
@@ -78,23 +79,46 @@ internal sealed class StreamEngine
             return new StreamException(StreamReasons.DatabaseUnavailable, $"The stream starts over after an error: {error.Message}", error);
         }
 
-        if (failure.Reason != StreamReasons.SlotLost)
+        if (failure.Reason != StreamReasons.SlotLost || _hasSeenDatabase)
         {
             return failure;
         }
 
-        // DROP DATABASE takes the slot along. The answer is kept, as each session keeps the primary awake.
-        _isDatabaseMissing ??= await _primary.IsDatabaseMissingAsync(cancellation);
-        return _isDatabaseMissing == true ? Failures.DatabaseMissing(_options.Definition) : failure;
+        // DROP DATABASE takes the slot along. A database that exists is not asked again, as each session keeps the primary awake.
+        bool? isMissing = await _primary.IsDatabaseMissingAsync(cancellation);
+        _hasSeenDatabase = isMissing == false;
+        return isMissing == true ? Failures.DatabaseMissing(_options.Definition) : failure;
     }
 
     private async Task DropAsync(CancellationToken cancellation)
     {
         _status.Enter(StreamStates.Starting, "The stream drops its slot, publication and pin.");
-        await _setup.DropAsync(cancellation);
+        try
+        {
+            await _setup.DropAsync(cancellation);
+        }
+        catch (StreamException e) when (e.InnerException is PostgresException { SqlState: ['2', '8', ..] })
+        {
+            await LearnSuperuserAsync(cancellation);
+            throw;
+        }
+
         await _reader.UnpinAsync(cancellation);
         _status.Enter(StreamStates.Dropped, "The stream's slot, publication and pin are gone.");
         _status.Succeed();
+    }
+
+    /// <summary>The primary has refused the login. A decoder tells whether the superuser has another name by now.</summary>
+    private async Task LearnSuperuserAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            using var decoder = await _reader.DecodeAsync(cancellation);
+        }
+        catch (StreamException)
+        {
+            // The primary's refusal is what the user must read.
+        }
     }
 
     private async Task PublishAsync(CancellationToken cancellation)

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
-using Redoubt.Streaming.State;
 using Redoubt.Streaming.Status;
 using Redoubt.Wal;
 

@@ -5,7 +5,7 @@ using Npgsql.Replication.Internal;
 using NpgsqlTypes;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Events;
-using Redoubt.Streaming.State;
+using Redoubt.Streaming.Progress;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Decoding;

@@ -12,6 +12,9 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
 {
     private const int LongestAnswer = 16 << 10;
 
+    /// <summary><c>SizeOfXLogLongPHD</c>, access/xlog_internal.h. The LSNs before and behind a page's header are the same point.</summary>
+    private const ulong LongestPageHeader = 40;
+
     /// <summary>Tries of a tenth of the poll interval. The reader starts at the same time as the stream.</summary>
     private const int ConnectTries = 50;
 
@@ -21,11 +24,12 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
         return new StorageView(answer.Volume!, Lsn.Parse(answer.Lsn), answer.SlotHeldBytes, answer.SlotLimitBytes);
     }
 
-    /// <returns>The pin's LSN, which is <paramref name="atLeast"/> or later.</returns>
+    /// <returns>The pin's LSN, before which is every record that begins before <paramref name="atLeast"/>.</returns>
     public async Task<Lsn> PinAsync(Lsn atLeast, CancellationToken cancellation)
     {
         var pin = Lsn.Parse((await AskAsync(ReaderVerbs.Pin, atLeast, cancellation)).Lsn);
-        return pin >= atLeast ? pin : throw new InvalidOperationException($"The reader has pinned {pin}, which is before {atLeast}.");
+        return pin + LongestPageHeader >= atLeast ? pin
+            : throw new InvalidOperationException($"The reader has pinned {pin}, which is before {atLeast}.");
     }
 
     public Task UnpinAsync(CancellationToken cancellation) => AskAsync(ReaderVerbs.Unpin, null, cancellation);

@@ -2,7 +2,7 @@ using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 using Redoubt.Streaming.Postgres;
-using Redoubt.Streaming.State;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Status;
 using Redoubt.Streaming.Tables;
 using Redoubt.Wal;

@@ -6,8 +6,8 @@ using Redoubt.Control.Values;
 using Redoubt.Processes;
 using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
-using Redoubt.Streaming.State;
 using Redoubt.Streaming.Status;
 using Redoubt.Streaming.Tables;
 using Redoubt.Wal;
@@ -125,7 +125,10 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         // Without another table, nothing before the pin is of interest.
         await destination.CommitAsync(
             truncates,
-            state => (state.Live.Any() ? state : state with { Position = state.Position! with { Lsn = pin, Split = null } }).With(planned),
+            state => state.With(planned) with
+            {
+                Position = state.Live.Any() || state.Position!.Lsn >= pin ? state.Position : state.Position with { Lsn = pin, Split = null },
+            },
             cancellation);
         foreach (var table in planned)
         {

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 using Npgsql;
 using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
-using Redoubt.Streaming.State;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Snapshots;

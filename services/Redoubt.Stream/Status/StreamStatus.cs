@@ -1,8 +1,8 @@
 using System.Globalization;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Postgres;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
-using Redoubt.Streaming.State;
 using Redoubt.Streaming.Tables;
 using Redoubt.Wal;
 

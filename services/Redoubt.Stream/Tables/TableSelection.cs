@@ -1,7 +1,7 @@
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 using Redoubt.Streaming.Events;
-using Redoubt.Streaming.State;
+using Redoubt.Streaming.Progress;
 
 namespace Redoubt.Streaming.Tables;
 

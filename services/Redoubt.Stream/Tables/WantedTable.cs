@@ -1,5 +1,5 @@
 using Redoubt.Control.Streams;
-using Redoubt.Streaming.State;
+using Redoubt.Streaming.Progress;
 
 namespace Redoubt.Streaming.Tables;
 

@@ -5,6 +5,7 @@ using Redoubt.Compute.Life;
 using Redoubt.Gateway;
 using Redoubt.Operator.Runtime;
 using Redoubt.Storage;
+using Redoubt.Streaming.Status;
 using YamlDotNet.RepresentationModel;
 using static Redoubt.Docs.Tests.Reference.MarkdownWriter;
 
@@ -27,6 +28,7 @@ internal static class MetricReference
         Section("PostgreSQL", compute[true]);
         Section("Storage", Collectors(new StorageMetrics().Registry));
         Section("Gateway", Collectors(new GatewayMetrics().Registry));
+        Section("Change stream", Collectors(new StreamMetrics().Registry));
         Section("Operator", Collectors(operatorRegistry));
         Alerts(page);
 

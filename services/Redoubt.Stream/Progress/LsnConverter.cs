@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Redoubt.Wal;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>An LSN in JSON is PostgreSQL's text.</summary>
 internal sealed class LsnConverter : JsonConverter<Lsn>

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>All that a stream remembers, and its form as keys and values of a destination.</summary>
 /// <param name="Position">Null: the stream has not begun.</param>

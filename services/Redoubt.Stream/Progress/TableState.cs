@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Redoubt.Control.Streams;
 using Redoubt.Wal;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>The table that feeds a topic, or fed it last.</summary>
 internal sealed record TableState

@@ -1,7 +1,7 @@
 using Redoubt.Control.Streams;
 using Redoubt.Wal;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>How far a stream has come. It is committed with every batch of events.</summary>
 internal sealed record StreamPosition

@@ -1,6 +1,6 @@
 using Redoubt.Wal;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>
 /// A place among the changes of a transaction. It is found again by the WAL record of a change, which does not depend on what else

@@ -3,11 +3,14 @@ using System.Runtime.ExceptionServices;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Sinks;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>An open sink and the state that it has committed. Commits take turns, and after one has failed all do.</summary>
 internal sealed class Destination : IDisposable
 {
+    /// <summary>For a running commit when its run ends. An aborted one would show twice to consumers that read uncommitted.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+
     private readonly SemaphoreSlim _turn = new(1);
     private readonly EventBatch _noEvents = new();
     private readonly IEventSink _sink;
@@ -41,7 +44,9 @@ internal sealed class Destination : IDisposable
             _failure?.Throw();
             var next = change(_state);
             long began = Stopwatch.GetTimestamp();
-            await _sink.CommitAsync(events ?? _noEvents, next.ChangesSince(_state), cancellation);
+            using var late = new CancellationTokenSource();
+            await using var ending = cancellation.Register(() => late.CancelAfter(Grace));
+            await _sink.CommitAsync(events ?? _noEvents, next.ChangesSince(_state), late.Token);
             _state = next;
             _committed(next, events ?? _noEvents, Stopwatch.GetElapsedTime(began));
         }

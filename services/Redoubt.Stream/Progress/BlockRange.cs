@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>Rows of a snapshot that one connection reads, in the order of their <c>ctid</c>.</summary>
 /// <param name="After">The last row that is sent, as <c>block &lt;&lt; 16 | item</c>; item 0 before the first.</param>

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Redoubt.Streaming.State;
+namespace Redoubt.Streaming.Progress;
 
 /// <summary>The JSON form of a stream's state. A change that an earlier release would misread needs a new format number.</summary>
 [JsonSourceGenerationOptions(

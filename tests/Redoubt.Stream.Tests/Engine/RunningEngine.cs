@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using Redoubt.Cli.Bench;
+using Redoubt.Cluster.Tests;
+using Redoubt.Control.Streams;
+using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.Status;
+
+namespace Redoubt.Streaming.Tests.Engine;
+
+/// <summary>What a stream's process runs, in the test's process. Disposing of it is a crash: nothing is saved on the way out.</summary>
+internal sealed class RunningEngine : ILogger, IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentQueue<string> _log = [];
+    private readonly StreamMetrics _metrics = new();
+    private readonly StreamStatus _status;
+    private readonly Task _running;
+    private volatile bool _hasErred;
+
+    public RunningEngine(StreamOptions options, Func<IEventSink> sinks)
+    {
+        _status = new StreamStatus(options.Definition.Name, _metrics, this, TimeProvider.System);
+        _running = Task.Run(() => new StreamEngine(options, sinks, _status, this).RunAsync(_stop.Token));
+    }
+
+    public ChangeStreamReport Report => _status.Report();
+
+    public string Lines => string.Join('\n', _log);
+
+    public async Task<Dictionary<string, double>> MetricsAsync()
+    {
+        using var text = new MemoryStream();
+        await _metrics.Registry.CollectAndExportAsTextAsync(text);
+        return MetricsText.Parse(System.Text.Encoding.UTF8.GetString(text.ToArray()));
+    }
+
+    public async Task<ChangeStreamReport> UntilAsync(string what, Func<ChangeStreamReport, bool> condition)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(20))
+        {
+            var report = Report;
+            if (condition(report))
+            {
+                return report;
+            }
+
+            if (_hasErred || clock.Elapsed > TestCluster.Patience)
+            {
+                Assert.Fail($"Waited in vain for {what}: {JsonSerializer.Serialize(report, StreamJson.Default.ChangeStreamReport)}\n{Lines}");
+            }
+        }
+    }
+
+    /// <returns>The sentence.</returns>
+    public async Task<string> StoppedAsync(string reason) =>
+        (await UntilAsync(reason, report => (report.State, report.Reason) == (StreamStates.Stopped, reason))).Message!;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.WaitAsync(TestCluster.Patience);
+        _stop.Dispose();
+        Assert.False(_hasErred, Lines);
+    }
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => true;
+
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        _log.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {formatter(state, exception)} {exception}");
+        _hasErred |= logLevel >= LogLevel.Error;
+    }
+}

@@ -1,0 +1,91 @@
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Tests.Engine;
+
+[Full]
+[Collection(nameof(EngineCluster))]
+public sealed class TableLifeTests(EngineCluster cluster)
+{
+    [Fact]
+    public async Task A_stream_of_all_tables_follows_a_database_from_empty_to_dropped_whatever_its_settings()
+    {
+        await using var stream = await cluster.StreamAsync("life");
+        await stream.Cluster.ExecuteAsync("CREATE DATABASE life");
+        await stream.Cluster.ExecuteAsync("""
+            ALTER DATABASE life SET default_transaction_read_only = on; ALTER DATABASE life SET synchronous_commit = off;
+            ALTER DATABASE life SET DateStyle = 'German'; ALTER DATABASE life SET default_transaction_isolation = serializable
+            """);
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine);
+            await stream.ExecuteAsync(TestStream.Table("again", 2) + TestStream.Table("gone", 1) + TestStream.Table("before", 2) + """
+                CREATE TABLE child (PRIMARY KEY (id)) INHERITS (before); INSERT INTO child VALUES (7);
+                CREATE TABLE parted (id int PRIMARY KEY, v int DEFAULT 0, day date DEFAULT '1970-02-01') PARTITION BY RANGE (id);
+                CREATE TABLE part PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1);
+                CREATE UNLOGGED TABLE scratch (n int); CREATE TEMPORARY TABLE own (n int); CREATE VIEW seen AS SELECT 1
+                """);
+            await stream.CatchUpAsync(engine, "again", "gone", "before", "child", "part");
+            Assert.Equal(["public.scratch"], engine.Report.Tables!.Where(table => table.State == "Excluded").Select(table => table.Name));
+        }
+
+        // The stream is behind: the decoder's catalog no longer has these tables when their changes come.
+        await stream.ExecuteAsync("INSERT INTO gone VALUES (2); UPDATE again SET v = v + 1; UPDATE before SET v = v + 1");
+        await stream.ExecuteAsync("DROP TABLE gone, again; ALTER TABLE before RENAME TO after;" + TestStream.Table("again", 3));
+        await stream.ExecuteAsync("TRUNCATE parted; INSERT INTO parted VALUES (2); ALTER TABLE parted ALTER v TYPE int8; UPDATE parted SET v = 1");
+        await using var later = stream.Start();
+        await stream.VerifyAsync(later, "again", "after", "child", "part");
+        Assert.Equal(["rc", "rruutrrr", "rruu", "rr", "rtcu"], "gone again before after part".Split(' ').Select(stream.Operations));
+        Assert.Equal(3, stream.Kafka.Committed("t.public.part").Count(record => record.Value!.Contains("\"day\":31", StringComparison.Ordinal)));
+
+        await stream.Cluster.ExecuteAsync("DROP DATABASE life");
+        Assert.Contains("'life'", await later.StoppedAsync(StreamReasons.DatabaseMissing), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_table_without_a_replica_identity_stops_the_stream_until_it_has_one_and_is_never_left_published()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "keyless", "bystander");
+        await stream.ExecuteAsync(TestStream.Table("keyless", 2) + TestStream.Table("bystander", 1) + "ALTER TABLE keyless REPLICA IDENTITY NOTHING");
+        await using var engine = stream.Start();
+        Assert.Contains("'public.keyless'", await engine.StoppedAsync(StreamReasons.NoReplicaIdentity), StringComparison.Ordinal);
+        Assert.Equal(0, await stream.Cluster.QueryAsync<long>("SELECT count(*) FROM pg_publication"));
+        await stream.ExecuteAsync("ALTER TABLE keyless REPLICA IDENTITY DEFAULT");
+        await stream.CatchUpAsync(engine, "keyless", "bystander");
+
+        await stream.ExecuteAsync("INSERT INTO keyless VALUES (3); ALTER TABLE keyless REPLICA IDENTITY NOTHING");
+        await engine.StoppedAsync(StreamReasons.NoReplicaIdentity);
+        Assert.Equal(1, (await engine.MetricsAsync())["redoubt_stream_stopped{reason=\"NoReplicaIdentity\"}"]);
+        await engine.UntilAsync("the table to be unpublished", _ => engine.Lines.Contains("Removed table 'public.keyless'", StringComparison.Ordinal));
+        await stream.ExecuteAsync("UPDATE keyless SET v = v + 1; UPDATE bystander SET v = v + 1");
+        await engine.UntilAsync("a lag", report => report is { LagBytes: > 0, LagSeconds: > 0.5 });
+        Assert.Equal(("rrc", "r"), (stream.Operations("keyless"), stream.Operations("bystander")));
+
+        // A transaction that has changed the table while it was unpublished must end before its snapshot.
+        await stream.ExecuteAsync("ALTER TABLE keyless REPLICA IDENTITY DEFAULT; ALTER TABLE bystander RENAME TO elsewhere");
+        Assert.Contains("'public.bystander'", await engine.StoppedAsync(StreamReasons.TableMissing), StringComparison.Ordinal);
+        await using var session = await stream.ConnectAsync();
+        await stream.ExecuteAsync("BEGIN; INSERT INTO keyless VALUES (4)", session);
+        await stream.ExecuteAsync("ALTER TABLE elsewhere RENAME TO bystander");
+        await engine.UntilAsync("the wait", report => report.Message!.Contains($"of process {session.ProcessID}", StringComparison.Ordinal));
+        await stream.ExecuteAsync("UPDATE bystander SET v = v + 1");
+        await engine.UntilAsync("the other table to go on", _ => stream.Operations("bystander") == "ruu");
+        await stream.ExecuteAsync("COMMIT", session);
+        await stream.VerifyAsync(engine, "keyless", "bystander");
+        Assert.Equal("rrctrrrr", stream.Operations("keyless"));
+    }
+
+    [Fact]
+    [Soak]
+    public async Task A_table_that_somebody_unpublishes_stops_the_stream_and_gets_a_new_snapshot_when_it_is_added_again()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "taken");
+        await stream.ExecuteAsync(TestStream.Table("taken", 1));
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, "taken");
+        await stream.ExecuteAsync($"ALTER PUBLICATION {stream.Definition.Slot} DROP TABLE taken; INSERT INTO taken VALUES (2)");
+        Assert.Contains("'public.taken'", await engine.StoppedAsync(StreamReasons.SlotLost), StringComparison.Ordinal);
+        await stream.ExecuteAsync($"ALTER PUBLICATION {stream.Definition.Slot} ADD TABLE taken");
+        await stream.VerifyAsync(engine, "taken");
+        Assert.Equal("rtrr", stream.Operations("taken"));
+    }
+}
