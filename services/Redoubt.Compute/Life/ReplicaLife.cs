@@ -366,7 +366,9 @@ internal sealed class ReplicaLife(
     {
         if (_checkpoints is { } checkpoints)
         {
-            await _volume.LookAsync(stop, wantsCheckpoint: options.AsOf is null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A stream's reader is short of room throughout a large transaction, and frees its WAL without a checkpoint.
+            bool asksPrimary = options.AsOf is null && Purpose is null;
+            await _volume.LookAsync(stop, wantsCheckpoint: asksPrimary).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await checkpoints.RunAsync(stop).ConfigureAwait(false);
         }
     }

@@ -15,30 +15,10 @@ public sealed class ReaderSoakTests
     private static readonly Dictionary<string, string> Logical = new() { ["wal_level"] = "logical" };
 
     [Fact, Soak]
-    public async Task A_transaction_of_a_gigabyte_is_decoded_on_a_disk_of_128_MiB()
-    {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: Logical);
-        await using var reader = new ReaderProcess(cluster, "reader", diskMb: 128);
-        await using var slot = await ReaderSlot.CreateAsync(cluster, "large");
-        await cluster.ExecuteAsync("ALTER TABLE large ALTER filler SET STORAGE PLAIN");
-        using var decoder = await reader.OrderAsync(ReaderVerbs.Decode, slot.Name);
-        await cluster.ExecuteAsync(slot.Insert(250_000, bytes: 4000));
-        var decoding = slot.AssertDecodesAsync(decoder, await slot.ExpectAsync());
-        double spilled = 0;
-        long most = 0;
-        for (; !decoding.IsCompleted; await Task.WhenAny(decoding, Task.Delay(200)))
-        {
-            spilled = Math.Max(spilled, await reader.MetricAsync("redoubt_cache_spilled_bytes"));
-            var used = await Cli.Toolchain.Tool.RunAsync("du", ["-sm", reader.DataDir]);
-            most = Math.Max(most, long.Parse(used.Output.Split('\t')[0], System.Globalization.CultureInfo.InvariantCulture));
-        }
+    public Task A_transaction_of_200_MB_is_decoded_on_a_disk_of_128_MiB() => DecodeLargeAsync(megabytes: 200);
 
-        await decoding;
-        Assert.True(spilled > 0, "nothing went to storage");
-
-        // du is not atomic: it may count a file before it was punched, and the next one after it has grown.
-        Assert.InRange(most, 1, 160);
-    }
+    [Fact, Soak]
+    public Task A_transaction_of_a_gigabyte_is_decoded_on_a_disk_of_128_MiB() => DecodeLargeAsync(megabytes: 1000);
 
     [Fact, Soak]
     public async Task It_decodes_right_after_wal_level_became_logical_and_after_failovers()
@@ -131,6 +111,33 @@ public sealed class ReaderSoakTests
             async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes is null, "the slot's end");
         var gone = await reader.AskAsync(ReaderVerbs.Decode, slot.Name);
         Assert.Equal((true, "PostgreSQL has invalidated replication slot lost"), (gone.IsGone, gone.Error));
+    }
+
+    private static async Task DecodeLargeAsync(int megabytes)
+    {
+        await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: Logical);
+        await using var reader = new ReaderProcess(cluster, "reader", diskMb: 128);
+        await using var slot = await ReaderSlot.CreateAsync(cluster, "large");
+        await cluster.ExecuteAsync("ALTER TABLE large ALTER filler SET STORAGE PLAIN");
+        using var decoder = await reader.OrderAsync(ReaderVerbs.Decode, slot.Name);
+        int logged = cluster.LogOf("compute").Length;
+        await cluster.ExecuteAsync(slot.Insert(megabytes * 250, bytes: 4000));
+        var decoding = slot.AssertDecodesAsync(decoder, await slot.ExpectAsync());
+        double spilled = 0;
+        long most = 0;
+        for (; !decoding.IsCompleted; await Task.WhenAny(decoding, Task.Delay(1000)))
+        {
+            spilled = Math.Max(spilled, await reader.MetricAsync("redoubt_cache_spilled_bytes"));
+            var used = await Cli.Toolchain.Tool.RunAsync("du", ["-sm", reader.DataDir]);
+            most = Math.Max(most, long.Parse(used.Output.Split('\t')[0], System.Globalization.CultureInfo.InvariantCulture));
+        }
+
+        await decoding;
+        Assert.True(spilled > 0, "nothing went to storage");
+        Assert.DoesNotContain("force", cluster.LogOf("compute")[logged..], StringComparison.Ordinal);
+
+        // du is not atomic: it may count a file before it was punched, and the next one after it has grown.
+        Assert.InRange(most, 1, 160);
     }
 
     /// <summary>How the first storage process is; the call holds nothing there.</summary>
