@@ -142,9 +142,17 @@ internal sealed class StreamProcesses : IAsyncDisposable
         await Reader.StopAsync(StopTimeout);
         _streamLog.Dispose();
         _readerLog.Dispose();
-        if (Path.GetDirectoryName(ReaderSocket) is { } sockets && sockets != ReaderFolder && Directory.Exists(sockets))
+        try
         {
-            Folders.Delete(sockets);
+            // In shared memory, where others can make a link of that name: this call does not follow it.
+            if (Path.GetDirectoryName(ReaderSocket) is { } sockets && sockets != ReaderFolder)
+            {
+                Directory.Delete(sockets, recursive: true);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The reader has not made it.
         }
     }
 
