@@ -117,9 +117,6 @@ spec:
                   description: The Kafka cluster that gets the events and keeps the stream's position.
                   type: object
                   required: [brokers]
-                  x-kubernetes-validations:
-                    - rule: "(has(self.partitions) ? self.partitions : 0) == (has(oldSelf.partitions) ? oldSelf.partitions : 0)"
-                      message: spec.kafka.partitions cannot change, because keys would move to other partitions; make another stream
                   properties:
                     brokers:
                       description: Bootstrap servers, each HOST:PORT. They can change to other addresses of the same Kafka cluster.
@@ -161,7 +158,7 @@ spec:
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     partitions:
-                      description: Partitions of each topic that the stream creates. Defaults to the broker's num.partitions. Immutable.
+                      description: Partitions of each topic that the stream creates. Defaults to the broker's num.partitions. Set it to a topic's new number to use partitions that were added, which moves keys.
                       type: integer
                       format: int32
                       minimum: 1

@@ -44,6 +44,12 @@ public static class StreamStatusPlan
             ? (state, report.Reason ?? state, report.Message?.TrimEnd('.') ?? state)
             : (StreamStates.Starting, StreamStates.Starting, $"Starting Pod {draft.Pod?.Name()}"));
         bool isStuck = phase is StreamStates.Waiting or StreamStates.Stopped;
+        if (draft.Pod is not null && old.Position is null && (report is null || reason == StreamReasons.DatabaseUnavailable)
+            && draft.View.Cluster?.Spec.Images is { Storage: not null } or { Compute: not null })
+        {
+            message += ". The cluster's spec.images must be of a release that has change streams";
+        }
+
         string slot = StreamDefinition.SlotPrefix + Guid.Parse(draft.Stream.Uid()).ToString("N");
         if (draft.IsDeleted)
         {

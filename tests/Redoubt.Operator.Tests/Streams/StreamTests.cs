@@ -40,8 +40,8 @@ public sealed class StreamTests
         Refused($"{Kafka}, database: other", "spec.database cannot change");
         Refused($"{Kafka}, topicPrefix: other", "spec.topicPrefix cannot change");
         Refused($"{Kafka}, includeSchema: true", "spec.includeSchema cannot change");
-        Refused("kafka: {brokers: ['kafka:9092'], partitions: 3}", "spec.kafka.partitions cannot change");
         Refused(StreamCases.ToFolder, "spec.folder cannot be changed");
+        Apply(harness, "kafka: {brokers: ['kafka:9092'], partitions: 3}");
         Apply(harness, "kafka: {brokers: ['[::1]:9093'], tls: {}, maxEventBytes: 2000000}, tables: [a], reader: {cacheSize: 1Gi}");
 
         void Refused(string spec, string said, string name = "orders") =>
