@@ -99,14 +99,15 @@ public static partial class NativeFile
         return ((long)(s[4] * s[1]), (long)(s[2] * s[1]), s[5] == 0 ? null : (long)s[7]);
     }
 
-    /// <summary>The user who owns a file, or the symbolic link of that name.</summary>
+    /// <summary>Whether a file, or the symbolic link of that name, belongs to root, to this process's user or to an account.</summary>
     /// <exception cref="IOException">It is not there.</exception>
-    public static unsafe uint OwnerOf(string path)
+    public static unsafe bool IsOwnedByUs(string path, OsAccount account)
     {
         // AT_SYMLINK_NOFOLLOW, STATX_UID; stx_uid at 20.
         byte* s = stackalloc byte[256];
         Check(StatX(WorkingDirectory, path, 0x100, 0x8, s), "stat", path);
-        return *(uint*)(s + 20);
+        uint owner = *(uint*)(s + 20);
+        return owner == 0 || owner == EffectiveUser() || (account.MustChange && owner == account.Uid);
     }
 
     /// <summary>What tells a folder from a copy of it: its inode, and the nanosecond of its birth, 0 where the file system does not keep it.</summary>
@@ -156,6 +157,9 @@ public static partial class NativeFile
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int StatX(int folder, string path, int flags, uint mask, byte* result);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    private static partial uint EffectiveUser();
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial int StatXHandle(SafeFileHandle file, string path, int flags, uint mask, byte* result);

@@ -29,7 +29,7 @@ internal sealed class SocketFolder(ComputeOptions options, OsAccount account) : 
             File.SetUnixFileMode(_folder, PrivateFolder | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         }
 
-        if (NativeFile.OwnerOf(_folder) is not 0 and var owner && owner != account.Uid)
+        if (!NativeFile.IsOwnedByUs(_folder, account))
         {
             throw new IOException("its folder belongs to another user; remove that folder");
         }

@@ -28,11 +28,12 @@ internal static class SlotRetention
         return needed;
     }
 
-    /// <summary>The pins of change streams whose slots were dropped after them. Such a stream cannot go on, and may never unpin.</summary>
+    /// <summary>The pins of change streams whose slots were dropped or invalidated after them. Such a stream may never unpin.</summary>
     public static List<SnapshotPin> Orphans(PageStore store, IEnumerable<SnapshotPin> pins) =>
     [
         .. pins.Where(pin => pin.IsInForce() && pin.IsOfStream()
             && StoreKeys.PathName(KeptFile.PathOfSlot(pin.Name[SnapshotPin.StreamPrefix.Length..])) is var name
-            && store.Newest(StoreKeys.SmallFile, name, ulong.MaxValue, out ulong dropped) is [0, ..] && dropped > pin.At),
+            && store.Newest(StoreKeys.SmallFile, name, ulong.MaxValue, out ulong saved) is { } value && saved > pin.At
+            && (value[0] == 0 || !KeptFile.RestartOf(value.AsSpan(1)).IsValid)),
     ];
 }

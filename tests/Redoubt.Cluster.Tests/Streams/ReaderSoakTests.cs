@@ -58,7 +58,7 @@ public sealed class ReaderSoakTests
     public async Task A_pin_outlives_the_horizon_and_crashes_and_a_reader_lets_storage_idle()
     {
         await using var cluster = await TestCluster.StartAsync(
-            copies: 1, parameters: Logical, change: spec => spec with { Gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]) });
+            copies: 1, groups: 2, parameters: Logical, change: spec => spec with { Gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]) });
         await using var reader = new ReaderProcess(cluster, "reader");
         await using var slot = await ReaderSlot.CreateAsync(cluster, "kept");
         await cluster.ExecuteAsync(slot.Insert(1000));
@@ -101,6 +101,7 @@ public sealed class ReaderSoakTests
         await using var reader = new ReaderProcess(cluster, "reader");
         await using var slot = await ReaderSlot.CreateAsync(cluster, "lost");
         Assert.Equal(16 << 20, (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotLimitBytes);
+        Assert.Null((await reader.AskAsync(ReaderVerbs.Pin, slot.Name)).Error);
         for (int i = 0; i < 3; i++)
         {
             await cluster.ExecuteAsync($"{slot.Insert(1)}; SELECT pg_switch_wal()");
@@ -111,6 +112,9 @@ public sealed class ReaderSoakTests
             async () => (await reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes is null, "the slot's end");
         var gone = await reader.AskAsync(ReaderVerbs.Decode, slot.Name);
         Assert.Equal((true, "PostgreSQL has invalidated replication slot lost"), (gone.IsGone, gone.Error));
+        await TestCluster.UntilAsync(
+            async () => (await reader.AskAsync(ReaderVerbs.Snapshot, slot.Name, "0/1")).Error == "the pin at 0/1 does not exist",
+            "the pin to go");
     }
 
     private static async Task DecodeLargeAsync(int megabytes)
