@@ -12,7 +12,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
     private const string Name = "bench";
     private const string OrdersFile = $"{Name}.public.orders.jsonl";
     private readonly ControlServer _control = new(cluster.Supervisor, cluster.Paths.ControlSocket);
-    private readonly string _folder = Path.Combine(cluster.Paths.Folder, "events");
+    private readonly string _folder = Path.Combine(cluster.Paths.Folder, "events", Name);
 
     /// <summary>The events of <see cref="StreamBench.Table"/>.</summary>
     public string OrdersPath => Path.Combine(_folder, OrdersFile);

@@ -34,12 +34,18 @@ internal static class PrimaryCostBench
         await Task.WhenAll(sides.Select(side => LoadAsync(side.Cluster, cancellation)));
         await using var stream = new BenchStream(streamed);
         await stream.CreateAsync(cancellation);
-        var end = await stream.CatchUpAsync(cancellation);
+        await stream.CatchUpAsync(cancellation);
         await RecvLogical.PublishAsync(decoding, cancellation);
         await RecvLogical.CreateSlotAsync(decoding, ReadSlot, cancellation);
-        await RecvLogical.CreateSlotAsync(decoding, IdleSlot, cancellation);
         using var baseline = new RecvLogical(decoding, ReadSlot);
+        options.Say("cost: warm-up");
+        foreach (var side in sides)
+        {
+            await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, Math.Min(options.Seconds, 2), cancellation);
+        }
 
+        var end = await stream.CatchUpAsync(cancellation);
+        await RecvLogical.CreateSlotAsync(decoding, IdleSlot, cancellation);
         long eventsBefore = (await stream.StatusAsync(cancellation)).Events;
         await Task.WhenAll(sides.Select(side => side.BeginAsync(cancellation)));
         for (int round = 0; round < rounds; round++)
