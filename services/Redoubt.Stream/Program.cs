@@ -71,7 +71,8 @@ internal static class Program
             throw new IOException($"Cannot listen on {Variables.HttpListen}={options.HttpListen}: {e.GetBaseException().Message}", e);
         }
 
-        var engine = new StreamEngine(options, () => EventSinks.Create(options.Definition, options.KafkaSecretsDir, logger), status, logger);
+        var engine = new StreamEngine(
+            options, () => EventSinks.Create(options.Definition, options.KafkaSecretsDir, logger), status, logger);
         var running = Task.Run(() => engine.RunAsync(stop.Token));
         await Task.Delay(Timeout.Infinite, stop.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);

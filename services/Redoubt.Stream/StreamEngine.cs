@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Streams;
-using Redoubt.Control.Values;
 using Redoubt.Streaming.Decoding;
 using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
@@ -10,6 +9,7 @@ using Redoubt.Streaming.Sinks;
 using Redoubt.Streaming.Snapshots;
 using Redoubt.Streaming.Status;
 using Redoubt.Streaming.Tables;
+using Redoubt.Wal;
 
 namespace Redoubt.Streaming;
 
@@ -19,6 +19,8 @@ namespace Redoubt.Streaming;
 /// </summary>
 internal sealed class StreamEngine
 {
+    private static readonly TimeSpan DivergenceTimeout = TimeSpan.FromSeconds(5);
+
     private readonly StreamOptions _options;
     private readonly Func<IEventSink> _sinks;
     private readonly StreamStatus _status;
@@ -28,6 +30,10 @@ internal sealed class StreamEngine
     private readonly PrimarySetup _setup;
     private readonly SlotKeeper _slot;
     private bool _hasSeenDatabase;
+    private bool _hasAskedForSuperuser;
+
+    /// <summary>Why the stream could not begin, and where the WAL ended then.</summary>
+    private (StreamException, Lsn)? _refusal;
 
     public StreamEngine(StreamOptions options, Func<IEventSink> sinks, StreamStatus status, ILogger logger)
     {
@@ -97,10 +103,10 @@ internal sealed class StreamEngine
         {
             await _setup.DropAsync(cancellation);
         }
-        catch (StreamException e) when (e.InnerException is PostgresException { SqlState: ['2', '8', ..] })
+        catch (StreamException e) when (IsLoginRefused(e))
         {
             await LearnSuperuserAsync(cancellation);
-            throw;
+            await _setup.DropAsync(cancellation);
         }
 
         await _reader.UnpinAsync(cancellation);
@@ -108,33 +114,13 @@ internal sealed class StreamEngine
         _status.Succeed();
     }
 
-    /// <summary>The primary has refused the login. A decoder tells whether the superuser has another name by now.</summary>
-    private async Task LearnSuperuserAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            using var decoder = await _reader.DecodeAsync(cancellation);
-        }
-        catch (StreamException)
-        {
-            // The primary's refusal is what the user must read.
-        }
-    }
-
     private async Task PublishAsync(CancellationToken cancellation)
     {
         await using var sink = _sinks();
         using var destination = await Destination.OpenAsync(sink, _options.Definition, _status.Committed, cancellation);
         _status.Opened(destination.State);
-        string volume = await CheckVolumeAsync(destination.State.Position, cancellation);
-        Admission? admission = null;
-        if (destination.State.Position is null)
-        {
-            var (position, tables) = await _setup.BeginAsync(volume, cancellation);
-            await destination.CommitAsync(null, state => state with { Position = position }, cancellation);
-            admission = tables.Count > 0 ? await _setup.AdmitAsync(tables, cancellation) : null;
-        }
-
+        var storage = await CheckVolumeAsync(destination, cancellation);
+        var admission = destination.State.Position is null ? await BeginAsync(destination, storage, cancellation) : null;
         while (true)
         {
             await new SnapshotRun(_options, _reader, destination, _status, _logger).RunAsync(admission, cancellation);
@@ -142,24 +128,63 @@ internal sealed class StreamEngine
         }
     }
 
-    private async Task<string> CheckVolumeAsync(StreamPosition? position, CancellationToken cancellation)
+    private async Task<Admission?> BeginAsync(Destination destination, StorageView storage, CancellationToken cancellation)
+    {
+        // A stream that cannot begin must let the cluster sleep: a fix writes WAL, and its user wakes the primary.
+        if (_refusal is var (refusal, end) && (end == storage.End || await _primary.IsDatabaseMissingAsync(cancellation) is null))
+        {
+            throw refusal;
+        }
+
+        try
+        {
+            _refusal = null;
+            var (position, tables) = await _setup.BeginAsync(storage.Volume, cancellation);
+            await destination.CommitAsync(null, state => state with { Position = position }, cancellation);
+            return tables.Count > 0 ? await _setup.AdmitAsync(tables, cancellation) : null;
+        }
+        catch (StreamException e) when (IsLoginRefused(e))
+        {
+            await LearnSuperuserAsync(cancellation);
+            throw;
+        }
+        catch (StreamException e) when (e is { IsTransient: false, Reason: not StreamReasons.DestinationRefused })
+        {
+            _refusal = (e, storage.End);
+            throw;
+        }
+    }
+
+    /// <summary>Class 28. With passwords, a role that does not exist looks like a wrong password.</summary>
+    private bool IsLoginRefused(StreamException failure) =>
+        !_hasAskedForSuperuser && failure.InnerException is PostgresException { SqlState: ['2', '8', ..] };
+
+    /// <summary>Users can rename the superuser. Any server of the reader tells its name, and one at a pin needs no slot.</summary>
+    private async Task LearnSuperuserAsync(CancellationToken cancellation)
+    {
+        var pin = await _reader.PinAsync((await _reader.InspectAsync(cancellation)).End, cancellation);
+        (await _reader.SnapshotAsync(pin, cancellation)).Dispose();
+        await _reader.UnpinAsync(cancellation);
+        _hasAskedForSuperuser = true;
+    }
+
+    private async Task<StorageView> CheckVolumeAsync(Destination destination, CancellationToken cancellation)
     {
         for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(_options.PollInterval, cancellation))
         {
             var storage = await _reader.InspectAsync(cancellation);
+            var position = destination.State.Position;
             position?.RequireVolume(storage.Volume);
-            if (position is null || position.Lsn <= storage.End)
+            if (position is null || position.Lsn <= storage.End + ReaderClient.LongestPageHeader)
             {
-                return storage.Volume;
+                return storage;
             }
 
-            // Storage learns a moment late what is durable.
-            if (Stopwatch.GetElapsedTime(began) > _options.AdvanceInterval)
+            // Storage learns a moment late what is durable. The finding is stored, as new WAL would hide it.
+            if (Stopwatch.GetElapsedTime(began) > DivergenceTimeout)
             {
-                throw new StreamException(
-                    StreamReasons.VolumeChanged,
-                    $"The WAL of database {UserText.Quote(_options.Definition.Database)} ends at {storage.End}, before the stream's position "
-                    + $"{position.Lsn}, so the cluster runs on an older copy of its volume; {Failures.BeginAgain}.");
+                await destination.CommitAsync(
+                    null, state => state with { Position = position with { DivergedAt = storage.End } }, cancellation);
             }
         }
     }

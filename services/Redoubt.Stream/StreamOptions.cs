@@ -63,7 +63,8 @@ internal sealed record StreamOptions
         };
         if (!ReaderSocketPath.IsValid(defaults.ReaderSocket))
         {
-            throw new ConfigurationException($"{Variables.ReaderSocket} is {UserText.Quote(defaults.ReaderSocket)}; {ReaderSocketPath.Rule}.");
+            throw new ConfigurationException(
+                $"{Variables.ReaderSocket} is {UserText.Quote(defaults.ReaderSocket)}; {ReaderSocketPath.Rule}.");
         }
 
         return defaults with

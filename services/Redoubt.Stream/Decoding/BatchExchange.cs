@@ -17,7 +17,12 @@ namespace Redoubt.Streaming.Decoding;
 /// <param name="received">The highest LSN in any message of the decoder, keepalives included.</param>
 /// <param name="confirm">Tells the decoder what the destination has committed.</param>
 internal sealed class BatchExchange(
-    StreamOptions options, Destination destination, StreamStatus status, Lsn startedAt, Func<Lsn> received, Action<Lsn> confirm) : IDisposable
+    StreamOptions options,
+    Destination destination,
+    StreamStatus status,
+    Lsn startedAt,
+    Func<Lsn> received,
+    Action<Lsn> confirm) : IDisposable
 {
     private static readonly Lsn NoLimit = new(ulong.MaxValue);
 
@@ -161,7 +166,8 @@ internal sealed class BatchExchange(
             }
             else if (_handed is null && !_isInTransaction && _reached.Split is null)
             {
-                Reach(keepalive);
+                // Keepalives may never stop coming.
+                Reach(_isFinishing ? Lsn.Invalid : keepalive);
                 bool hasMoved = _reached != (destination.Position.Lsn, destination.Position.Split);
                 if (Filling.Events.Count > 0 || (hasMoved && _isFinishing)
                     || sinceCommit >= (hasMoved ? options.PollInterval : options.AdvanceInterval))

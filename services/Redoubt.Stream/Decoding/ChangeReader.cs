@@ -40,7 +40,10 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
     {
         string name = options.Definition.Slot;
         var messages = connection.StartLogicalReplication(
-            new Slot(name), cancellation, new NpgsqlLogSequenceNumber(_start.Lsn.Value), [new("proto_version", "1"), new("publication_names", name)]);
+            new Slot(name),
+            cancellation,
+            new NpgsqlLogSequenceNumber(_start.Lsn.Value),
+            [new("proto_version", "1"), new("publication_names", name)]);
         await foreach (var message in messages)
         {
             int length = Read(message.Data);
@@ -118,9 +121,16 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
 
     private async Task DescribeAsync(RelationMessage relation, CancellationToken cancellation)
     {
-        if (_live.TryGetValue(relation.Id, out var table))
+        if (!_live.TryGetValue(relation.Id, out var table))
         {
-            _encoders[relation.Id] = new TableEncoder(options.Definition, await _catalog.DescribeAsync(types, relation, cancellation), table.Topic);
+            return;
+        }
+
+        var shape = await _catalog.DescribeAsync(types, relation, cancellation);
+        _encoders[relation.Id] = new TableEncoder(options.Definition, shape, table.Topic);
+        if (_commit >= table.Since && !table.IsLeaving && !shape.KeyNames.SequenceEqual(table.Key))
+        {
+            await destination.CommitAsync(null, state => state.Leave([table]), cancellation);
         }
     }
 
@@ -173,7 +183,8 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
     }
 
     /// <returns>Null for a table that is not the stream's, or whose snapshot has the transaction.</returns>
-    private TableEncoder? EncoderOf(uint relation) => _live.TryGetValue(relation, out var table) && _commit >= table.Since ? _encoders[relation] : null;
+    private TableEncoder? EncoderOf(uint relation) =>
+        _live.TryGetValue(relation, out var table) && _commit >= table.Since ? _encoders[relation] : null;
 
     private sealed class Slot(string name) : LogicalReplicationSlot("pgoutput", new ReplicationSlotOptions(name));
 }

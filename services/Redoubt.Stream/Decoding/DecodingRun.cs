@@ -16,7 +16,13 @@ namespace Redoubt.Streaming.Decoding;
 /// <see cref="TableWatch"/> follows the catalog, until one of them fails or new tables are ready for their snapshot.
 /// </summary>
 internal sealed class DecodingRun(
-    StreamOptions options, ReaderClient reader, PrimarySetup setup, SlotKeeper slot, Destination destination, StreamStatus status, ILogger logger)
+    StreamOptions options,
+    ReaderClient reader,
+    PrimarySetup setup,
+    SlotKeeper slot,
+    Destination destination,
+    StreamStatus status,
+    ILogger logger)
 {
     private readonly StreamDefinition _stream = options.Definition;
 
@@ -55,7 +61,8 @@ internal sealed class DecodingRun(
         status.Enter(StreamStates.Streaming, "The stream publishes changes.");
         await watch.LookAsync(catalog, cancellation);
         var changes = new ChangeReader(options, destination, batches, types);
-        await TaskGroup.RunAsync([batches.RunAsync, token => changes.RunAsync(replication, token), WatchAsync], untilFirst: true, cancellation);
+        await TaskGroup.RunAsync(
+            [batches.RunAsync, token => changes.RunAsync(replication, token), WatchAsync], untilFirst: true, cancellation);
         return watch.Admission!;
 
         async Task WatchAsync(CancellationToken token)
@@ -76,7 +83,9 @@ internal sealed class DecodingRun(
         }
     }
 
-    /// <summary>START_REPLICATION would begin at the slot's confirmed LSN without a word, if that is later than what it is asked for.</summary>
+    /// <summary>
+    /// START_REPLICATION would begin at the slot's confirmed LSN without a word, if that is later than what it is asked for.
+    /// </summary>
     private async Task RequireSlotAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         var confirmed = await connection.LsnAsync(

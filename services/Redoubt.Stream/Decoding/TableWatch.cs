@@ -16,7 +16,13 @@ namespace Redoubt.Streaming.Decoding;
 /// a table or stops the stream takes effect only when the position has reached the end of the WAL at which it was seen.
 /// </summary>
 internal sealed class TableWatch(
-    StreamOptions options, ReaderClient reader, PrimarySetup setup, Destination destination, BatchExchange batches, StreamStatus status, ILogger logger)
+    StreamOptions options,
+    ReaderClient reader,
+    PrimarySetup setup,
+    Destination destination,
+    BatchExchange batches,
+    StreamStatus status,
+    ILogger logger)
     : IAsyncDisposable
 {
     /// <summary>Reading a large catalog takes at most one part in so many of the time.</summary>
@@ -30,7 +36,9 @@ internal sealed class TableWatch(
     private Lsn _replayed;
     private TimeSpan _readTime;
 
-    /// <summary>The one job on the primary, which runs beside the stream. Its result is null if it has unpublished tables or failed.</summary>
+    /// <summary>
+    /// The one job on the primary, which runs beside the stream. Its result is null if it has unpublished tables or failed.
+    /// </summary>
     private Task<Admission?>? _job;
     private CancellationTokenSource? _jobEnd;
     private bool _isAdmitting;
@@ -78,7 +86,8 @@ internal sealed class TableWatch(
         status.Selected(selection);
         if (_job is null)
         {
-            await StartJobAsync(selection.SurplusIn(destination.State), problem is null ? selection.NewIn(destination.State) : [], cancellation);
+            await StartJobAsync(
+                selection.SurplusIn(destination.State), problem is null ? selection.NewIn(destination.State) : [], cancellation);
         }
     }
 
@@ -97,7 +106,8 @@ internal sealed class TableWatch(
             }
 
             // The first reading fetches the catalog from storage.
-            _readTime = _selection is null ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
+            _readTime = _selection is null ? TimeSpan.Zero
+                : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
             (_selection, _replayed) = (new TableSelection(_stream, tables), replayed);
         }
 
@@ -152,7 +162,7 @@ internal sealed class TableWatch(
         var oids = surplus.Select(table => table.Oid).ToHashSet();
         var leaving = destination.State.Live.Where(table => oids.Contains(table.Oid) && !table.IsLeaving).ToList();
         await (leaving.Count == 0 ? destination.RequireUnfencedAsync(cancellation)
-            : destination.CommitAsync(null, state => state.With(leaving.Select(table => table with { IsLeaving = true })), cancellation));
+            : destination.CommitAsync(null, state => state.Leave(leaving), cancellation));
         (_jobEnd, _isAdmitting) = (new CancellationTokenSource(), added.Count > 0);
         _job = RunJobAsync(surplus, added, _jobEnd.Token);
     }

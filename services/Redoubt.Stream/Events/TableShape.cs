@@ -9,6 +9,8 @@ namespace Redoubt.Streaming.Events;
 /// <param name="Columns">The published columns, in the table's order.</param>
 internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnlyList<ColumnShape> Columns)
 {
+    public IEnumerable<string> KeyNames => Columns.Where(column => column.IsKey).Select(column => column.Name);
+
     /// <summary>The statement that returns the rows of some blocks for <see cref="EventEncoder.WriteRows"/>.</summary>
     /// <param name="firstBlock">The first block.</param>
     /// <param name="endBlock">The block after the last; null: up to the table's end.</param>

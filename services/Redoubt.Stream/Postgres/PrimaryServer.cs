@@ -5,7 +5,9 @@ using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Postgres;
 
-/// <summary>Connects to the primary. Callers keep a connection only while they use it: an idle one would block DROP DATABASE and sleep.</summary>
+/// <summary>
+/// Connects to the primary. Callers keep a connection only while they use it: an idle one would block DROP DATABASE and sleep.
+/// </summary>
 internal sealed class PrimaryServer(StreamOptions options)
 {
     private const int WakeTimeoutSeconds = 150;
@@ -13,7 +15,9 @@ internal sealed class PrimaryServer(StreamOptions options)
     /// <summary>The superuser. The reader knows its name when a user has changed that.</summary>
     public string User { get; set; } = "postgres";
 
-    /// <summary>Opens a session in the stream's database, or in <paramref name="database"/>, and wakes a sleeping cluster for that.</summary>
+    /// <summary>
+    /// Opens a session in the stream's database, or in <paramref name="database"/>, and wakes a sleeping cluster for that.
+    /// </summary>
     /// <exception cref="StreamException">It fails.</exception>
     public async Task<NpgsqlConnection> OpenAsync(CancellationToken cancellation, string? database = null)
     {

@@ -5,7 +5,9 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Postgres;
 
-/// <summary>Gives orders to the stream's reader. A failure is a <see cref="StreamException"/>; <c>SlotLost</c> if the slot or pin is gone.</summary>
+/// <summary>
+/// Gives orders to the stream's reader. A failure is a <see cref="StreamException"/>; <c>SlotLost</c> if the slot or pin is gone.
+/// </summary>
 /// <param name="options">Where the reader listens.</param>
 /// <param name="superuser">Told the superuser's name by each server that starts.</param>
 internal sealed class ReaderClient(StreamOptions options, Action<string> superuser)
@@ -13,7 +15,7 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
     private const int LongestAnswer = 16 << 10;
 
     /// <summary><c>SizeOfXLogLongPHD</c>, access/xlog_internal.h. The LSNs before and behind a page's header are the same point.</summary>
-    private const ulong LongestPageHeader = 40;
+    public const ulong LongestPageHeader = 40;
 
     /// <summary>Tries of a tenth of the poll interval. The reader starts at the same time as the stream.</summary>
     private const int ConnectTries = 50;
@@ -116,6 +118,7 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
             length += read > 0 ? read : throw new IOException("it has closed the connection");
         }
 
-        return JsonSerializer.Deserialize(line.AsSpan(0, length), StreamJson.Default.ReaderAnswer) ?? throw new JsonException("its answer is null");
+        return JsonSerializer.Deserialize(line.AsSpan(0, length), StreamJson.Default.ReaderAnswer)
+            ?? throw new JsonException("its answer is null");
     }
 }

@@ -70,7 +70,9 @@ internal static class Sessions
         }
     }
 
-    /// <summary>Runs one statement, whose columns are text, numbers or booleans, and returns its rows as PostgreSQL would print them.</summary>
+    /// <summary>
+    /// Runs one statement, whose columns are text, numbers or booleans, and returns its rows as PostgreSQL would print them.
+    /// </summary>
     public static async Task<List<string?[]>> QueryAsync(this NpgsqlConnection connection, string sql, CancellationToken cancellation)
     {
         // A batch's statement is sent as it is. Npgsql would search a command's for placeholders, also in users' names.

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Progress;
@@ -9,7 +10,8 @@ namespace Redoubt.Streaming.Progress;
 /// <param name="Record">The WAL record of the last change.</param>
 /// <param name="InRecord">Changes of that record so far: one record of <c>COPY</c> has many.</param>
 /// <param name="Changes">Changes of the transaction so far, and so the number of the next.</param>
-internal readonly record struct ChangeCursor(Lsn Record, int InRecord, long Changes)
+internal readonly record struct ChangeCursor(
+    [property: JsonRequired] Lsn Record, [property: JsonRequired] int InRecord, [property: JsonRequired] long Changes)
 {
     /// <summary>The place after one more change.</summary>
     public ChangeCursor After(Lsn record) => record > Record ? new(record, 1, Changes + 1) : new(Record, InRecord + 1, Changes + 1);

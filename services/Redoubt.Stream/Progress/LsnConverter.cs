@@ -11,5 +11,6 @@ internal sealed class LsnConverter : JsonConverter<Lsn>
         reader.TokenType == JsonTokenType.String && Lsn.TryParse(reader.GetString(), out var lsn) ? lsn
         : throw new JsonException("a value is not an LSN");
 
-    public override void Write(Utf8JsonWriter writer, Lsn value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());
+    public override void Write(Utf8JsonWriter writer, Lsn value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(value.ToString());
 }

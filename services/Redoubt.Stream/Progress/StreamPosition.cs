@@ -26,7 +26,10 @@ internal sealed record StreamPosition
     /// <summary>What is in the destination of the transaction whose commit record begins at <see cref="Lsn"/>; null: nothing.</summary>
     public ChangeCursor? Split { get; init; }
 
-    /// <exception cref="StreamException">The cluster runs on another volume.</exception>
+    /// <summary>Where the volume's WAL was found to end, before <see cref="Lsn"/>. What it has behind that is another history.</summary>
+    public Lsn? DivergedAt { get; init; }
+
+    /// <exception cref="StreamException">The cluster runs on another volume, or on an older copy of this one.</exception>
     public void RequireVolume(string volume)
     {
         if (volume != Volume)
@@ -34,6 +37,14 @@ internal sealed record StreamPosition
             throw new StreamException(
                 StreamReasons.VolumeChanged,
                 $"The stream began on volume {Volume}, and the cluster now runs on {volume}, as after a restore; {Failures.BeginAgain}.");
+        }
+
+        if (DivergedAt is { } end)
+        {
+            throw new StreamException(
+                StreamReasons.VolumeChanged,
+                $"The cluster runs on an older copy of its volume, whose WAL ended at {end}, before the stream's position {Lsn}; "
+                + $"{Failures.BeginAgain}.");
         }
     }
 }

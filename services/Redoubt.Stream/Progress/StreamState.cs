@@ -38,7 +38,8 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
             {
                 throw new StreamException(
                     StreamReasons.DestinationRefused,
-                    (stream.Folder is { } folder ? $"The folder {UserText.Quote(folder)}" : $"The prefix {UserText.Quote(stream.TopicPrefix)}")
+                    (stream.Folder is { } folder
+                        ? $"The folder {UserText.Quote(folder)}" : $"The prefix {UserText.Quote(stream.TopicPrefix)}")
                     + $" has the events of another stream ({position.Stream}); choose another, or remove that stream's events and state.");
             }
 
@@ -50,12 +51,16 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
         catch (JsonException e)
         {
             throw new StreamException(
-                StreamReasons.PositionLost, $"The stream's state in the destination is damaged ({Failures.TextOf(e)}); {Failures.BeginAgain}.", e);
+                StreamReasons.PositionLost,
+                $"The stream's state in the destination is damaged ({Failures.TextOf(e)}); {Failures.BeginAgain}.",
+                e);
         }
     }
 
     public StreamState With(IEnumerable<TableState> tables) =>
         this with { Tables = Tables.SetItems(tables.Select(table => KeyValuePair.Create(table.Topic, table))) };
+
+    public StreamState Leave(IEnumerable<TableState> tables) => With(tables.Select(table => Tables[table.Topic] with { IsLeaving = true }));
 
     public StreamState Retire(IEnumerable<TableState> tables) =>
         With(tables.Select(table => Tables[table.Topic] with { IsRetired = true, Ranges = [] }));
@@ -103,5 +108,6 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
         }
     }
 
-    private static T Parse<T>(byte[] json, JsonTypeInfo<T> type) => JsonSerializer.Deserialize(json, type) ?? throw new JsonException("a value is null");
+    private static T Parse<T>(byte[] json, JsonTypeInfo<T> type) =>
+        JsonSerializer.Deserialize(json, type) ?? throw new JsonException("a value is null");
 }

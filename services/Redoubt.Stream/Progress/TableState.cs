@@ -20,6 +20,9 @@ internal sealed record TableState
     /// <summary>OID of its row in <c>pg_publication_rel</c>. With another one, it was not published for a while.</summary>
     public required uint Membership { get; init; }
 
+    /// <summary>The columns of its events' keys. With other ones, the topic's earlier keys would never be deleted.</summary>
+    public IReadOnlyList<string> Key { get; init => field = value ?? []; } = [];
+
     /// <summary>The LSN of its snapshot. Its changes count in transactions whose commit record begins there or later.</summary>
     public required Lsn Since { get; init; }
 
@@ -29,7 +32,7 @@ internal sealed record TableState
     /// <summary>What the snapshot has yet to send.</summary>
     public IReadOnlyList<BlockRange> Ranges { get; init => field = value ?? []; } = [];
 
-    /// <summary>The stream itself takes it out of the publication. Its earlier changes still go out.</summary>
+    /// <summary>It needs a new snapshot: the stream unpublishes it, or its key has changed. Its earlier changes still go out.</summary>
     public bool IsLeaving { get; init; }
 
     /// <summary>Nothing more is sent of it. The entry stays, since the topic's next table must begin with a truncate event.</summary>

@@ -79,7 +79,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
                 }
                 catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected)
                 {
-                    status.WaitFor($"The stream waits for a lock on table {UserText.Quote(left[done].Table.Name.ToString())} to publish it.");
+                    status.WaitFor(
+                        $"The stream waits for a lock on table {UserText.Quote(left[done].Table.Name.ToString())} to publish it.");
                 }
 
                 left.RemoveRange(0, done);
@@ -131,7 +132,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
             try
             {
                 await using var connection = await primary.OpenAsync(cancellation, database);
-                home = await connection.ValueAsync($"SELECT database::text FROM pg_replication_slots WHERE slot_name = '{_name}'", cancellation);
+                home = await connection.ValueAsync(
+                    $"SELECT database::text FROM pg_replication_slots WHERE slot_name = '{_name}'", cancellation);
             }
             catch (StreamException e) when (e.Reason == StreamReasons.DatabaseMissing)
             {
@@ -155,10 +157,12 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     {
         if (await connection.ValueAsync("SELECT current_setting('wal_level') = 'logical' AND NOT pg_is_in_recovery()", cancellation) != "t")
         {
-            throw new StreamException(StreamReasons.DatabaseUnavailable, "The stream waits for a primary that runs with wal_level = logical.");
+            throw new StreamException(
+                StreamReasons.DatabaseUnavailable, "The stream waits for a primary that runs with wal_level = logical.");
         }
 
-        string free = $"SELECT count(*) < current_setting('max_replication_slots')::int FROM pg_replication_slots WHERE slot_name <> '{_name}'";
+        string free =
+            $"SELECT count(*) < current_setting('max_replication_slots')::int FROM pg_replication_slots WHERE slot_name <> '{_name}'";
         if (await connection.ValueAsync(free, cancellation) != "t")
         {
             throw new StreamException(

@@ -12,7 +12,9 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
     /// <summary>Less WAL than this, without an event, is not worth a session. It is several times what an advance itself writes.</summary>
     private const ulong WorthwhileBytes = 32 << 10;
 
-    /// <summary>Advances after the last gain that come without a longer pause: the restart LSN follows one snapshot record behind.</summary>
+    /// <summary>
+    /// Advances after the last gain that come without a longer pause: the restart LSN follows one snapshot record behind.
+    /// </summary>
     private const int PromptAdvances = 3;
 
     private const int LooksUntilLost = 5;
@@ -60,7 +62,8 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
         string? failure = null;
         while (await PauseAsync(options.AdvanceInterval, cancellation))
         {
-            if (status.Position is not { } position || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume)
+            if (status.Position is not { DivergedAt: null } position
+                || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume)
             {
                 continue;
             }

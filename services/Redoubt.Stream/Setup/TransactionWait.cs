@@ -38,7 +38,8 @@ internal sealed class TransactionWait(StreamOptions options, PrimaryServer prima
             if (pause >= options.PollInterval / 2)
             {
                 string owner = oldest[3] is { } name ? $"prepared as {UserText.Quote(name)}" : $"of process {oldest[2]}";
-                status.WaitFor($"New tables wait for the end of transaction {oldest[0]} ({owner}), which began before they were published.");
+                status.WaitFor(
+                    $"New tables wait for the end of transaction {oldest[0]} ({owner}), which began before they were published.");
             }
 
             await Task.Delay(pause, cancellation);

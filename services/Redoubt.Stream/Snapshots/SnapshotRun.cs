@@ -34,7 +34,8 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         if (pin is null && admission is { Tables.Count: > 0 })
         {
             await destination.RequireUnfencedAsync(cancellation);
-            pin = await reader.PinAsync(admission.From > destination.Position.Lsn ? admission.From : destination.Position.Lsn, cancellation);
+            pin = await reader.PinAsync(
+                admission.From > destination.Position.Lsn ? admission.From : destination.Position.Lsn, cancellation);
         }
 
         if (pin is { } at)
@@ -86,7 +87,8 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         var workers = Enumerable.Repeat(WorkAsync, Math.Min(options.SnapshotWorkers, ranges.Count));
         await TaskGroup.RunAsync(workers, untilFirst: false, cancellation);
 
-        Task WorkAsync(CancellationToken token) => new SnapshotWorker(options, destination, pin).RunAsync(server.Address(Settings), ranges, token);
+        Task WorkAsync(CancellationToken token) =>
+            new SnapshotWorker(options, destination, pin).RunAsync(server.Address(Settings), ranges, token);
     }
 
     private async Task PlanAsync(
@@ -100,10 +102,12 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
 
         // A table that has changed since its admission is found again by the decoder.
         var present = catalog.Where(table => !table.IsFiltered).Select(table => (table.Oid, table.Name, table.Membership)).ToHashSet();
-        foreach (var (table, topic, ancestors) in admission.Tables.Where(t => present.Contains((t.Table.Oid, t.Table.Name, t.Table.Membership))))
+        foreach (var (table, topic, ancestors) in
+            admission.Tables.Where(t => present.Contains((t.Table.Oid, t.Table.Name, t.Table.Membership))))
         {
             string size = $"SELECT pg_relation_size({table.Oid}::oid) / current_setting('block_size')::int";
             long blocks = long.Parse((await connection.ValueAsync(size, cancellation))!, CultureInfo.InvariantCulture);
+            var shape = (await shapes.DescribeAsync(connection, table.Oid, cancellation))!;
             planned.Add(new TableState
             {
                 Topic = topic,
@@ -111,14 +115,14 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
                 Table = table.Name,
                 Ancestors = ancestors,
                 Membership = table.Membership,
+                Key = [.. shape.KeyNames],
                 Since = pin,
                 Blocks = blocks,
                 Ranges = BlockRange.Cover(blocks),
             });
             if (destination.State.Tables.ContainsKey(topic))
             {
-                var shape = await shapes.DescribeAsync(connection, table.Oid, cancellation);
-                encoder.WriteSnapshotTruncate(new TableEncoder(_stream, shape!, topic), truncates);
+                encoder.WriteSnapshotTruncate(new TableEncoder(_stream, shape, topic), truncates);
             }
         }
 
@@ -127,7 +131,8 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             truncates,
             state => state.With(planned) with
             {
-                Position = state.Live.Any() || state.Position!.Lsn >= pin ? state.Position : state.Position with { Lsn = pin, Split = null },
+                Position = state.Live.Any() || state.Position!.Lsn >= pin
+                    ? state.Position : state.Position with { Lsn = pin, Split = null },
             },
             cancellation);
         foreach (var table in planned)

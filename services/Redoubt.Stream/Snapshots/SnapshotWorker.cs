@@ -9,7 +9,9 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Snapshots;
 
-/// <summary>One connection of a snapshot. It reads ranges until none is left, and commits its batches with their ranges' progress.</summary>
+/// <summary>
+/// One connection of a snapshot. It reads ranges until none is left, and commits its batches with their ranges' progress.
+/// </summary>
 internal sealed class SnapshotWorker(StreamOptions options, Destination destination, Lsn pin)
 {
     private readonly TableCatalog _catalog = new();
@@ -22,7 +24,8 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
 
     public static long NowMicros() => (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    public async Task RunAsync(NpgsqlConnectionStringBuilder server, ConcurrentQueue<(TableState, BlockRange)> ranges, CancellationToken cancellation)
+    public async Task RunAsync(
+        NpgsqlConnectionStringBuilder server, ConcurrentQueue<(TableState, BlockRange)> ranges, CancellationToken cancellation)
     {
         await using var connection = await Sessions.OpenAsync(server, cancellation);
         _encoder.BeginSnapshot(pin.Value, NowMicros());
@@ -35,7 +38,8 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
             var export = await connection.BeginTextExportAsync(copy, cancellation);
             try
             {
-                await ReadAsync(((StreamReader)export).BaseStream, new TableEncoder(options.Definition, shape, table.Topic), range, cancellation);
+                await ReadAsync(
+                    ((StreamReader)export).BaseStream, new TableEncoder(options.Definition, shape, table.Topic), range, cancellation);
             }
             catch
             {
@@ -83,7 +87,8 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
                 for (int i = first; i < _batch.Events.Count; i++)
                 {
                     long row = _batch.Events[i].Position.Index;
-                    last = row > last ? row : throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
+                    last = row > last ? row
+                        : throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
                 }
             }
 

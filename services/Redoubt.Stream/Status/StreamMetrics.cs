@@ -26,7 +26,8 @@ public sealed class StreamMetrics
         factory.CreateGauge("redoubt_stream_build_info", "Always 1; the label is Redoubt's version.", "version")
             .WithLabels(ProductVersion.Current).Set(1);
         _state = factory.CreateGauge("redoubt_stream_state", "1 for the stream's current state, 0 for the others.", "state");
-        _stopped = factory.CreateGauge("redoubt_stream_stopped", "1 for the reason why the stream has stopped, 0 for the others.", "reason");
+        _stopped = factory.CreateGauge(
+            "redoubt_stream_stopped", "1 for the reason why the stream has stopped, 0 for the others.", "reason");
         _lagBytes = factory.CreateGauge("redoubt_stream_lag_bytes", "WAL between the stream's position and the end of the WAL.", whenKnown);
         _lagSeconds = factory.CreateGauge(
             "redoubt_stream_lag_seconds", "Age of the oldest commit that is not in the destination; 0 when there is none.", whenKnown);

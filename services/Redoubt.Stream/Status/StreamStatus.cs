@@ -104,7 +104,8 @@ internal sealed class StreamStatus
         lock (_gate)
         {
             _lag.Reached(reached);
-            _lag.OldestCommit = oldestMicros is { } micros ? DateTimeOffset.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond) : null;
+            _lag.OldestCommit =
+                oldestMicros is { } micros ? DateTimeOffset.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond) : null;
         }
     }
 
@@ -175,7 +176,8 @@ internal sealed class StreamStatus
     {
         var tables = Volatile.Read(ref _state).Live.ToList();
         return tables.Find(table => table.Ranges.Count > 0) is { } unfinished
-            ? (double)tables.Sum(table => table.BlocksLeft) / tables.Where(table => table.Since == unfinished.Since).Sum(table => table.Blocks)
+            ? (double)tables.Sum(table => table.BlocksLeft)
+                / tables.Where(table => table.Since == unfinished.Since).Sum(table => table.Blocks)
             : 0;
     }
 

@@ -55,7 +55,8 @@ internal sealed class TableSelection
         }
 
         var removed = _wanted.Find(wanted => wanted.Table.IsFiltered || (wanted.Table.Membership == 0
-            && state.Tables.GetValueOrDefault(wanted.Topic) is { IsRetired: false, IsLeaving: false } known && known.Oid == wanted.Table.Oid));
+            && state.Tables.GetValueOrDefault(wanted.Topic) is { IsRetired: false, IsLeaving: false } known
+            && known.Oid == wanted.Table.Oid));
         return removed is null ? null : new StreamException(
             StreamReasons.SlotLost,
             $"Somebody has removed the table {Show(removed.Table.Name)} from the publication {_stream.Slot}, or has filtered it there; "
@@ -101,7 +102,8 @@ internal sealed class TableSelection
         var report = new StreamTableReport { Name = wanted.Table.Name.ToString(), Topic = wanted.Topic, State = StreamStates.Streaming };
         return !wanted.Continues(state) ? report with { State = Pending, Message = wait }
             : state!.Ranges.Count == 0 ? report
-            : report with { State = StreamStates.Snapshotting, Message = $"{state.Blocks - state.BlocksLeft} of {state.Blocks} blocks are sent." };
+            : report with
+                { State = StreamStates.Snapshotting, Message = $"{state.Blocks - state.BlocksLeft} of {state.Blocks} blocks are sent." };
     }
 
     private static string Show(SqlTableName name) => UserText.Quote(name.ToString());

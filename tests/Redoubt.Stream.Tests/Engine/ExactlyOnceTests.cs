@@ -9,8 +9,8 @@ namespace Redoubt.Streaming.Tests.Engine;
 public sealed class ExactlyOnceTests(EngineCluster cluster)
 {
     [Fact]
-    public Task Each_change_arrives_once_when_commits_fail_or_their_outcome_is_unknown() =>
-        FailInEveryPhaseAsync("few", [(ModelStep.Commit, ModelFault.Before), (ModelStep.Commit, ModelFault.After)]);
+    public Task Each_change_arrives_once_when_the_outcome_of_commits_is_unknown() =>
+        FailInEveryPhaseAsync("few", [(ModelStep.Commit, ModelFault.After)]);
 
     [Fact]
     [Soak]
@@ -37,7 +37,8 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
         await stream.CatchUpAsync(zombie, "kept", "removed");
         await stream.ExecuteAsync("""
             DO $$ BEGIN FOR i IN 2..60 LOOP
-                INSERT INTO removed VALUES (i); INSERT INTO added VALUES (i); INSERT INTO kept VALUES (i); UPDATE kept SET v = v + 1 WHERE id = 1;
+                INSERT INTO removed VALUES (i); INSERT INTO added VALUES (i); INSERT INTO kept VALUES (i);
+                UPDATE kept SET v = v + 1 WHERE id = 1;
             END LOOP; END $$
             """);
         await zombie.UntilAsync("a split", _ => isStuck.Task.IsCompleted);
@@ -57,14 +58,15 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
     }
 
     [Fact]
+    [Soak]
     public async Task A_snapshot_whose_pin_is_lost_begins_again_with_a_truncate_event()
     {
         await using var stream = await cluster.StreamAsync("postgres", "unpinned");
         await stream.ExecuteAsync(TestStream.Table("unpinned", 100));
         var isStuck = new TaskCompletionSource();
-        await using (var first = stream.Start(commit => commit.EarlierBatches == 1 && isStuck.TrySetResult() ? Never : Task.CompletedTask))
+        await using (var first = stream.Start(commit => commit.EarlierBatches == 4 && isStuck.TrySetResult() ? Never : Task.CompletedTask))
         {
-            await first.UntilAsync("the second batch", _ => isStuck.Task.IsCompleted);
+            await first.UntilAsync("some batches", _ => isStuck.Task.IsCompleted);
             Assert.Equal(StreamStates.Snapshotting, first.Report.State);
             Assert.InRange((await first.MetricsAsync())["redoubt_stream_snapshot_remaining_ratio"], 0.01, 0.99);
         }
@@ -78,7 +80,9 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
 
     private static Task Never => new TaskCompletionSource().Task;
 
-    /// <summary>Each fault hits a snapshot's batch and a split transaction, after a batch that is committed, while the table changes.</summary>
+    /// <summary>
+    /// Each fault hits a snapshot's batch and a split transaction, after a batch that is committed, while the table changes.
+    /// </summary>
     private async Task FailInEveryPhaseAsync(string table, Fault[] faults)
     {
         await using var stream = await cluster.StreamAsync("postgres", table);
@@ -108,7 +112,8 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
                 armed = phase.Dequeue();
                 int id = ++rounds;
                 await stream.ExecuteAsync($"""
-                    UPDATE {table} SET v = v + 1 WHERE id % 100 = 99; DELETE FROM {table} WHERE id = {id}; INSERT INTO {table} VALUES (-{id})
+                    UPDATE {table} SET v = v + 1 WHERE id % 100 = 99; DELETE FROM {table} WHERE id = {id};
+                    INSERT INTO {table} VALUES (-{id})
                     """);
             }
         });

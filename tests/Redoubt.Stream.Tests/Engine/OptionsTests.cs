@@ -21,7 +21,9 @@ public sealed class OptionsTests
     public void What_the_supervisor_and_the_operator_write_is_read()
     {
         var options = Read(Valid);
-        Assert.Equal((Valid.Definition.Id, new DnsEndPoint("::1", 5432), null, false), (options.Definition.Id, options.Primary, options.Gateway, options.Drop));
+        Assert.Equal(
+            (Valid.Definition.Id, new DnsEndPoint("::1", 5432), null, false),
+            (options.Definition.Id, options.Primary, options.Gateway, options.Drop));
         Assert.True(Read(Valid with { Drop = true }).Drop);
     }
 
@@ -30,7 +32,8 @@ public sealed class OptionsTests
     [InlineData(Variables.StreamDefinition, "null")]
     [InlineData(Variables.StreamDefinition, "{")]
     [InlineData(Variables.StreamDefinition, """{"name":"s"}""")]
-    [InlineData(Variables.StreamDefinition, """{"name":"s","id":"0c0ffee0-0000-4000-8000-000000000001","database":"d","topicPrefix":"p"}""")]
+    [InlineData(
+        Variables.StreamDefinition, """{"name":"s","id":"0c0ffee0-0000-4000-8000-000000000001","database":"d","topicPrefix":"p"}""")]
     [InlineData(Variables.StreamPrimary, "host")]
     [InlineData(Variables.StreamGateway, "host:0")]
     [InlineData(Variables.ReaderSocket, "reader.sock")]
@@ -38,7 +41,8 @@ public sealed class OptionsTests
     [InlineData("REDOUBT_STREAM_BATCH_BYTES", "10")]
     [InlineData("REDOUBT_STREAM_SNAPSHOT_WORKERS", "0")]
     public void An_invalid_setting_is_named(string variable, string value) =>
-        Assert.StartsWith(variable, Assert.Throws<ConfigurationException>(() => Read(Valid, variable, value)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            variable, Assert.Throws<ConfigurationException>(() => Read(Valid, variable, value)).Message, StringComparison.Ordinal);
 
     private static StreamOptions Read(StreamEnvironment environment, string? variable = null, string? value = null)
     {

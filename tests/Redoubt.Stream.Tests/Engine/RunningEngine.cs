@@ -49,7 +49,8 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
 
             if (_hasErred || clock.Elapsed > TestCluster.Patience)
             {
-                Assert.Fail($"Waited in vain for {what}: {JsonSerializer.Serialize(report, StreamJson.Default.ChangeStreamReport)}\n{Lines}");
+                Assert.Fail(
+                    $"Waited in vain for {what}: {JsonSerializer.Serialize(report, StreamJson.Default.ChangeStreamReport)}\n{Lines}");
             }
         }
     }
@@ -70,7 +71,8 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
 
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    void ILogger.Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         _log.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {formatter(state, exception)} {exception}");
         _hasErred |= logLevel >= LogLevel.Error;

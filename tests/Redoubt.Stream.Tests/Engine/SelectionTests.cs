@@ -75,7 +75,7 @@ public sealed class SelectionTests(EventServers servers)
         Assert.Null(all.ProblemIn(StreamState.Empty));
         Assert.Equal(["Excluded", "Excluded", "Excluded"], all.Report(StreamState.Empty, null).Select(table => table.State));
         Assert.Equal(
-            [null, StreamReasons.TableUnsupported, StreamReasons.TableUnsupported, StreamReasons.TableUnsupported, StreamReasons.TableMissing],
+            [null, .. Enumerable.Repeat(StreamReasons.TableUnsupported, 3), StreamReasons.TableMissing],
             "extension parted scratch shown absent".Split(' ')
                 .Select(name => new TableSelection(All with { Tables = [name] }, catalog).ProblemIn(StreamState.Empty)?.Reason));
     }

@@ -22,7 +22,8 @@ public sealed class StateTests
     public void A_state_of_format_1_is_read_and_written_as_it_was()
     {
         var state = StreamState.Read(Fixture(), Shop);
-        Assert.Equal((Lsn.Parse("1/A0000028"), new ChangeCursor(Lsn.Parse("1/9FFFFF00"), 3, 70000)), (state.Position!.Lsn, state.Position.Split));
+        Assert.Equal(
+            (Lsn.Parse("1/A0000028"), new ChangeCursor(Lsn.Parse("1/9FFFFF00"), 3, 70000)), (state.Position!.Lsn, state.Position.Split));
         var orders = Assert.Single(state.Live);
         Assert.Equal((16400u, 50L, true), (orders.Oid, orders.BlocksLeft, orders.IsLeaving));
         Assert.Equal(Text(Fixture()), Text(state.ChangesSince(StreamState.Empty)));
@@ -44,7 +45,7 @@ public sealed class StateTests
     [InlineData("position", "\"format\":1,", "", StreamReasons.PositionLost, "no format number")]
     [InlineData("position", "1/A0000028", "later", StreamReasons.PositionLost, "damaged")]
     [InlineData("position", "\"inRecord\":3,", "", StreamReasons.PositionLost, "damaged")]
-    [InlineData("position", "}}", "", StreamReasons.PositionLost, "damaged")]
+    [InlineData("position", "}", "", StreamReasons.PositionLost, "damaged")]
     [InlineData("table.shop.public.orders", "\"since\"", "\"other\"", StreamReasons.PositionLost, "damaged")]
     public void A_state_that_is_foreign_or_damaged_stops_the_stream(string key, string from, string to, string reason, string words)
     {
@@ -63,9 +64,15 @@ public sealed class StateTests
         Assert.Equal(StreamReasons.PositionLost, Assert.Throws<StreamException>(() => StreamState.Read(values, Shop)).Reason);
     }
 
-    [Fact]
-    public void Another_volume_stops_the_stream() => Assert.Equal(
-        StreamReasons.VolumeChanged, Assert.Throws<StreamException>(() => StreamState.Read(Fixture(), Shop).Position!.RequireVolume("v2")).Reason);
+    [Theory]
+    [InlineData("v2", "now runs on v2")]
+    [InlineData("v1", "older copy")]
+    public void Another_volume_or_an_older_copy_stops_the_stream(string volume, string words)
+    {
+        var failure = Assert.Throws<StreamException>(() => StreamState.Read(Fixture(), Shop).Position!.RequireVolume(volume));
+        Assert.Equal(StreamReasons.VolumeChanged, failure.Reason);
+        Assert.Contains(words, failure.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Ranges_cover_every_block_once() => Gen.OneOf(Gen.Long[0, 600], Gen.Long[0, uint.MaxValue]).Sample(blocks =>

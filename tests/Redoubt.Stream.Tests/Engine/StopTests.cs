@@ -1,5 +1,6 @@
 using Redoubt.Cluster.Tests;
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Tests.Sinks;
 
 namespace Redoubt.Streaming.Tests.Engine;
@@ -9,6 +10,7 @@ namespace Redoubt.Streaming.Tests.Engine;
 public sealed class StopTests(EngineCluster cluster)
 {
     [Fact]
+    [Soak]
     public async Task The_slot_follows_the_destination_and_never_passes_it_and_a_slot_that_has_is_not_read()
     {
         await using var stream = await cluster.StreamAsync("postgres", "followed");
@@ -41,7 +43,8 @@ public sealed class StopTests(EngineCluster cluster)
         stream.Kafka = new KafkaModel();
         await using (var engine = stream.Start())
         {
-            Assert.Contains("no longer in the destination", await engine.StoppedAsync(StreamReasons.PositionLost), StringComparison.Ordinal);
+            Assert.Contains(
+                "no longer in the destination", await engine.StoppedAsync(StreamReasons.PositionLost), StringComparison.Ordinal);
         }
 
         stream.Kafka = kafka;
@@ -78,5 +81,55 @@ public sealed class StopTests(EngineCluster cluster)
             ALTER PUBLICATION {stream.Definition.Slot} SET (publish = 'insert, update, delete, truncate')
             """);
         Assert.Contains("altered the publication", await later.StoppedAsync(StreamReasons.SlotLost), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Soak]
+    public async Task A_position_beyond_the_WAL_stops_the_stream_also_when_the_WAL_has_grown_past_it()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "copied");
+        await stream.ExecuteAsync(TestStream.Table("copied", 1));
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "copied");
+        }
+
+        var beyond = await stream.FlushAsync() + 500_000;
+        await using (var sink = stream.Kafka.Sink(stream.Definition))
+        {
+            using var destination = await Destination.OpenAsync(sink, stream.Definition, (_, _, _) => { }, default);
+            await destination.CommitAsync(null, state => state with { Position = state.Position! with { Lsn = beyond } }, default);
+        }
+
+        for (int start = 0; start < 2; start++)
+        {
+            await using var engine = stream.Start();
+            await engine.StoppedAsync(StreamReasons.VolumeChanged);
+            await stream.Cluster.WriteLogAsync(1);
+            Assert.True(await stream.FlushAsync() > beyond);
+        }
+    }
+
+    [Fact]
+    [Soak]
+    public async Task A_stream_begins_and_is_dropped_after_the_superuser_was_renamed()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "renamed");
+        await stream.ExecuteAsync(TestStream.Table("renamed", 1) + "CREATE ROLE deputy SUPERUSER");
+        await using var session = await stream.ConnectAsync();
+        await stream.ExecuteAsync("SET SESSION AUTHORIZATION deputy; ALTER ROLE postgres RENAME TO chief", session);
+        try
+        {
+            await using (var engine = stream.Start())
+            {
+                await engine.UntilAsync("the snapshot", _ => stream.Operations("renamed") == "r");
+            }
+
+            await stream.DropAsync();
+        }
+        finally
+        {
+            await stream.ExecuteAsync("ALTER ROLE chief RENAME TO postgres", session);
+        }
     }
 }

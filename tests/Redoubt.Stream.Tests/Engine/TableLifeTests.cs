@@ -7,6 +7,7 @@ namespace Redoubt.Streaming.Tests.Engine;
 public sealed class TableLifeTests(EngineCluster cluster)
 {
     [Fact]
+    [Soak]
     public async Task A_stream_of_all_tables_follows_a_database_from_empty_to_dropped_whatever_its_settings()
     {
         await using var stream = await cluster.StreamAsync("life");
@@ -31,11 +32,16 @@ public sealed class TableLifeTests(EngineCluster cluster)
         // The stream is behind: the decoder's catalog no longer has these tables when their changes come.
         await stream.ExecuteAsync("INSERT INTO gone VALUES (2); UPDATE again SET v = v + 1; UPDATE before SET v = v + 1");
         await stream.ExecuteAsync("DROP TABLE gone, again; ALTER TABLE before RENAME TO after;" + TestStream.Table("again", 3));
-        await stream.ExecuteAsync("TRUNCATE parted; INSERT INTO parted VALUES (2); ALTER TABLE parted ALTER v TYPE int8; UPDATE parted SET v = 1");
+        await stream.ExecuteAsync(
+            "TRUNCATE parted; INSERT INTO parted VALUES (2); ALTER TABLE parted ALTER v TYPE int8; UPDATE parted SET v = 1");
         await using var later = stream.Start();
         await stream.VerifyAsync(later, "again", "after", "child", "part");
         Assert.Equal(["rc", "rruutrrr", "rruu", "rr", "rtcu"], "gone again before after part".Split(' ').Select(stream.Operations));
-        Assert.Equal(3, stream.Kafka.Committed("t.public.part").Count(record => record.Value!.Contains("\"day\":31", StringComparison.Ordinal)));
+        Assert.Equal(
+            3, stream.Kafka.Committed("t.public.part").Count(record => record.Value!.Contains("\"day\":31", StringComparison.Ordinal)));
+
+        await stream.ExecuteAsync("ALTER TABLE child DROP CONSTRAINT child_pkey, ADD PRIMARY KEY (id, v); INSERT INTO child VALUES (8)");
+        await later.UntilAsync("a snapshot with the new key", _ => stream.Operations("child") == "ructrr");
 
         await stream.Cluster.ExecuteAsync("DROP DATABASE life");
         Assert.Contains("'life'", await later.StoppedAsync(StreamReasons.DatabaseMissing), StringComparison.Ordinal);
@@ -45,7 +51,8 @@ public sealed class TableLifeTests(EngineCluster cluster)
     public async Task A_table_without_a_replica_identity_stops_the_stream_until_it_has_one_and_is_never_left_published()
     {
         await using var stream = await cluster.StreamAsync("postgres", "keyless", "bystander");
-        await stream.ExecuteAsync(TestStream.Table("keyless", 2) + TestStream.Table("bystander", 1) + "ALTER TABLE keyless REPLICA IDENTITY NOTHING");
+        await stream.ExecuteAsync(
+            TestStream.Table("keyless", 2) + TestStream.Table("bystander", 1) + "ALTER TABLE keyless REPLICA IDENTITY NOTHING");
         await using var engine = stream.Start();
         Assert.Contains("'public.keyless'", await engine.StoppedAsync(StreamReasons.NoReplicaIdentity), StringComparison.Ordinal);
         Assert.Equal(0, await stream.Cluster.QueryAsync<long>("SELECT count(*) FROM pg_publication"));
@@ -55,7 +62,8 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await stream.ExecuteAsync("INSERT INTO keyless VALUES (3); ALTER TABLE keyless REPLICA IDENTITY NOTHING");
         await engine.StoppedAsync(StreamReasons.NoReplicaIdentity);
         Assert.Equal(1, (await engine.MetricsAsync())["redoubt_stream_stopped{reason=\"NoReplicaIdentity\"}"]);
-        await engine.UntilAsync("the table to be unpublished", _ => engine.Lines.Contains("Removed table 'public.keyless'", StringComparison.Ordinal));
+        await engine.UntilAsync(
+            "the table to be unpublished", _ => engine.Lines.Contains("Removed table 'public.keyless'", StringComparison.Ordinal));
         await stream.ExecuteAsync("UPDATE keyless SET v = v + 1; UPDATE bystander SET v = v + 1");
         await engine.UntilAsync("a lag", report => report is { LagBytes: > 0, LagSeconds: > 0.5 });
         Assert.Equal(("rrc", "r"), (stream.Operations("keyless"), stream.Operations("bystander")));
@@ -66,7 +74,8 @@ public sealed class TableLifeTests(EngineCluster cluster)
         await using var session = await stream.ConnectAsync();
         await stream.ExecuteAsync("BEGIN; INSERT INTO keyless VALUES (4)", session);
         await stream.ExecuteAsync("ALTER TABLE elsewhere RENAME TO bystander");
-        await engine.UntilAsync("the wait", report => report.Message!.Contains($"of process {session.ProcessID}", StringComparison.Ordinal));
+        await engine.UntilAsync(
+            "the wait", report => report.Message!.Contains($"of process {session.ProcessID}", StringComparison.Ordinal));
         await stream.ExecuteAsync("UPDATE bystander SET v = v + 1");
         await engine.UntilAsync("the other table to go on", _ => stream.Operations("bystander") == "ruu");
         await stream.ExecuteAsync("COMMIT", session);

@@ -11,7 +11,9 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Tests.Engine;
 
-/// <summary>A stream into the model of Kafka. Its tables have a key <c>id</c>, and a column <c>v</c> that each update raises by one.</summary>
+/// <summary>
+/// A stream into the model of Kafka. Its tables have a key <c>id</c>, and a column <c>v</c> that each update raises by one.
+/// </summary>
 internal sealed class TestStream(TestCluster cluster, ReaderProcess reader, string database, string[] tables) : IAsyncDisposable
 {
     public TestCluster Cluster => cluster;
@@ -72,7 +74,8 @@ internal sealed class TestStream(TestCluster cluster, ReaderProcess reader, stri
         await cluster.QueryAsync<string>($"SELECT {column}::text FROM pg_replication_slots WHERE slot_name = '{Definition.Slot}'"));
 
     /// <summary>An LSN that the position reaches only with every commit so far, also the asynchronous ones.</summary>
-    public async Task<Lsn> FlushAsync() => Lsn.Parse(await cluster.QueryAsync<string>("SELECT pg_logical_emit_message(false, 'test', '', true)::text"));
+    public async Task<Lsn> FlushAsync() =>
+        Lsn.Parse(await cluster.QueryAsync<string>("SELECT pg_logical_emit_message(false, 'test', '', true)::text"));
 
     /// <summary>Waits until all commits so far are in the topics, and the report lists these tables as streaming and no others.</summary>
     public async Task CatchUpAsync(RunningEngine engine, params string[] names)
@@ -116,7 +119,8 @@ internal sealed class TestStream(TestCluster cluster, ReaderProcess reader, stri
             var row = change.GetProperty(operation == "d" ? "before" : "after");
             int id = row.GetProperty("id").GetInt32();
             bool existed = rows.Remove(id, out int before);
-            Assert.True(existed == operation is "u" or "d", $"{table}: '{operation}' for key {id}, which {(existed ? "exists" : "is missing")}");
+            Assert.True(
+                existed == operation is "u" or "d", $"{table}: '{operation}' for key {id}, which {(existed ? "exists" : "is missing")}");
             if (operation != "d")
             {
                 rows[id] = row.GetProperty("v").GetInt32();
@@ -127,16 +131,20 @@ internal sealed class TestStream(TestCluster cluster, ReaderProcess reader, stri
         return string.Join(' ', rows.Select(row => $"{row.Key}:{row.Value}"));
     }
 
+    public async Task DropAsync()
+    {
+        await using var engine = new RunningEngine(
+            Options with { Drop = true }, () => throw new NotSupportedException("No sink is needed."));
+        await engine.UntilAsync("the drop", report => report.State == StreamStates.Dropped);
+    }
+
     /// <summary>Drops the stream, which must leave nothing.</summary>
     public async ValueTask DisposeAsync()
     {
-        await using (var engine = new RunningEngine(Options with { Drop = true }, () => throw new InvalidOperationException("A drop opens no sink.")))
-        {
-            await engine.UntilAsync("the drop", report => report.State == StreamStates.Dropped);
-        }
-
+        await DropAsync();
         Assert.Equal(0, await cluster.QueryAsync<long>(
-            $"SELECT (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '{Definition.Slot}') + (SELECT count(*) FROM pg_publication)"));
+            $"SELECT (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '{Definition.Slot}') "
+            + "+ (SELECT count(*) FROM pg_publication)"));
     }
 
     private IEnumerable<JsonElement> Events(string table) =>
