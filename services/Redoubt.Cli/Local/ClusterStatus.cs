@@ -49,7 +49,7 @@ public sealed record ClusterStatus
     public Branches.BranchesStatus? Branches { get; init; }
 
     /// <summary>Null while there is no change stream.</summary>
-    public IReadOnlyList<Streams.ListedStream>? Streams { get; init; }
+    public IReadOnlyList<Streams.StreamListing>? Streams { get; init; }
 
     /// <summary>Bytes between compute and storage since compute started.</summary>
     public Traffic? Network { get; init; }

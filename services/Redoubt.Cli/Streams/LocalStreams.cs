@@ -102,7 +102,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         }
     }
 
-    private List<ListedStream> WithUnreadable(IEnumerable<ListedStream> running)
+    private List<StreamListing> WithUnreadable(IEnumerable<StreamListing> running)
     {
         var all = running.ToList();
         foreach (string name in host.Folder.Names().Except(all.Select(stream => stream.Name)).ToList())

@@ -3,4 +3,4 @@ namespace Redoubt.Cli.Streams;
 /// <summary>The supervisor's answer to a <see cref="StreamRequest"/>.</summary>
 /// <param name="Streams">Of a list, all streams.</param>
 /// <param name="Notice">What the user should be told.</param>
-internal sealed record StreamAnswer(IReadOnlyList<ListedStream> Streams, string? Notice = null);
+internal sealed record StreamAnswer(IReadOnlyList<StreamListing> Streams, string? Notice = null);

@@ -15,7 +15,7 @@ internal static class StreamClient
 
     /// <summary>The streams, also of a cluster that does not run.</summary>
     /// <exception cref="CliException">There is no cluster.</exception>
-    public static async Task<IReadOnlyList<ListedStream>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
+    public static async Task<IReadOnlyList<StreamListing>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
         (await AskAsync(paths, new StreamRequest(StreamVerb.List), needsSupervisor: false, cancellation))?.Streams
         ?? new StreamFolder(paths).DescribeAll(RequireCluster(paths).Name);
 
@@ -26,7 +26,7 @@ internal static class StreamClient
     /// <param name="change">Further settings, and the credentials.</param>
     /// <param name="say">Gets lines of progress.</param>
     /// <exception cref="CliException">It is refused, or has stopped.</exception>
-    public static async Task<ListedStream> CreateAsync(
+    public static async Task<StreamListing> CreateAsync(
         ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
         StreamChange? change = null, Action<string>? say = null)
     {
@@ -64,10 +64,10 @@ internal static class StreamClient
 
     /// <summary>Changes a stream, and returns when it runs again and its new tables have their starting point.</summary>
     /// <exception cref="CliException">It is refused; or it is changed, and does not run.</exception>
-    public static async Task<ListedStream> UpdateAsync(
+    public static async Task<StreamListing> UpdateAsync(
         ClusterPaths paths, string name, StreamChange change, Action<string>? say, CancellationToken cancellation)
     {
-        static bool Runs(ListedStream? s) => s is { HasStartingPoint: true, State: StreamStates.Snapshotting or StreamStates.Streaming };
+        static bool Runs(StreamListing? s) => s is { HasStartingPoint: true, State: StreamStates.Snapshotting or StreamStates.Streaming };
         _ = await AskAsync(paths, new StreamRequest(StreamVerb.Update, name, Change: change), cancellation);
         var changed = await WaitAsync(paths, name, Runs, say, cancellation);
         return Runs(changed) ? changed!
@@ -94,8 +94,8 @@ internal static class StreamClient
         }
 
         // In any other state, it is a new stream of the same name.
-        var left = await WaitAsync(paths, request.Name!, s => s.State != ListedStream.Deleting, say, cancellation);
-        if (left is { State: ListedStream.Deleting })
+        var left = await WaitAsync(paths, request.Name!, s => s.State != StreamListing.Deleting, say, cancellation);
+        if (left is { State: StreamListing.Deleting })
         {
             throw new CliException($"Stream {left.Name} publishes no more, and is deleted as soon as its slot can be dropped: "
                 + (left.Message ?? "its process does not answer."));
@@ -103,21 +103,21 @@ internal static class StreamClient
     }
 
     /// <returns>The stream when it is as wanted, or when waiting longer is of no use; null: it is gone.</returns>
-    private static async Task<ListedStream?> WaitAsync(
-        ClusterPaths paths, string name, Func<ListedStream, bool> isDone, Action<string>? say, CancellationToken cancellation)
+    private static async Task<StreamListing?> WaitAsync(
+        ClusterPaths paths, string name, Func<StreamListing, bool> isDone, Action<string>? say, CancellationToken cancellation)
     {
         var (waiting, quiet) = (new Stopwatch(), Stopwatch.StartNew());
         for (string? said = null; ; await Task.Delay(PollInterval, cancellation))
         {
             var answer = await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation);
             var stream = answer.Streams.FirstOrDefault(s => s.Name == name);
-            if (stream is null || isDone(stream) || stream.State is StreamStates.Stopped or ListedStream.Down)
+            if (stream is null || isDone(stream) || stream.State is StreamStates.Stopped or StreamListing.Down)
             {
                 return stream;
             }
 
             // Between its attempts a waiting stream is starting again, so the time counts from the first.
-            if (stream.State is StreamStates.Waiting or ListedStream.Deleting)
+            if (stream.State is StreamStates.Waiting or StreamListing.Deleting)
             {
                 waiting.Start();
                 if (waiting.Elapsed > (stream.Reason == StreamReasons.DestinationUnavailable ? DestinationTimeout : DatabaseTimeout))

@@ -87,20 +87,20 @@ internal sealed class StreamFolder(ClusterPaths paths)
             .ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
 
     /// <summary>A stream whose process does not run.</summary>
-    public ListedStream Describe(string name, string why)
+    public StreamListing Describe(string name, string why)
     {
         try
         {
-            return ListedStream.Of(Read(name), ListedStream.Down, why);
+            return StreamListing.Of(Read(name), StreamListing.Down, why);
         }
         catch (CliException e)
         {
-            return new ListedStream { Name = name, State = StreamStates.Stopped, Message = e.Message };
+            return new StreamListing { Name = name, State = StreamStates.Stopped, Message = e.Message };
         }
     }
 
     /// <summary>The streams of a cluster that does not run.</summary>
-    public List<ListedStream> DescribeAll(string cluster) =>
+    public List<StreamListing> DescribeAll(string cluster) =>
         [.. Names().Select(name => Describe(name, $"The cluster is not running; start it with ./redoubt up {paths.Options(cluster)}"))];
 
     /// <summary>Stores a new stream durably, whole or not at all.</summary>

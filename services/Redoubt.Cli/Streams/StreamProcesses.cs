@@ -82,15 +82,15 @@ internal sealed class StreamProcesses : IAsyncDisposable
     }
 
     /// <summary>The stream as it is now.</summary>
-    public async Task<ListedStream> DescribeAsync()
+    public async Task<StreamListing> DescribeAsync()
     {
         // The record first: a report is never of an earlier one.
         var record = _record;
         var report = await AskAsync();
         string? absence = report?.State is null ? await AbsenceAsync(Stream)
             : report.Reason == StreamReasons.DatabaseUnavailable ? await AbsenceAsync(Reader) : null;
-        string state = report?.State ?? (absence is null ? StreamStates.Starting : ListedStream.Down);
-        var listed = ListedStream.Of(record, state, absence ?? NullIfEmpty(report?.Message));
+        string state = report?.State ?? (absence is null ? StreamStates.Starting : StreamListing.Down);
+        var listed = StreamListing.Of(record, state, absence ?? NullIfEmpty(report?.Message));
         return listed with
         {
             Reason = NullIfEmpty(report?.Reason),
@@ -108,7 +108,7 @@ internal sealed class StreamProcesses : IAsyncDisposable
     }
 
     /// <summary>The stream, and its processes for the cluster's status.</summary>
-    public async Task<(ListedStream Listed, ClusterStatus.Member[] Members)> StatusAsync()
+    public async Task<(StreamListing Listed, ClusterStatus.Member[] Members)> StatusAsync()
     {
         var reader = _host.Status.DescribeAsync(Reader);
         var listed = await DescribeAsync();
@@ -121,7 +121,7 @@ internal sealed class StreamProcesses : IAsyncDisposable
             {
                 StreamStates.Streaming => ProcessStates.Ready,
                 StreamStates.Stopped => ProcessStates.Failed,
-                ListedStream.Down => Stream.State == ProcessStates.Stopped ? ProcessStates.Stopped : ProcessStates.Failed,
+                StreamListing.Down => Stream.State == ProcessStates.Stopped ? ProcessStates.Stopped : ProcessStates.Failed,
                 var other => other.ToLowerInvariant(),
             },
             Message = listed.State is StreamStates.Streaming ? null : listed.Reason ?? listed.Message,

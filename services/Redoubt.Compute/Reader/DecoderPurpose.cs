@@ -49,7 +49,11 @@ internal sealed class DecoderPurpose(
 
     public override async ValueTask DisposeAsync()
     {
-        await (_wal?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (_wal is not null)
+        {
+            await _wal.DisposeAsync().ConfigureAwait(false);
+        }
+
         await base.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -101,7 +101,7 @@ public sealed record ComputeEnvironment
     /// <summary>File with the <see cref="Branches.BranchScripts"/>.</summary>
     public string? BranchScriptsFile { get; init; }
 
-    /// <summary>Unix socket on which a replica's agent takes a change stream's orders; see <see cref="Streams.ReaderSocketPath"/>.</summary>
+    /// <summary>Where a replica's agent takes a change stream's orders; see <see cref="Streams.ReaderSocketPath"/>.</summary>
     public string? ReaderSocket { get; init; }
 
     /// <summary>Encoding and locale of a new volume; see <see cref="InitDbVariables"/>.</summary>

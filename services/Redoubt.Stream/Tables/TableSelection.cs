@@ -103,7 +103,10 @@ internal sealed class TableSelection
         return !wanted.Continues(state) ? report with { State = Pending, Message = wait }
             : state!.Ranges.Count == 0 ? report
             : report with
-                { State = StreamStates.Snapshotting, Message = $"{state.Blocks - state.BlocksLeft} of {state.Blocks} blocks are sent." };
+            {
+                State = StreamStates.Snapshotting,
+                Message = $"{state.Blocks - state.BlocksLeft} of {state.Blocks} blocks are sent.",
+            };
     }
 
     private static string Show(SqlTableName name) => UserText.Quote(name.ToString());

@@ -38,7 +38,7 @@ public sealed class StoredStreamTests : IDisposable
         Assert.Equal((await File.ReadAllTextAsync(fixture)).Trim(), await File.ReadAllTextAsync(_streams.RecordFile("orders")));
 
         var listed = await CommandLine.RunAsync(_folder, "stream", "list", "-o", "json", "--dir", _paths.Folder);
-        var stream = Assert.Single(JsonSerializer.Deserialize<ListedStream[]>(listed.Output, ClusterSpec.Json)!);
+        var stream = Assert.Single(JsonSerializer.Deserialize<StreamListing[]>(listed.Output, ClusterSpec.Json)!);
         Assert.Equal(("Down", "kafka://127.0.0.1:9092,127.0.0.1:9093/shop"), (stream.State, stream.Destination));
         Assert.Equal(["public.orders", "sales.\"Order, Items\""], stream.Tables.Select(table => table.Name));
         Assert.Contains("./redoubt up --name demo", stream.Message, StringComparison.Ordinal);

@@ -43,7 +43,7 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     public string TopicOf(string table) => $"{name}.public.{table}";
 
     /// <summary>Null: there is no such stream.</summary>
-    public async Task<ListedStream?> FindAsync()
+    public async Task<StreamListing?> FindAsync()
     {
         var found = (await StreamClient.ListAsync(cluster.Paths, default)).SingleOrDefault(s => s.Name == name);
         _slot = found?.Slot ?? _slot;
@@ -51,7 +51,7 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     }
 
     /// <summary>Waits for a status. A stream that stops meanwhile fails the test, unless it may.</summary>
-    public async Task<ListedStream> UntilAsync(string what, Func<ListedStream, bool> condition, bool mayStop = false)
+    public async Task<StreamListing> UntilAsync(string what, Func<StreamListing, bool> condition, bool mayStop = false)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
         {
@@ -80,7 +80,7 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     }
 
     /// <summary>Waits until the status says that every commit so far is in the destination, for so many tables if given.</summary>
-    public async Task<ListedStream> CatchUpAsync(int? tables = null, bool mayStop = false)
+    public async Task<StreamListing> CatchUpAsync(int? tables = null, bool mayStop = false)
     {
         var end = Lsn.Parse(await SqlAsync("SELECT pg_current_wal_flush_lsn()::text"));
         return await UntilAsync(

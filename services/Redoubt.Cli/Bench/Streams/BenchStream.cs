@@ -27,7 +27,7 @@ internal sealed class BenchStream(BenchCluster cluster) : IAsyncDisposable
     public Task DrillAsync(string kind) => cluster.Supervisor.DrillAsync(kind, $"stream-{Name}", 0);
 
     /// <exception cref="CliException">It has stopped.</exception>
-    public async Task<ListedStream> StatusAsync(CancellationToken cancellation)
+    public async Task<StreamListing> StatusAsync(CancellationToken cancellation)
     {
         var stream = (await StreamClient.ListAsync(cluster.Paths, cancellation)).Single();
         return stream.State == StreamStates.Stopped ? throw new CliException($"The stream has stopped: {stream.Message}") : stream;

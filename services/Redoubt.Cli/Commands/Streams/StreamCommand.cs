@@ -120,7 +120,7 @@ internal static class StreamCommand
         {
             var stream = await FindAsync(paths, name, cancellation);
             await StreamClient.DeleteAsync(paths, name, cancellation, say);
-            var dropped = new ListedStream { Name = name, State = StreamStates.Dropped, AllTables = stream.AllTables };
+            var dropped = new StreamListing { Name = name, State = StreamStates.Dropped, AllTables = stream.AllTables };
             return (
                 dropped with { Database = stream.Database, Destination = stream.Destination },
                 stream.Destination is null ? $"Deleted stream {name}."
@@ -158,7 +158,7 @@ internal static class StreamCommand
         string does,
         string example,
         Option[] options,
-        Func<ParseResult, ClusterPaths, string, Action<string>, CancellationToken, Task<(ListedStream Stream, string Text)>> run)
+        Func<ParseResult, ClusterPaths, string, Action<string>, CancellationToken, Task<(StreamListing Stream, string Text)>> run)
     {
         var stream = new Argument<string>("NAME") { Description = "Stream name, of lower-case letters, digits and '-'." };
         var (name, dir, output) = (ClusterOptions.Name(), ClusterOptions.Dir(), ClusterOptions.Output());
@@ -184,7 +184,7 @@ internal static class StreamCommand
         return command;
     }
 
-    private static async Task<ListedStream> FindAsync(ClusterPaths paths, string name, CancellationToken cancellation) =>
+    private static async Task<StreamListing> FindAsync(ClusterPaths paths, string name, CancellationToken cancellation) =>
         (await StreamClient.ListAsync(paths, cancellation)).FirstOrDefault(stream => stream.Name == name)
         ?? throw StreamClient.NoSuchStream(paths, StreamClient.RequireCluster(paths).Name, name);
 
@@ -207,10 +207,10 @@ internal static class StreamCommand
         }
     }
 
-    private static string Scope(ListedStream stream) => (stream.AllTables ? "all tables" : Plural.Of(stream.Tables.Count, "table"))
+    private static string Scope(StreamListing stream) => (stream.AllTables ? "all tables" : Plural.Of(stream.Tables.Count, "table"))
         + $" of the database {Control.Values.UserText.Quote(stream.Database!)}";
 
-    private static string Snapshot(ListedStream stream, ClusterPaths paths) =>
+    private static string Snapshot(StreamListing stream, ClusterPaths paths) =>
         stream.Tables.Any(table => table.State == StreamStates.Snapshotting) && paths.TryLoad() is { } cluster
             ? $"\nThe existing rows are published first; see ./redoubt stream status {stream.Name} {paths.Options(cluster.Name)}"
             : "";

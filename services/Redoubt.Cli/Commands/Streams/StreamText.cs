@@ -9,7 +9,7 @@ namespace Redoubt.Cli.Commands.Streams;
 internal static class StreamText
 {
     /// <summary>A row for each stream, and below it what a person must know.</summary>
-    public static void PrintTable(IReadOnlyList<ListedStream> streams)
+    public static void PrintTable(IReadOnlyList<StreamListing> streams)
     {
         var table = new Table().RoundedBorder().AddColumns("stream", "database", "destination", "state", "position", "lag");
         foreach (var stream in streams)
@@ -20,7 +20,7 @@ internal static class StreamText
         }
 
         AnsiConsole.Write(table);
-        foreach (string why in streams.Where(s => s.State is ListedStream.Down).Select(s => s.Message).OfType<string>().Distinct())
+        foreach (string why in streams.Where(s => s.State is StreamListing.Down).Select(s => s.Message).OfType<string>().Distinct())
         {
             Console.WriteLine(why);
         }
@@ -29,7 +29,7 @@ internal static class StreamText
     }
 
     /// <summary>A line for each stream that has stopped or waits, and for each slot that is at risk.</summary>
-    public static void PrintWarnings(IEnumerable<ListedStream> streams, TextWriter to)
+    public static void PrintWarnings(IEnumerable<StreamListing> streams, TextWriter to)
     {
         foreach (var stream in streams)
         {
@@ -46,7 +46,7 @@ internal static class StreamText
     }
 
     /// <summary>All that is known of one stream. Plain lines, so that a sentence or a name stays in one piece.</summary>
-    public static string Details(ListedStream stream)
+    public static string Details(StreamListing stream)
     {
         (string Label, string? Value)[] facts =
         [
@@ -70,7 +70,7 @@ internal static class StreamText
             .Concat(tables.Select(line => line.TrimEnd())));
     }
 
-    private static string? Lag(ListedStream stream)
+    private static string? Lag(StreamListing stream)
     {
         string?[] parts =
         [

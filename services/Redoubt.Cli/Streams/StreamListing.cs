@@ -3,7 +3,7 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Cli.Streams;
 
 /// <summary>A change stream, as <c>stream status -o json</c> prints it.</summary>
-public sealed record ListedStream
+public sealed record StreamListing
 {
     /// <summary>The <see cref="State"/> while its process does not run.</summary>
     public const string Down = "Down";
@@ -72,7 +72,7 @@ public sealed record ListedStream
     internal string Summary => $"{State}{(Reason is null ? "" : $" ({Reason})")}{(Message is null ? "" : $": {Message}")}";
 
     /// <summary>What is known of a stream without its process.</summary>
-    internal static ListedStream Of(StreamRecord record, string state, string? message) => new()
+    internal static StreamListing Of(StreamRecord record, string state, string? message) => new()
     {
         Name = record.Definition.Name,
         Database = record.Definition.Database,
