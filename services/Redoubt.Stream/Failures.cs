@@ -24,6 +24,11 @@ internal static class Failures
             $"PostgreSQL cannot send a row ({TextOf(e)}{(e.Where is { } place ? $"; {place.ReplaceLineEndings(" ")}" : "")}); "
             + $"correct the data, {BeginAgain}.",
             e),
+
+        // The decoder's copy, after the primary has vacuumed its catalogs. PostgreSQL's words would read like a lost slot.
+        PostgresException { SqlState: PostgresErrorCodes.ObjectNotInPrerequisiteState } e
+            when e.MessageText.StartsWith("can no longer ", StringComparison.Ordinal) =>
+            new(StreamReasons.DatabaseUnavailable, "The reader's copy of the slot is out of date, so the stream makes a new one.", e),
         _ when IsOfConnection(error) => new(StreamReasons.DatabaseUnavailable, $"The database is unavailable: {TextOf(error)}.", error),
         _ => null,
     };

@@ -175,7 +175,7 @@ internal sealed class StreamEngine
             var storage = await _reader.InspectAsync(cancellation);
             var position = destination.State.Position;
             position?.RequireVolume(storage.Volume);
-            if (position is null || position.Lsn <= storage.End + ReaderClient.LongestPageHeader)
+            if (position is null || !storage.IsOlderThan(position))
             {
                 return storage;
             }

@@ -75,6 +75,12 @@ internal sealed class DecodingRun(
                     throw Failures.SlotLost(_stream, "it was dropped, or its WAL was removed");
                 }
 
+                if (slot.Restart is { } restart && restart > (destination.Position.SlotRestart ?? Lsn.Invalid))
+                {
+                    await destination.CommitAsync(
+                        null, state => state with { Position = state.Position! with { SlotRestart = restart } }, token);
+                }
+
                 await watch.LookAsync(catalog, token);
             }
 

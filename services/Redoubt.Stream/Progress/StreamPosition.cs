@@ -26,7 +26,10 @@ internal sealed record StreamPosition
     /// <summary>What is in the destination of the transaction whose commit record begins at <see cref="Lsn"/>; null: nothing.</summary>
     public ChangeCursor? Split { get; init; }
 
-    /// <summary>Where the volume's WAL was found to end, before <see cref="Lsn"/>. What it has behind that is another history.</summary>
+    /// <summary>The slot's latest restart LSN that was seen in storage. An older copy of the volume has an earlier one.</summary>
+    public Lsn? SlotRestart { get; init; }
+
+    /// <summary>Where the WAL ended when the volume was found to be an older copy. Its history is not the destination's.</summary>
     public Lsn? DivergedAt { get; init; }
 
     /// <exception cref="StreamException">The cluster runs on another volume, or on an older copy of this one.</exception>
@@ -43,7 +46,7 @@ internal sealed record StreamPosition
         {
             throw new StreamException(
                 StreamReasons.VolumeChanged,
-                $"The cluster runs on an older copy of its volume, whose WAL ended at {end}, before the stream's position {Lsn}; "
+                $"The cluster runs on an older copy of its volume, found at {end}, which lacks the WAL up to the stream's position {Lsn}; "
                 + $"{Failures.BeginAgain}.");
         }
     }

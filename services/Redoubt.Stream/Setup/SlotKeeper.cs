@@ -25,6 +25,9 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
     /// <summary>Whether storage has been without the slot for a while. The decoder's copy would hide that until its next start.</summary>
     public bool IsMissing => Volatile.Read(ref _looksWithoutSlot) >= LooksUntilLost;
 
+    /// <summary>The slot's restart LSN in storage, at the last look.</summary>
+    public Lsn? Restart => _storage?.SlotRestart;
+
     /// <summary>A decoder has just got a copy.</summary>
     public void Found() => Volatile.Write(ref _looksWithoutSlot, 0);
 
@@ -63,7 +66,8 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
         while (await PauseAsync(options.AdvanceInterval, cancellation))
         {
             if (status.Position is not { DivergedAt: null } position
-                || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume)
+                || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume
+                || storage.SlotRestart < position.SlotRestart)
             {
                 continue;
             }

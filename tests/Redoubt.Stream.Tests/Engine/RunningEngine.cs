@@ -28,6 +28,8 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
 
     public ChangeStreamReport Report => _status.Report();
 
+    public Progress.StreamPosition? Position => _status.Position;
+
     public string Lines => string.Join('\n', _log);
 
     public async Task<Dictionary<string, double>> MetricsAsync()

@@ -112,6 +112,30 @@ public sealed class StopTests(EngineCluster cluster)
 
     [Fact]
     [Soak]
+    public async Task A_slot_that_has_gone_back_stops_the_stream_though_the_WAL_is_past_its_position()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "rewound");
+        await stream.ExecuteAsync(TestStream.Table("rewound", 1));
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "rewound");
+            await engine.UntilAsync("a restart LSN in the position", _ => engine.Position?.SlotRestart is not null);
+        }
+
+        await using (var sink = stream.Kafka.Sink(stream.Definition))
+        {
+            using var destination = await Destination.OpenAsync(sink, stream.Definition, (_, _, _) => { }, default);
+            var later = destination.Position with { SlotRestart = destination.Position.Lsn + 8 };
+            await destination.CommitAsync(null, state => state with { Position = later }, default);
+        }
+
+        await stream.Cluster.WriteLogAsync(1);
+        await using var again = stream.Start();
+        await again.StoppedAsync(StreamReasons.VolumeChanged);
+    }
+
+    [Fact]
+    [Soak]
     public async Task A_stream_begins_and_is_dropped_after_the_superuser_was_renamed()
     {
         await using var stream = await cluster.StreamAsync("postgres", "renamed");
