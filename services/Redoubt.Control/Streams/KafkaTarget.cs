@@ -18,6 +18,9 @@ public sealed record KafkaTarget
     /// <summary>The SASL password.</summary>
     public const string PasswordFile = "password";
 
+    /// <summary>What brokers take by default.</summary>
+    public const int DefaultMaxEventBytes = 1 << 20;
+
     /// <summary>The values of <see cref="SaslMechanism"/>.</summary>
     public static IReadOnlyList<string> SaslMechanisms { get; } = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 

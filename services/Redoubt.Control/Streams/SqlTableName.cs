@@ -134,7 +134,8 @@ public sealed record SqlTableName(string Schema, string Name)
         }
     }
 
-    private static string Quote(string part) => $"\"{part.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    /// <summary>An identifier in double quotes, for statements.</summary>
+    public static string Quote(string part) => $"\"{part.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static string QuoteIfNeeded(string part) =>
         part.Length > 0 && !char.IsAsciiDigit(part[0]) && part.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')

@@ -25,7 +25,8 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
     private readonly Dictionary<uint, TableEncoder> _encoders = [];
 
     /// <summary>A change of more bytes may be refused. Less than the limit, which also covers an event's headers.</summary>
-    private readonly int _riskyBytes = options.Definition.Kafka is { } kafka ? (kafka.MaxEventBytes ?? 1 << 20) - 256 : int.MaxValue;
+    private readonly int _riskyBytes =
+        options.Definition.Kafka is { } kafka ? (kafka.MaxEventBytes ?? KafkaTarget.DefaultMaxEventBytes) - 256 : int.MaxValue;
     private ImmutableDictionary<string, TableState>? _tables;
     private Dictionary<uint, TableState> _live = [];
     private byte[] _message = new byte[UsualMessageBytes];
@@ -128,7 +129,7 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
 
         var shape = await _catalog.DescribeAsync(types, relation, cancellation);
         _encoders[relation.Id] = new TableEncoder(options.Definition, shape, table.Topic);
-        if (_commit >= table.Since && !table.IsLeaving && !shape.KeyNames.SequenceEqual(table.Key))
+        if (_commit >= table.Since && !table.IsLeaving && !shape.KeyForms(options.Definition.IncludeSchema).SequenceEqual(table.Key))
         {
             await destination.CommitAsync(null, state => state.Leave([table]), cancellation);
         }

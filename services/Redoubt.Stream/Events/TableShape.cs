@@ -1,4 +1,5 @@
 using System.Globalization;
+using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Events;
 
@@ -9,20 +10,20 @@ namespace Redoubt.Streaming.Events;
 /// <param name="Columns">The published columns, in the table's order.</param>
 internal sealed record TableShape(uint Id, string Schema, string Name, IReadOnlyList<ColumnShape> Columns)
 {
-    public IEnumerable<string> KeyNames => Columns.Where(column => column.IsKey).Select(column => column.Name);
+    /// <summary>The key's columns with their representations. While they stay, a row's key keeps its bytes.</summary>
+    public IEnumerable<string> KeyForms(bool withSchema) =>
+        Columns.Where(column => column.IsKey).Select(column => $"{column.Name} {column.Type.Form(withSchema)}");
 
     /// <summary>The statement that returns the rows of some blocks for <see cref="EventEncoder.WriteRows"/>.</summary>
     /// <param name="firstBlock">The first block.</param>
     /// <param name="endBlock">The block after the last; null: up to the table's end.</param>
     public string CopyCommand(long firstBlock, long? endBlock)
     {
-        string columns = string.Concat(Columns.Select(column => $", {Quote(column.Name)}"));
+        string columns = string.Concat(Columns.Select(column => $", {SqlTableName.Quote(column.Name)}"));
         string range = Bound(">=", firstBlock) + (endBlock is { } end ? $" AND {Bound("<", end)}" : "");
-        return $"COPY (SELECT ctid{columns} FROM ONLY {Quote(Schema)}.{Quote(Name)} WHERE {range}) TO STDOUT";
+        return $"COPY (SELECT ctid{columns} FROM ONLY {new SqlTableName(Schema, Name).Quoted} WHERE {range}) TO STDOUT";
     }
 
     private static string Bound(string comparison, long block) =>
         string.Create(CultureInfo.InvariantCulture, $"ctid {comparison} '({block},0)'");
-
-    private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }

@@ -20,7 +20,7 @@ internal sealed record TableState
     /// <summary>OID of its row in <c>pg_publication_rel</c>. With another one, it was not published for a while.</summary>
     public required uint Membership { get; init; }
 
-    /// <summary>The columns of its events' keys. With other ones, the topic's earlier keys would never be deleted.</summary>
+    /// <summary>Its key's columns and representations. With other ones, the topic's earlier keys would never be deleted.</summary>
     public IReadOnlyList<string> Key { get; init => field = value ?? []; } = [];
 
     /// <summary>The LSN of its snapshot. Its changes count in transactions whose commit record begins there or later.</summary>

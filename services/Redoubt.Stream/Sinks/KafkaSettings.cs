@@ -9,7 +9,6 @@ internal sealed class KafkaSettings
     /// <summary>More than a record batch adds to the key and value of its only record.</summary>
     public const int FramingBytes = 1024;
 
-    private const int DefaultMaxEventBytes = 1 << 20;
     private const int LargestRequestBytes = 1_000_000_000;
 
     private readonly ClientConfig _common;
@@ -73,14 +72,14 @@ internal sealed class KafkaSettings
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);
 
     public static int MaxEventBytesOf(StreamDefinition definition) =>
-        Math.Min(definition.Kafka!.MaxEventBytes ?? DefaultMaxEventBytes, LargestRequestBytes - FramingBytes);
+        Math.Min(definition.Kafka!.MaxEventBytes ?? KafkaTarget.DefaultMaxEventBytes, LargestRequestBytes - FramingBytes);
 
     public ProducerConfig Producer() => new(Common())
     {
         TransactionalId = TransactionalId,
         TransactionTimeoutMs = 120_000,
         Acks = Acks.All,
-        MessageMaxBytes = Math.Max(_maxEventBytes, DefaultMaxEventBytes) + FramingBytes,
+        MessageMaxBytes = Math.Max(_maxEventBytes, KafkaTarget.DefaultMaxEventBytes) + FramingBytes,
 
         // librdkafka does not split a batch that the broker finds too large.
         BatchSize = Math.Clamp(_maxEventBytes, 16 << 10, 1_000_000),

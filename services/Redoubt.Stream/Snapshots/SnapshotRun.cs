@@ -115,7 +115,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
                 Table = table.Name,
                 Ancestors = ancestors,
                 Membership = table.Membership,
-                Key = [.. shape.KeyNames],
+                Key = [.. shape.KeyForms(_stream.IncludeSchema)],
                 Since = pin,
                 Blocks = blocks,
                 Ranges = BlockRange.Cover(blocks),

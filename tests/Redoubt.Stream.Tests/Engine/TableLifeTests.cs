@@ -48,6 +48,21 @@ public sealed class TableLifeTests(EngineCluster cluster)
     }
 
     [Fact]
+    public async Task A_key_gets_a_new_snapshot_only_when_its_new_type_is_written_differently()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "retyped");
+        await stream.ExecuteAsync(TestStream.Table("retyped", 1));
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, "retyped");
+
+        await stream.ExecuteAsync("ALTER TABLE retyped ALTER id TYPE int8; INSERT INTO retyped VALUES (2)");
+        await stream.CatchUpAsync(engine, "retyped");
+        await stream.ExecuteAsync("ALTER TABLE retyped ALTER id TYPE text; INSERT INTO retyped VALUES ('3')");
+
+        await engine.UntilAsync("a snapshot with the new keys", _ => stream.Operations("retyped") == "rcctrrr");
+    }
+
+    [Fact]
     public async Task A_table_without_a_replica_identity_stops_the_stream_until_it_has_one_and_is_never_left_published()
     {
         await using var stream = await cluster.StreamAsync("postgres", "keyless", "bystander");

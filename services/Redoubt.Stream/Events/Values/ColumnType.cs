@@ -33,6 +33,19 @@ internal sealed record ColumnType(ValueKind Kind)
     public bool DependsOnModifier => Element?.DependsOnModifier ?? Kind is ValueKind.Decimal or ValueKind.VariableDecimal
         or ValueKind.Time or ValueKind.Timestamp or ValueKind.Bit or ValueKind.Bits;
 
+    /// <summary>Differs between types that write one value differently. It is stored in a stream's state.</summary>
+    public string Form(bool withSchema) => Kind switch
+    {
+        ValueKind.Array => $"{Element!.Form(withSchema)}[]",
+        ValueKind.Int16 or ValueKind.Int32 or ValueKind.Int64 when !withSchema => "Integer",
+        ValueKind.Enum or ValueKind.Uuid when !withSchema => nameof(ValueKind.String),
+        ValueKind.Enum => $"{Kind}({string.Join(',', Labels)})",
+        ValueKind.Decimal => FormattableString.Invariant($"{Kind}({(withSchema ? Precision : 0)},{Scale})"),
+        ValueKind.Time or ValueKind.Timestamp => $"{Kind}({(IsInMillis ? "ms" : "us")})",
+        ValueKind.ZonedTimestamp or ValueKind.Bits => FormattableString.Invariant($"{Kind}({Precision})"),
+        _ => Kind.ToString(),
+    };
+
     /// <summary>A type that is no domain, array or enum.</summary>
     /// <param name="output">The C name of its output function.</param>
     /// <param name="modifier">Its typmod, or -1.</param>
