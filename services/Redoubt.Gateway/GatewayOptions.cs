@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Values;
@@ -113,16 +112,9 @@ internal sealed record GatewayOptions
             TimeSpan.FromMilliseconds(settings.Number(key, least, MaxMs, (int)fallback.TotalMilliseconds));
     }
 
-    private static DnsEndPoint ParsePeer(string text)
-    {
-        int colon = text.LastIndexOf(':');
-        string host = text[..Math.Max(colon, 0)].Trim('[', ']');
-        return Uri.CheckHostName(host) != UriHostNameType.Unknown
-            && ushort.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0
-            ? new DnsEndPoint(host, port)
-            : throw new ConfigurationException(
-                $"{Variables.GatewayPeers} has {UserText.Quote(text)}; write host:port, such as gateways:5432.");
-    }
+    private static DnsEndPoint ParsePeer(string text) => HostAndPort.Parse(text)
+        ?? throw new ConfigurationException(
+            $"{Variables.GatewayPeers} has {UserText.Quote(text)}; write host:port, such as gateways:5432.");
 
     private static string ParseDomain(string text) => Uri.CheckHostName(text) == UriHostNameType.Dns
         ? text.TrimEnd('.')

@@ -1,6 +1,4 @@
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Microsoft.AspNetCore.Connections;
 using Prometheus;
 using Redoubt.Control.Environments;
 using Redoubt.Gateway.Hosting;
@@ -43,29 +41,13 @@ internal static class Program
         // There is nothing to reload: certificates are read again by themselves.
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel = true);
 
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore();
-        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, options.HttpListen));
-        builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
-
-        // The host would log a port in use with its stack trace.
-        builder.Logging.AddEventLines(options.JsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        await using var app = builder.Build();
+        await using var app = StatusServer.Create(options.HttpListen, options.JsonLogs);
         var metrics = new GatewayMetrics();
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Gateway");
         await using var gateway = new GatewayServer(options, metrics, logger);
         app.MapMetrics("/metrics", metrics.Registry);
         app.MapStatus(gateway, options, stop.Token);
-        try
-        {
-            await app.StartAsync();
-        }
-        catch (Exception e) when (e is IOException or SocketException)
-        {
-            throw new IOException($"Cannot listen on {Variables.HttpListen}={options.HttpListen}: {e.GetBaseException().Message}", e);
-        }
+        await StatusServer.StartAsync(app, $"{Variables.HttpListen}={options.HttpListen}");
 
         await Task.Delay(Timeout.Infinite, stop.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);

@@ -1,6 +1,4 @@
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Microsoft.AspNetCore.Connections;
 using Prometheus;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Streams;
@@ -45,16 +43,7 @@ internal static class Program
         // There is nothing to reload: passwords and certificates are read for each connection.
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel = true);
 
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore();
-        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, options.HttpListen));
-        builder.Services.AddRoutingCore();
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
-
-        // The host would log a port in use with its stack trace.
-        builder.Logging.AddEventLines(options.JsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        await using var app = builder.Build();
+        await using var app = StatusServer.Create(options.HttpListen, options.JsonLogs);
         var logger = app.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Redoubt.Stream");
         var metrics = new StreamMetrics();
         var status = new StreamStatus(options.Definition.Name, metrics, logger, TimeProvider.System);
@@ -62,14 +51,7 @@ internal static class Program
         app.MapGet("/healthz", context => context.Response.WriteAsync("ok\n"));
         app.MapGet("/readyz", context => context.Response.WriteAsync("ready\n"));
         app.MapGet("/status", context => context.Response.WriteAsJsonAsync(status.Report(), StreamJson.Default.ChangeStreamReport));
-        try
-        {
-            await app.StartAsync();
-        }
-        catch (Exception e) when (e is IOException or SocketException)
-        {
-            throw new IOException($"Cannot listen on {Variables.HttpListen}={options.HttpListen}: {e.GetBaseException().Message}", e);
-        }
+        await StatusServer.StartAsync(app, $"{Variables.HttpListen}={options.HttpListen}");
 
         var engine = new StreamEngine(
             options, () => EventSinks.Create(options.Definition, options.KafkaSecretsDir, logger), status, logger);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Redoubt.Control.Environments;
@@ -91,13 +90,6 @@ internal sealed record StreamOptions
             : definition!;
     }
 
-    private static DnsEndPoint ParseAddress(string variable, string text)
-    {
-        int colon = text.LastIndexOf(':');
-        string host = text[..Math.Max(colon, 0)].Trim('[', ']');
-        return Uri.CheckHostName(host) != UriHostNameType.Unknown
-            && ushort.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0
-            ? new DnsEndPoint(host, port)
-            : throw new ConfigurationException($"{variable} is {UserText.Quote(text)}; write host:port, such as db-rw:5432.");
-    }
+    private static DnsEndPoint ParseAddress(string variable, string text) => HostAndPort.Parse(text)
+        ?? throw new ConfigurationException($"{variable} is {UserText.Quote(text)}; write host:port, such as db-rw:5432.");
 }

@@ -1,0 +1,45 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Redoubt.Hosting;
+
+/// <summary>The host of a program whose only HTTP port is its <see cref="StatusPort"/>, and which handles its signals itself.</summary>
+public static class StatusServer
+{
+    /// <summary>A host with logging and routing, and no routes yet.</summary>
+    public static WebApplication Create(IPEndPoint at, bool jsonLogs)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore();
+        builder.WebHost.ConfigureKestrel(kestrel => StatusPort.Configure(kestrel, at));
+        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.AddSingleton<IConnectionListenerFactory, PatientListenerFactory>();
+
+        // The host would log a port in use with its stack trace.
+        builder.Logging.AddEventLines(jsonLogs).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        return builder.Build();
+    }
+
+    /// <summary>Begins to listen.</summary>
+    /// <param name="app">From <see cref="Create"/>.</param>
+    /// <param name="setting">The variable and its value, for the error.</param>
+    /// <exception cref="IOException">The port cannot be had.</exception>
+    public static async Task StartAsync(WebApplication app, string setting)
+    {
+        try
+        {
+            await app.StartAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            throw new IOException($"Cannot listen on {setting}: {e.GetBaseException().Message}", e);
+        }
+    }
+}
