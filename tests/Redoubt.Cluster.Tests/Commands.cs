@@ -46,7 +46,7 @@ internal static class Commands
     }
 
     public static string ConnectionString(string uri) =>
-        $"Host={new Uri(uri).Host};Port={new Uri(uri).Port};Username=postgres;Database=postgres;Pooling=false;Command Timeout=120";
+        $"Host={new Uri(uri).Host};Port={new Uri(uri).Port};Username=postgres;Database=postgres;Pooling=false;Timeout=60;Command Timeout=120";
 
     /// <summary>Runs statements; the result is the first one's value.</summary>
     public static async Task<object?> ExecuteAsync(string uri, string sql)

@@ -70,7 +70,13 @@ internal sealed partial class MockKafka : IAsyncDisposable
     public Task<IReadOnlyList<KafkaRecord>> ReadAsync(string topic) => ReadAsync(Address, topic);
 
     /// <summary>The brokers stop answering, and keep their records.</summary>
-    public void Pause() => Signal("STOP");
+    public void Pause()
+    {
+        Signal("STOP");
+        Assert.True(SpinWait.SpinUntil(() => Directory.GetDirectories($"/proc/{_process.Id}/task").All(IsStopped), Deadline));
+
+        static bool IsStopped(string thread) => File.ReadAllText($"{thread}/stat").Contains(") T ", StringComparison.Ordinal);
+    }
 
     public void Resume() => Signal("CONT");
 

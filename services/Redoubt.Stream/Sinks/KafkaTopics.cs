@@ -18,6 +18,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
 
     private readonly IAdminClient _admin = new DependentAdminClientBuilder(producer.Handle).Build();
     private IAdminClient? _autoCreator;
+    private bool _hasAnswered;
 
     /// <summary>Admin requests go to the controller. librdkafka's mock names none, and they would wait for it in vain.</summary>
     private bool _hasController;
@@ -137,7 +138,13 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
     private int? Describe(IAdminClient admin, string topic, bool isComing, CancellationToken cancellationToken)
     {
         string doing = $"describe topic '{topic}'";
-        producer.Poll(TimeSpan.Zero);
+
+        // A refusal from before the first answer is no stale error, and librdkafka may not repeat it.
+        if (_hasAnswered)
+        {
+            producer.Poll(TimeSpan.Zero);
+        }
+
         errors.Progress();
 
         // Each slice is a new request, so slices grow until one outlasts the round trip.
@@ -147,6 +154,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
             try
             {
                 var metadata = admin.GetMetadata(topic, TimeSpan.FromMilliseconds(sliceMs));
+                _hasAnswered = true;
                 int controller = Librdkafka.ControllerOf(admin);
                 _hasController = metadata.Brokers.Exists(broker => broker.BrokerId == controller);
                 var found = metadata.Topics.Find(t => t.Topic == topic);

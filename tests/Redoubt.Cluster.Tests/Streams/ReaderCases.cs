@@ -50,7 +50,7 @@ public abstract partial class ReaderCases(ReaderCluster shared)
         await using var open = await Cluster.ConnectAsync();
         await open.ScalarAsync($"BEGIN; {slot.Insert(10)}");
         await Cluster.ExecuteAsync($"BEGIN; {slot.Insert(20)}; PREPARE TRANSACTION 'behind'");
-        await Cluster.WriteLogAsync(3);
+        await Cluster.WriteLogAsync(5);
         await Cluster.ExecuteAsync("SELECT pg_switch_wal()");
         await Cluster.ExecuteAsync(slot.Insert(2000));
 
@@ -103,8 +103,8 @@ public abstract partial class ReaderCases(ReaderCluster shared)
         {
             await slot.AssertDecodesAsync(decoder, expected);
             Assert.True((await Reader.AskAsync(ReaderVerbs.Inspect, slot.Name)).SlotHeldBytes > 0);
-            var still = await Cluster.StatusAsync();
-            Assert.Equal((ClusterPhases.Sleeping, asleep.Epoch), (still.Phase, still.Epoch));
+            var still = await Cluster.WaitForAsync("the phase Sleeping", s => s.Phase == ClusterPhases.Sleeping);
+            Assert.Equal(asleep.Epoch, still.Epoch);
 
             await Cluster.Supervisor.WakeAsync();
             await slot.ChangeAsync();

@@ -17,6 +17,7 @@ public abstract class ReaderCluster(int postgres, int copies, int groups) : IAsy
         ["hot_standby_feedback"] = "on",
         ["statement_timeout"] = "10min",
         ["autovacuum"] = "off",
+        ["checkpoint_timeout"] = "1h",
     };
 
     internal TestCluster Cluster { get; private set; } = null!;

@@ -31,7 +31,7 @@ public sealed class StreamLifeTests
         await cluster.DrillAsync("kill", stream.Process);
         await stream.UntilAsync("the new process", s => s is { State: StreamStates.Streaming, LagBytes: 0 });
         Assert.Equal(epoch, (await AsleepAsync(cluster, AsleepMs)).Epoch);
-        Assert.Equal(StreamStates.Streaming, (await stream.FindAsync())!.State);
+        await stream.UntilAsync("it to stream while the primary sleeps", s => s.State == StreamStates.Streaming);
 
         await Commands.ExecuteAsync(gateway, "INSERT INTO t VALUES (3)");
         await stream.UntilAsync("the event", _ => stream.Outline(stream.TopicOf("t")) == "r1 c2 c3");
@@ -44,9 +44,14 @@ public sealed class StreamLifeTests
         await Commands.ExecuteAsync((await cluster.StatusAsync()).DefaultUri!, "INSERT INTO t VALUES (5)");
         await stream.CatchUpAsync();
         Assert.Equal("r1 c2 c3 c4 c5", stream.Outline(stream.TopicOf("t")));
-        var listed = Assert.Single(JsonElement.Parse(await cluster.OnAsync("stream", "list", "-o", "json")).EnumerateArray());
-        Assert.Equal(
-            (stream.Name, StreamStates.Streaming), (listed.GetProperty("name").GetString(), listed.GetProperty("state").GetString()));
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                var listed = Assert.Single(JsonElement.Parse(await cluster.OnAsync("stream", "list", "-o", "json")).EnumerateArray());
+                Assert.Equal(stream.Name, listed.GetProperty("name").GetString());
+                return listed.GetProperty("state").GetString() == StreamStates.Streaming;
+            },
+            "the list to show it streaming");
 
         await cluster.DrillAsync("sleep");
         await cluster.OnAsync("stream", "delete", stream.Name);

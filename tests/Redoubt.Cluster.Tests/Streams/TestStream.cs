@@ -75,7 +75,9 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
         Assert.True(status.Reason == reason, $"{status.Reason}: {status.Message}");
         Assert.Matches(@"\A[^\n]+\.\z", status.Message);
         Assert.Equal(1, (await MetricsAsync())[$"redoubt_stream_stopped{{reason=\"{reason}\"}}"]);
-        Assert.Contains(reason, (await cluster.TryAsync("stream", "status", name)).Output, StringComparison.Ordinal);
+        await TestCluster.UntilAsync(
+            async () => (await cluster.TryAsync("stream", "status", name)).Output.Contains(reason, StringComparison.Ordinal),
+            $"stream status to show {reason}");
         return status.Message!;
     }
 
