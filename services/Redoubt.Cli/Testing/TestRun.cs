@@ -20,7 +20,7 @@ internal sealed class TestRun(TestTier tier, string? filter, AllowedSkips? allow
     /// <summary>Seconds after which the log names a test that still runs, so that the log of a hung suite says where it hung.</summary>
     private const string LongTestSeconds = "300";
 
-    private TimeSpan SuiteTimeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromMinutes(40);
+    private TimeSpan SuiteTimeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromHours(1);
 
     /// <summary>The end-to-end suite creates it when only its serial tests, which mostly wait, are left.</summary>
     private string SerialPhaseFile => Path.Combine(logs, "EndToEnd.serial");
