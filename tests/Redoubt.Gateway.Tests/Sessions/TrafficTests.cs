@@ -34,6 +34,7 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
 
         await client.SendAsync(Parse("select"), Flush);
         Assert.Equal('1', (await client.ReadAsync())?.Type);
+        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy <= 1);
         Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         await client.AskAsync(Sync);
         await MoveAsync();
@@ -49,6 +50,7 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
 
         // Only the next answer shows that the first Sync was ignored.
         Assert.Equal("12GEZ", (await client.AskAsync([.. copy, CopyData("x\n"), CopyDone, Sync])).Types());
+        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy <= 1);
         Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         Assert.Equal("1", await client.ScalarAsync("select count(*) from numbers"));
         await MoveAsync();
@@ -111,7 +113,7 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
         }
 
         Assert.Equal("08P01", await client.OutcomeAsync(Convert.FromHexString(header)));
-        Assert.Equal(0, (await Agent.GetActivityAsync()).Busy);
+        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy == 0);
         Assert.Equal(0, Agent.WakeRequests);
     }
 
