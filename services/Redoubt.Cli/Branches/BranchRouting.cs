@@ -17,7 +17,12 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
     /// <summary>Between two requests while the gateway starts.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
 
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>For a gateway to listen and to take the list.</summary>
+    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>A gateway that is only slow is waited for: without the list it refuses the URI that a command is about to print.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
+
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
     private readonly SemaphoreSlim _sending = new(1);
 
@@ -32,7 +37,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
             {
                 string? problem = await StatusReader.IsListeningAsync(gateway) ? await TrySendAsync(gateway, cancellation)
                     : $"the gateway is {(gateway.State == ManagedProcess.Running ? ProcessStates.Starting : gateway.State)}";
-                if (problem is null || clock.Elapsed > RequestTimeout || !await gateway.IsKeptAliveAsync())
+                if (problem is null || clock.Elapsed > RetryTime || !await gateway.IsKeptAliveAsync())
                 {
                     return problem;
                 }
