@@ -60,10 +60,18 @@ public sealed class BranchCluster : IAsyncLifetime
 
     public Task<ClusterStatus> StatusAsync() => Clusters.StatusAsync(Name);
 
+    /// <summary>The first status that meets a condition. A process that answers late is shown as starting, without its report.</summary>
+    public async Task<ClusterStatus> WaitForAsync(string what, Func<ClusterStatus, bool> condition)
+    {
+        ClusterStatus? status = null;
+        await TestCluster.UntilAsync(async () => condition(status = await StatusAsync()), what);
+        return status!;
+    }
+
     public Task DrillAsync(string kind, string target) => ControlClient.AskAsync(Paths, new ControlRequest(kind, target), default);
 
     /// <summary>Waits until all copies serve the cluster and all of its branches.</summary>
-    public Task HealedAsync() => TestCluster.UntilAsync(async () => IsHealed(await StatusAsync()), "all copies to have all branches");
+    public Task HealedAsync() => WaitForAsync("all copies to have all branches", IsHealed);
 
     /// <summary>Writes a file beside the cluster; the result is its path.</summary>
     public async Task<string> WriteAsync(string file, string text)

@@ -35,9 +35,9 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         string[] query = ["psql", "--branch", "dev", "--dir", cluster.Paths.Folder, "--", "-XAtc", "SELECT max(i) FROM notes"];
         Assert.Equal("10\n", await Commands.SucceedAsync(query));
 
-        var status = await cluster.StatusAsync();
+        var status = await cluster.WaitForAsync(
+            "the branch to be ready", s => s.Branches!.Processes.Single(p => p.Name == "branch-dev").State == ProcessStates.Ready);
         Assert.DoesNotContain(status.Processes, p => p.Name == "branch-dev");
-        Assert.Equal(ProcessStates.Ready, status.Branches!.Processes.Single(p => p.Name == "branch-dev").State);
         Assert.Contains("started, pid", await cluster.OnAsync("logs", "branch-dev"), StringComparison.Ordinal);
         Assert.Contains(" 0 mismatches, 0 amcheck errors", await cluster.OnAsync("verify", "cluster", "--branch", "dev"));
 
@@ -115,7 +115,9 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         var branch = (await cluster.FindAsync("twice"))!;
         await using var session = new NpgsqlConnection(BranchUri.ConnectionString(branch.Uri));
         await session.OpenAsync();
-        await cluster.OnAsync("branch", "update", "twice", "--expires", "1s");
+
+        // Storage refuses an expiry that has passed by the time it is written.
+        await cluster.OnAsync("branch", "update", "twice", "--expires", "15s");
 
         await TestCluster.UntilAsync(
             () => Task.FromResult(Directory.GetFileSystemEntries(cluster.Paths.Branches, branch.Volume + "*").Length == 0),

@@ -58,7 +58,9 @@ public sealed class BranchFaultTests(BranchCluster cluster)
         await cluster.OnAsync("sleep");
         Assert.Equal("2", await SqlAsync(uri, "TABLE kept"));
         _ = await cluster.CreateAsync("asleep");
-        Assert.Equal(ProcessStates.Sleeping, (await cluster.StatusAsync()).Processes[0].State);
+
+        // It has no idle time, so it would not sleep again after a wake.
+        await cluster.WaitForAsync("the primary to sleep on", s => s.Processes[0] is { State: ProcessStates.Sleeping, SleepingMs: > 0 });
         await cluster.DrillAsync("wake", "compute");
         await cluster.DeleteAsync("dozing", "asleep");
     }
@@ -74,7 +76,8 @@ public sealed class BranchFaultTests(BranchCluster cluster)
         foreach (string copy in Enumerable.Range(0, Tier.IsSoak ? 3 : 1).Select(index => $"storage-{index}"))
         {
             await cluster.OnAsync("storage", "replace", copy);
-            Assert.Equal(0, (await cluster.StatusAsync()).Processes.Single(p => p.Name == copy).Branches!.Incomplete);
+            var status = await cluster.WaitForAsync("its report", s => s.Processes.Single(p => p.Name == copy).Branches is not null);
+            Assert.Equal(0, status.Processes.Single(p => p.Name == copy).Branches!.Incomplete);
         }
 
         await cluster.DrillAsync("wipe", "branch-written");

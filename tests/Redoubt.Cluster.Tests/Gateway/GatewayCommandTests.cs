@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
 using static Redoubt.Cluster.Tests.Commands;
@@ -22,8 +23,11 @@ public sealed class GatewayCommandTests
 
         Assert.StartsWith("source is sleeping;", await clusters.OnAsync(Name, "sleep"), StringComparison.Ordinal);
 
-        var status = await JsonAsync("status", "--dir", clusters.Dir(Name), "-o", "json");
-        Assert.Equal(ClusterPhases.Sleeping, status.GetProperty("phase").GetString());
+        JsonElement status = default;
+        await TestCluster.UntilAsync(
+            async () => (status = await JsonAsync("status", "--dir", clusters.Dir(Name), "-o", "json"))
+                .GetProperty("phase").ValueEquals(ClusterPhases.Sleeping),
+            "the phase Sleeping");
         Assert.Equal(uri, status.GetProperty("endpoints").GetProperty("gateway").GetString());
         Assert.Single(status.GetProperty("processes").EnumerateArray(), p => p.GetProperty("role").GetString() == "gateway");
         Assert.Equal("a", await session.ScalarAsync("SHOW app.tenant"));
@@ -63,9 +67,10 @@ public sealed class GatewayCommandTests
 
         await clusters.OnAsync(Name, "sleep");
         await clusters.OnAsync(Name, "up", "--gateway", "off");
-        var status = await clusters.StatusAsync(Name);
-        Assert.Null(status.Endpoints!.Gateway);
-        Assert.Equal(1, await ExecuteAsync(status.Endpoints.Primary!, "SELECT 1"));
+        Assert.Null((await clusters.StatusAsync(Name)).Endpoints!.Gateway);
+
+        // The command does not wait for a primary that is starting, as one is whose wake has taken more than two seconds.
+        Assert.Equal("1", await clusters.SqlAsync(Name, "SELECT 1"));
     }
 
     [Soak]

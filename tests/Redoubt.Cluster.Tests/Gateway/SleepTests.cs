@@ -42,10 +42,10 @@ public sealed class SleepTests
         Assert.Equal(
             PostgresErrorCodes.InvalidAuthorizationSpecification,
             await RefusalAsync(TenantClient.ConnectionString(port) + ";SSL Mode=Disable;Channel Binding=Disable"));
-        Assert.Equal(PostgresErrorCodes.CannotConnectNow, await RefusalAsync(cluster.ConnectionString()));
+        Assert.Equal(PostgresErrorCodes.CannotConnectNow, await RefusalAsync(Commands.ConnectionString(asleep.Endpoints.Primary!)));
 
-        var still = await cluster.StatusAsync();
-        Assert.Equal((ClusterPhases.Sleeping, asleep.Epoch), (still.Phase, still.Epoch));
+        var still = await cluster.WaitForAsync("a sleep", s => s.Phase == ClusterPhases.Sleeping && s.Processes[0].SleepingMs > 0);
+        Assert.Equal(asleep.Epoch, still.Epoch);
         await using var client = await TenantClient.OfNpgsqlAsync(port);
         await client.OrderAsync();
     }
@@ -77,7 +77,9 @@ public sealed class SleepTests
         // A new gateway has the same port, and learns from the sleeping agent who may log in.
         await cluster.SleepAsync();
         await cluster.DrillAsync("stop", "gateway");
-        Assert.Equal(ClusterPhases.Unavailable, (await cluster.StatusAsync()).Phase);
+        await cluster.WaitForAsync(
+            "the gateway to be missed",
+            s => s is { Phase: ClusterPhases.Unavailable, Message: "the database sleeps, and the gateway is stopped" });
         await cluster.DrillAsync("start", "gateway");
         await cluster.WaitForAsync("the new gateway", s => s.Phase == ClusterPhases.Sleeping);
         await using var later = TenantClient.OfPool(port);

@@ -71,9 +71,10 @@ public sealed class CollationTests : IAsyncDisposable
             ["\"select\".\"it's\" 0.1", "default 0.3", "pg_catalog.\"de-x-icu\" 0.2", "pg_catalog.unicode 0.2"],
             found[1].Collations.Select(c => $"{c.Name} {c.Recorded}").Order(StringComparer.Ordinal));
 
-        string table = await _clusters.OnAsync("source", "status");
+        // A status lacks the report of a primary that answers late.
+        string table = await StatusWithAsync("REINDEX");
         Assert.All(found.SelectMany(m => m.Commands), command => Assert.Contains($"  {command}\n", table, StringComparison.Ordinal));
-        using var json = JsonDocument.Parse(await _clusters.OnAsync("source", "status", "-o", "json"));
+        using var json = JsonDocument.Parse(await StatusWithAsync("REINDEX", "-o", "json"));
         var primary = json.RootElement.GetProperty("processes").EnumerateArray().Single(p => p.GetProperty("role").ValueEquals("primary"));
         Assert.Equal(found[1].Indexes, primary.GetProperty("collationMismatches")[1].GetProperty("indexes").Deserialize<string[]>());
         using var http = new HttpClient();
@@ -94,6 +95,15 @@ public sealed class CollationTests : IAsyncDisposable
 
     private Task<string?> SqlAsync(string sql, string database = "postgres") => _clusters.SqlAsync("source", sql, database);
 
+    private async Task<string> StatusWithAsync(string word, params string[] options)
+    {
+        string output = "";
+        await TestCluster.UntilAsync(
+            async () => (output = await _clusters.OnAsync("source", ["status", .. options])).Contains(word, StringComparison.Ordinal),
+            $"{word} in the status");
+        return output;
+    }
+
     private async Task RepairAsync(CollationMismatch mismatch)
     {
         foreach (string command in mismatch.Commands)
@@ -108,8 +118,9 @@ public sealed class CollationTests : IAsyncDisposable
         await TestCluster.UntilAsync(
             async () =>
             {
-                found = [.. (await _clusters.StatusAsync("source")).Processes.SelectMany(p => p.CollationMismatches ?? [])];
-                return found.Select(m => m.Database).SequenceEqual(databases);
+                var primary = (await _clusters.StatusAsync("source")).Processes[0];
+                found = [.. primary.CollationMismatches ?? []];
+                return primary.State == ProcessStates.Ready && found.Select(m => m.Database).SequenceEqual(databases);
             },
             $"mismatches in [{string.Join(", ", databases)}]");
         return found;
