@@ -81,10 +81,17 @@ public sealed class S3StoreTests : IDisposable
             await stream.CopyToAsync(Stream.Null);
         });
         using var store = Open(server, stall: TimeSpan.FromSeconds(2));
-        var failure = await Assert.ThrowsAsync<ObjectStoreException>(() => store.GetAsync("a", null, None)
-            .WaitAsync(TimeSpan.FromMinutes(1)));
-        Assert.Equal("s3://bucket/a: the store stopped answering", failure.Message);
-        Assert.NotEmpty(server.Requests);
+
+        // The same time runs while the client prepares its request, and may end before one is sent.
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                var failure = await Assert.ThrowsAsync<ObjectStoreException>(() => store.GetAsync("a", null, None)
+                    .WaitAsync(TimeSpan.FromMinutes(1)));
+                Assert.Equal("s3://bucket/a: the store stopped answering", failure.Message);
+                return !server.Requests.IsEmpty;
+            },
+            "a request to reach the server");
     }
 
     [Fact, Quick]

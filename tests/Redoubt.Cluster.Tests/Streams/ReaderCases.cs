@@ -18,18 +18,15 @@ public abstract partial class ReaderCases(ReaderCluster shared)
 
     private protected ReaderProcess Reader => shared.Reader;
 
-    /// <summary>How often replicas have had the primary log its running transactions.</summary>
-    private int SnapshotsLogged => SnapshotLine().Count(Cluster.LogOf("compute"));
-
     [Fact]
     public async Task A_new_slot_is_decoded_across_rewrites_of_catalogs_without_troubling_the_primary()
     {
         await using var slot = await ReaderSlot.CreateAsync(Cluster, "rewrites");
         await slot.ChangeAsync();
         await Cluster.ExecuteAsync("VACUUM FULL pg_class");
-        int logged = SnapshotsLogged;
+        int logged = await SnapshotsLoggedAsync();
         using var decoder = await Reader.OrderAsync(ReaderVerbs.Decode, slot.Name);
-        Assert.Equal(logged, SnapshotsLogged);
+        Assert.Equal(logged, await SnapshotsLoggedAsync());
         await slot.AssertDecodesAsync(decoder, await slot.ExpectAsync());
 
         await slot.ChangeAsync();
@@ -56,10 +53,10 @@ public abstract partial class ReaderCases(ReaderCluster shared)
 
         // It replays from the end, and its own WAL has a checkpoint where the volume's has rows.
         const string Checkpoints = "SELECT checkpoint_lsn::text FROM pg_control_checkpoint()";
-        int logged = SnapshotsLogged;
+        int logged = await SnapshotsLoggedAsync();
         string checkpoint = await Cluster.QueryAsync<string>(Checkpoints);
         await slot.AssertDecodesAsync(Reader, await slot.ExpectWithoutAsync(30));
-        await TestCluster.UntilAsync(() => Task.FromResult(SnapshotsLogged > logged), "the primary to log its running transactions");
+        await TestCluster.UntilAsync(async () => await SnapshotsLoggedAsync() > logged, "the primary to log its running transactions");
         Assert.Equal(checkpoint, await Cluster.QueryAsync<string>(Checkpoints));
 
         // No replica could start now.
@@ -194,6 +191,7 @@ public abstract partial class ReaderCases(ReaderCluster shared)
 
         await slot.DisposeAsync();
         await Cluster.ExecuteAsync("COMMENT ON TABLE conflict IS NULL");
+        await Cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
         await Cluster.ExecuteAsync("VACUUM pg_description");
         await decoder.ReplayedAsync(await slot.FlushAsync());
         Assert.Equal("rows_removed", await decoder.QueryAsync<string>("SELECT invalidation_reason FROM pg_replication_slots"));
@@ -260,6 +258,16 @@ public abstract partial class ReaderCases(ReaderCluster shared)
                 yield return int.Parse(await values.Current.Get<string>(patience.Token), System.Globalization.CultureInfo.InvariantCulture);
             }
         }
+    }
+
+    /// <summary>How often replicas have had the primary log its running transactions, once its log file has all lines so far.</summary>
+    private async Task<int> SnapshotsLoggedAsync()
+    {
+        string mark = Guid.NewGuid().ToString();
+        await Cluster.ExecuteAsync($"DO $$ BEGIN RAISE LOG '{mark}'; END $$");
+        await TestCluster.UntilAsync(
+            () => Task.FromResult(Cluster.LogOf("compute").Contains(mark, StringComparison.Ordinal)), "the primary's log");
+        return SnapshotLine().Count(Cluster.LogOf("compute"));
     }
 
     private async Task WriteAsync(CancellationToken enough)
