@@ -37,7 +37,7 @@ public sealed class ClusterController(
         using var monitor = new DataPlaneMonitor(http, time);
         var gateways = new GatewayWatcher(http, time, stop.Token);
         var caches = new ObjectCaches(api, options.WatchNamespace, options.ClusterSelector, log, metrics);
-        var expectations = new Expectations(time);
+        var expectations = new Expectations(TimeProvider.System); // watches lag in real time, whichever clock the plans go by
         var refusals = new Refusals(time);
         var events = new EventRecorder(api, options.Identity, time, repeats, log);
         var orders = new AgentOrders(http, caches, monitor, repeats, log);

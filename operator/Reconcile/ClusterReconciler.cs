@@ -29,6 +29,8 @@ public sealed class ClusterReconciler(
     /// <exception cref="KubeApiException">The caches are behind, or the server failed; try again soon.</exception>
     public async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
+        // Before the cluster is read, or the caches could catch up in between.
+        bool areCachesCurrent = expectations.AreMet(key);
         var cluster = caches.Clusters.Get(key);
         if (cluster is null || options.ExcludeNamespaces.Contains(key.Namespace))
         {
@@ -41,7 +43,7 @@ public sealed class ClusterReconciler(
             return await StandAsideAsync(cluster, other, cancel);
         }
 
-        if (!expectations.AreMet(key))
+        if (!areCachesCurrent)
         {
             // A change in the caches brings the cluster back; this is for the case that none comes.
             return TimeSpan.FromMilliseconds(200);

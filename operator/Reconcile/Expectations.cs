@@ -9,7 +9,7 @@ namespace Redoubt.Operator.Reconcile;
 /// </summary>
 public sealed class Expectations(TimeProvider time)
 {
-    /// <summary>After this the caches are believed anyway: the watch may have been dropped and be on its way back.</summary>
+    /// <summary>So long after the last write the caches are believed anyway: the watch may have been dropped and be on its way back.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<ObjectKey, (DateTimeOffset Since, List<Func<bool>> Open)> pending = new();
@@ -17,7 +17,7 @@ public sealed class Expectations(TimeProvider time)
     /// <summary>Adds something that will become true when the caches catch up.</summary>
     public void Expect(ObjectKey cluster, Func<bool> visible)
     {
-        var entry = pending.GetOrAdd(cluster, _ => (time.GetUtcNow(), []));
+        var entry = pending.AddOrUpdate(cluster, _ => (time.GetUtcNow(), []), (_, known) => (time.GetUtcNow(), known.Open));
         lock (entry.Open)
         {
             entry.Open.Add(visible);
