@@ -94,8 +94,8 @@ public sealed class ObjectCaches
     /// <summary>Calls back with the cluster of every object that changes.</summary>
     public void OnChange(Action<ObjectKey> clusterChanged)
     {
-        // Before anybody is woken: the plan that finds the Secret missing must know what it held. A Secret of a cluster that is deleted is no loss.
-        Secrets.Changed += (old, now) =>
+        // Before the cache shows it: the plan that finds the Secret missing must know what it held. A Secret of a cluster that is deleted is no loss.
+        Secrets.Changing += (old, now) =>
         {
             if (SecretsPlan.PasswordIn(now) is null && SecretsPlan.PasswordIn(old) is { } password
                 && OwnerOf(old!) is { } owner && Clusters.Get(owner) is { Metadata.DeletionTimestamp: null })

@@ -34,6 +34,9 @@ public sealed class Informer<T>(
     /// <summary>Told after the copy has changed: the object before (null when new) and after (null when deleted).</summary>
     public event Action<T?, T?>? Changed;
 
+    /// <summary>Told the same before the copy changes, for what a reader of the change must find too.</summary>
+    public event Action<T?, T?>? Changing;
+
     public Task Synced => synced.Task;
 
     public T? Get(ObjectKey key) => objects.GetValueOrDefault(key);
@@ -149,6 +152,7 @@ public sealed class Informer<T>(
     {
         var key = ObjectKey.Of(value);
         objects.TryGetValue(key, out var old);
+        Changing?.Invoke(old, value);
         objects[key] = value;
         if (old is not null && ownerOf(old) is { } before && ownerOf(value) != before)
         {
@@ -166,8 +170,10 @@ public sealed class Informer<T>(
 
     private void Remove(ObjectKey key, string? version)
     {
-        if (objects.TryRemove(key, out var old))
+        if (objects.TryGetValue(key, out var old))
         {
+            Changing?.Invoke(old, null);
+            objects.TryRemove(key, out _);
             if (ownerOf(old) is { } owner)
             {
                 Unlink(owner, key);
