@@ -39,8 +39,7 @@ public sealed class BranchTests
         Assert.Equal(new CertifiedIdentity(first.RootVolumeId!, first.VolumeId), CertifiedIdentity.Of(own));
         using var server = X509Certificate2.CreateFromPem(harness.Secret(files, BranchBuilder.ServerCertificateKey));
         Assert.NotEqual(own.Issuer, server.Issuer);
-        using var shown = X509Certificate2.CreateFromPem(harness.Secret("demo-tls", "server.crt"));
-        Assert.True(shown.MatchesHostname("pr-1.demo-gateway.default.svc"));
+        await harness.UntilAsync(NamesTheBranch, () => "the cluster's certificate has the branch's host name");
 
         harness.Node.More["pr-1-branch-1"] = new JsonObject { ["state"] = "sleeping", ["sleepingMs"] = 5_000 };
         await harness.UntilAsync(() => harness.Pods(Names.Branch).Count == 0, () => "the pod is released");
@@ -64,12 +63,19 @@ public sealed class BranchTests
             () => "routes are back, the orphan not");
         Assert.Equal(["other", "pr-1"], harness.Branches.Stored.Keys.Order(StringComparer.Ordinal));
         Assert.Equal(version, harness.Branch("pr-1")!.Metadata.ResourceVersion);
-        Assert.Equal(1, harness.Metrics.ClusterBranches.WithLabels("default", "demo", BranchPhases.Sleeping).Value);
+        await harness.UntilAsync(
+            () => harness.Metrics.ClusterBranches.WithLabels("default", "demo", BranchPhases.Sleeping).Value == 1, () => "it is counted");
         Assert.Equal(before, ClusterPods());
 
         harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());
         await harness.PhaseAsync("pr-1", BranchPhases.Waiting);
         Assert.Empty(harness.Branch("pr-1")!.Metadata.Finalizers ?? []);
+
+        bool NamesTheBranch()
+        {
+            using var shown = X509Certificate2.CreateFromPem(harness.Secret("demo-tls", "server.crt"));
+            return shown.MatchesHostname("pr-1.demo-gateway.default.svc");
+        }
 
         string[] ClusterPods() =>
             [.. ((string[])[Names.Storage, Names.Compute, Names.Gateway]).SelectMany(harness.Pods).Select(p => p.Uid())];

@@ -33,13 +33,16 @@ public sealed class ApiFaultTests
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}}");
         await harness.ReadyAsync();
-        var before = Requests();
+        var (before, failing) = (Requests(), Stopwatch.StartNew());
         harness.Server.Faults.FailNext(int.MaxValue, code);
         harness.Server.Faults.DropWatches();
         harness.Node.Kill("demo-compute-1", 1);
         harness.Apply("{storage: {copies: 3}, postgres: {parameters: {work_mem: 9MB}}}");
         await Task.Delay(Span); // a span that is observed
-        Assert.InRange(Requests() - before, 11, 150);
+        await harness.UntilAsync(() => Requests() - before >= 11, () => "it goes on asking");
+
+        // At the end of their backoff, the watches together ask less than eight times a second.
+        Assert.InRange(Requests() - before, 11, 150 + (8 * (int)(failing.Elapsed - Span).TotalSeconds));
         harness.Server.Faults.FailNext(0, code);
         return await FollowsAsync(harness);
 

@@ -28,8 +28,8 @@ public sealed class BadDayTests
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         harness.Node.Silent["demo-compute-1"] = true;
-        harness.Node.SetReady("demo-compute-1", false);
         harness.Node.Slow["w1"] = TimeSpan.FromSeconds(1.2);
+        harness.Node.SetReady("demo-compute-1", false);
         await harness.UntilAsync(() => harness.Condition("Degraded")?.Message.Contains("answer slowly", StringComparison.Ordinal) == true, () => "it is told");
         await Task.Delay(12_000); // longer than a silence is suffered on a node that is well
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);

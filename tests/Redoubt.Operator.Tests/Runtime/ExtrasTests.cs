@@ -152,7 +152,7 @@ public sealed class ExtrasTests
         Task WhileTimePassesAsync(Func<bool> condition) => harness.UntilAsync(
             () =>
             {
-                time.Advance(TimeSpan.FromSeconds(5));
+                time.Advance(TimeSpan.FromSeconds(15));
                 return condition();
             },
             () => $"it changes: {harness.Cluster()?.Status?.Phase} {harness.Cluster()?.Status?.Message}");

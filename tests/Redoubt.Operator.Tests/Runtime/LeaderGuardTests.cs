@@ -9,7 +9,9 @@ public sealed class LeaderGuardTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
 
+    /// <summary>The release of the Lease gives each request three seconds.</summary>
     [Fact]
+    [Exclusive]
     public async Task One_leads_and_the_other_takes_over_at_once_when_it_stops()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);

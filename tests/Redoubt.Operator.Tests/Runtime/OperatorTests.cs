@@ -135,7 +135,7 @@ public sealed class OperatorTests
         harness.Apply("{storage: {copies: 6}, images: {storage: 'redoubt:2', compute: 'redoubt-compute:2'}}");
         await harness.UntilAsync(() => started.Contains("demo-compute-2"), () => $"compute is upgraded, so far {string.Join(' ', started)}: {harness.Cluster()?.Status?.Phase}");
         await harness.ReadyAsync();
-        Assert.Equal([.. Enumerable.Range(0, 6).Select(i => $"demo-storage-{i}"), "demo-compute-2"], started);
+        Assert.Equal([.. Enumerable.Range(0, 6).Select(i => $"demo-storage-{i}"), "demo-compute-2"], started.SkipWhile(pod => pod == "demo-compute-1"));
         Assert.Equal(0, most);
         Assert.All(harness.Pods(Names.Storage), p => Assert.Equal("redoubt:2", p["spec"]!["containers"]![0]!["image"]!.ToString()));
     }

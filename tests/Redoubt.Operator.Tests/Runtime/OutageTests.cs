@@ -32,7 +32,7 @@ public sealed class OutageTests
             harness.Server.Faults.Latency = TimeSpan.Zero;
             var back = Stopwatch.StartNew();
             await UntilAsync(() => harness.Registry.TryGet(BuiltInTypes.Pods, "default", "demo-storage-0") is not null, "an operator works");
-            Assert.InRange(back.Elapsed.TotalSeconds, 0, 10);
+            Assert.True(back.Elapsed.TotalSeconds <= 10, $"It took {back.Elapsed}\n{first}\n{second}");
             Assert.Equal(1, Leaders());
             Assert.False(first.Process.HasExited || second.Process.HasExited, $"{first}\n{second}");
         }

@@ -20,7 +20,9 @@ public sealed class ProcessTests
         Assert.Single(tested.Errors.Split('\n'));
     }
 
+    /// <summary>The release of the Lease gives each request three seconds.</summary>
     [Fact]
+    [Exclusive]
     public async Task It_leads_answers_and_gives_the_lease_back_when_it_is_told_to_stop()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);

@@ -15,8 +15,10 @@ public sealed class RefusalTests
     public async Task A_quota_that_refuses_the_compute_pod_is_told_once_and_waited_for()
     {
         await using var harness = await OperatorHarness.StartAsync();
-        harness.Create(Quota);
-        harness.Apply("{storage: {copies: 1}}");
+
+        // The compute pod exceeds it alone: the quota controller may for a moment forget a pod that was just admitted.
+        harness.Create(Quota.Replace("pods: '1'", "requests.cpu: '1'", StringComparison.Ordinal));
+        harness.Apply("{storage: {copies: 1, resources: {requests: {cpu: 100m}}}, compute: {resources: {requests: {cpu: 2}}}}");
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Waiting: quota", () => $"the quota shows: {harness.Cluster()?.Status?.Phase}");
         await harness.UntilAsync(() => harness.Events("QuotaExceeded").Count > 0, () => "the event");
         var before = harness.Writes;
