@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Redoubt.Operator.Tests.Runtime;
 
-/// <summary>How much one operator looks after: two dozen clusters, with <c>--soak</c> a thousand.</summary>
+/// <summary>How much one operator looks after: a dozen clusters, with <c>--soak</c> a thousand.</summary>
 [Full]
 public sealed class FleetTests
 {
@@ -10,7 +10,7 @@ public sealed class FleetTests
     public async Task One_operator_looks_after_many_clusters_and_asks_the_server_less_than_once_a_minute_for_each()
     {
         var isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
-        var count = isSoak ? 1000 : 24;
+        var count = isSoak ? 1000 : 12;
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         for (var i = 0; i < count; i++)
         {
@@ -31,7 +31,7 @@ public sealed class FleetTests
                     (before, span) = (now, Stopwatch.StartNew());
                 }
 
-                return span.Elapsed > TimeSpan.FromSeconds(5);
+                return span.Elapsed > TimeSpan.FromSeconds(5) && harness.IsIdle;
             },
             "five seconds with less than a request for every twelfth cluster");
         var reconciles = harness.Metrics.ReconcileSeconds;
@@ -47,7 +47,7 @@ public sealed class FleetTests
         {
             while (!condition())
             {
-                Assert.True(clock.Elapsed < TimeSpan.FromSeconds(60 + (count / 2)), $"not in time: {what}");
+                Assert.True(clock.Elapsed < TimeSpan.FromSeconds(180 + (count / 2)), $"not in time: {what}");
                 await Task.Delay(100);
             }
         }

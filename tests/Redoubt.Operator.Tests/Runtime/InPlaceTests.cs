@@ -165,9 +165,10 @@ public sealed class InPlaceTests
 
         // The operator asks storage too, in vain, and says so in the status: what is written again later is still of the same volume.
         var volumes = new Dictionary<string, string>();
+        await using var snapshots = new WatchedObjects(harness.Registry, type, _ => { });
         while (!stop.IsCancellationRequested)
         {
-            foreach (var snapshot in Snapshots(harness).Where(s => s.Text("status", "phase") != "Ready" && harness.Cluster()?.Status?.Epoch is not null))
+            foreach (var snapshot in snapshots.All.Where(s => s.Text("status", "phase") != "Ready" && harness.Cluster()?.Status?.Epoch is not null))
             {
                 volumes.TryAdd(snapshot.Uid(), harness.Cluster()!.Status!.VolumeId!);
                 Keep(snapshot);
@@ -180,12 +181,12 @@ public sealed class InPlaceTests
         {
             try
             {
-                harness.Registry.Apply(type, "default", snapshot.Name(), Yaml.Documents($$"""
+                snapshots.Note(harness.Registry.Apply(type, "default", snapshot.Name(), Yaml.Documents($$"""
                     apiVersion: redoubt.dev/v1alpha1
                     kind: DatabaseSnapshot
                     metadata: {name: {{snapshot.Name()}}}
                     status: {phase: Ready, message: kept, lsn: 0/2000000, pin: pin-{{snapshot.Name()}}, volumeId: {{volumes[snapshot.Uid()]}}}
-                    """).Single(), "status", new WriteOptions("storage") { Force = true });
+                    """).Single(), "status", new WriteOptions("storage") { Force = true }));
             }
             catch (ApiException e) when (e.Code == 404)
             {
