@@ -27,7 +27,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     private int _admitted;
     private int _logins;
 
-    /// <summary>Clients between their startup packet and their session.</summary>
+    /// <summary>Clients between their startup packet and their session or their refusal.</summary>
     public int Logins => Volatile.Read(ref _logins);
 
     /// <param name="socket">Just accepted.</param>
@@ -37,11 +37,13 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         var address = Listener.AddressOf(socket.RemoteEndPoint);
         Connections.KeepAlive(socket);
         var client = new Connection(new WireStream(socket), null);
-        bool adopted = false;
+        bool isLogin = false, adopted = false;
         try
         {
             if (await OpenAsync(client) is { } opening)
             {
+                isLogin = true;
+                Interlocked.Increment(ref _logins);
                 adopted = await TryLogInAsync(client, address, opening, stopping);
             }
         }
@@ -55,6 +57,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
         finally
         {
+            Interlocked.Add(ref _logins, isLogin ? -1 : 0);
             if (!adopted)
             {
                 client.Dispose();
@@ -104,7 +107,6 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         using var login = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         using var place = Enter(_authenticating, login);
         bool counted = false;
-        Interlocked.Increment(ref _logins);
         try
         {
             login.Token.ThrowIfCancellationRequested();
@@ -143,7 +145,6 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         finally
         {
             Interlocked.Add(ref _admitted, counted ? -1 : 0);
-            Interlocked.Decrement(ref _logins);
         }
 
         void Admit()

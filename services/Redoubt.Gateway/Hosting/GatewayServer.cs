@@ -12,6 +12,9 @@ namespace Redoubt.Gateway.Hosting;
 /// <summary>A running gateway: the ports for clients and agents, its routes and its sessions.</summary>
 internal sealed class GatewayServer : IAsyncDisposable
 {
+    /// <summary>How long a stop waits for the last logins to get their error.</summary>
+    private static readonly TimeSpan RefusalsTimeout = TimeSpan.FromSeconds(10);
+
     private readonly GatewayOptions _options;
     private readonly ILogger _logger;
     private readonly Listener _clientPort;
@@ -60,7 +63,7 @@ internal sealed class GatewayServer : IAsyncDisposable
 
     public ISessions Sessions { get; }
 
-    /// <summary>Clients between their startup packet and their session.</summary>
+    /// <summary>Clients between their startup packet and their session or their refusal.</summary>
     public int Logins => _clients.Logins;
 
     /// <summary>Without any agent it becomes ready too, since only a client can ask for a released pod.</summary>
@@ -122,7 +125,7 @@ internal sealed class GatewayServer : IAsyncDisposable
     private async Task EndLoginsAsync()
     {
         await _refusing.CancelAsync();
-        for (var waited = Stopwatch.StartNew(); Logins > 0 && waited.Elapsed < TimeSpan.FromSeconds(1);)
+        for (var waited = Stopwatch.StartNew(); Logins > 0 && waited.Elapsed < RefusalsTimeout;)
         {
             await Task.Delay(5);
         }

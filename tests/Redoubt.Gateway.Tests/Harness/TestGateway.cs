@@ -43,6 +43,9 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
 
     public ConcurrentQueue<(LogLevel Level, string Text)> Lines { get; } = new();
 
+    /// <summary>Runs for each line, on the thread that logs it.</summary>
+    public Action<string>? OnLog { get; set; }
+
     public string ServerTlsFolder => Path.Combine(_folder, "server");
 
     public int Port => Server.ClientAddress.Port;
@@ -75,6 +78,10 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Lines.Enqueue((logLevel, $"{formatter(state, exception)} {exception}"));
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        string text = $"{formatter(state, exception)} {exception}";
+        Lines.Enqueue((logLevel, text));
+        OnLog?.Invoke(text);
+    }
 }

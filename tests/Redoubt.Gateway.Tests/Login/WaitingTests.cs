@@ -86,6 +86,27 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     }
 
     [Fact]
+    public async Task Stop_waits_for_a_login_until_its_refusal_is_sent()
+    {
+        await Agent.DrainAsync();
+        var login = TryLogInAsync("app");
+        await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.Waiting == 1);
+
+        // The line is logged before the error is written.
+        int? awaited = null;
+        Gateway.OnLog = text =>
+        {
+            if (text.StartsWith("Refused a client", StringComparison.Ordinal))
+            {
+                awaited = Gateway.Server.Logins;
+            }
+        };
+        await Gateway.Server.StopAsync();
+        Assert.Equal("57P03", await login);
+        Assert.Equal(1, awaited);
+    }
+
+    [Fact]
     public async Task Login_outlasts_a_primary_whose_port_is_closed()
     {
         await Agent.SetAsync(Agent.State with { Port = Cli.Local.FreePorts.Take(1)[0] });
