@@ -16,6 +16,7 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
         using var client = await RawClient.ConnectAsync(Gateway.Port);
         var startup = new MessageBuilder().Int32(RequestCodes.Protocol30).Text("user").Text("app").Text("database").Text("shop");
         Assert.Null(await client.LogInAsync(startup.Byte('\0').ToArray()));
+        await LoginsEndedAsync();
         await MoveAsync();
         await Database.ExecuteAsync("alter database shop rename to former_shop");
         await Database.ExecuteAsync("create database shop");
@@ -66,6 +67,7 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
     {
         await AdministerAsync($"create role silent {Login}; alter role silent set app.tenant = 'old'");
         var client = await LogInAsync("silent");
+        await Eventually.TrueAsync(() => Gateway.Metrics.Saves.Value >= 1);
 
         // With a share of one connection, the next login takes its backend.
         await Agent.SetAsync(Agent.State with { Connections = 1 });

@@ -41,7 +41,17 @@ public abstract class SessionTestBase(ShimDatabases databases, int major) : IAsy
 
     internal virtual GatewayOptions Configure(GatewayOptions options) => options;
 
+    /// <summary>Also waits until the login has become a session. Until then it counts as busy, and as remaining in a drain.</summary>
     internal async Task<RawClient> LogInAsync(string user = "app", bool tls = false, params string[] parameters)
+    {
+        var client = await LogInBesideOthersAsync(user, tls, parameters);
+        await LoginsEndedAsync();
+        return client;
+    }
+
+    internal Task LoginsEndedAsync() => Eventually.TrueAsync(() => Gateway.Server.Logins == 0);
+
+    internal async Task<RawClient> LogInBesideOthersAsync(string user, bool tls = false, params string[] parameters)
     {
         var client = await RawClient.ConnectAsync(Gateway.Port);
         lock (_clients)

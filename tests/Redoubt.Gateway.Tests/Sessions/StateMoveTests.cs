@@ -171,7 +171,6 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
         {
             await client.ScalarAsync(make);
             Assert.Equal(1, (await Agent.DrainAsync(force: false, deadlineMs: make == "begin" ? 0 : 60_000)).Remaining);
-            await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy <= 1);
             Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
             await Agent.ReadyAsync();
             await client.ScalarAsync(undo);

@@ -34,7 +34,6 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
 
         await client.SendAsync(Parse("select"), Flush);
         Assert.Equal('1', (await client.ReadAsync())?.Type);
-        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy <= 1);
         Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         await client.AskAsync(Sync);
         await MoveAsync();
@@ -50,7 +49,6 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
 
         // Only the next answer shows that the first Sync was ignored.
         Assert.Equal("12GEZ", (await client.AskAsync([.. copy, CopyData("x\n"), CopyDone, Sync])).Types());
-        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy <= 1);
         Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         Assert.Equal("1", await client.ScalarAsync("select count(*) from numbers"));
         await MoveAsync();
@@ -139,7 +137,7 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
         var clients = new RawClient[Tier.IsSoak ? 2000 : 3 * ShimDatabases.MaxConnections];
         await Parallel.ForAsync(0, clients.Length, async (i, _) =>
         {
-            clients[i] = await LogInAsync("trusted");
+            clients[i] = await LogInBesideOthersAsync("trusted");
             await clients[i].ScalarAsync($"set app.tenant = {i}");
         });
         var seen = await Task.WhenAll(clients.Select(client => client.ScalarAsync("show app.tenant")));
