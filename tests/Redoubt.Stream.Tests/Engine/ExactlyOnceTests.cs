@@ -8,6 +8,9 @@ namespace Redoubt.Streaming.Tests.Engine;
 [Collection(nameof(EngineCluster))]
 public sealed class ExactlyOnceTests(EngineCluster cluster)
 {
+    /// <summary>The test and a commit's hook may write at once, and lock the same rows in different orders.</summary>
+    private const string TakeTurn = "SELECT pg_advisory_xact_lock(1)";
+
     [Fact]
     public Task Each_change_arrives_once_when_the_outcome_of_commits_is_unknown() =>
         FailInEveryPhaseAsync("few", [(ModelStep.Commit, ModelFault.After)]);
@@ -112,6 +115,7 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
                 armed = phase.Dequeue();
                 int id = ++rounds;
                 await stream.ExecuteAsync($"""
+                    {TakeTurn};
                     UPDATE {table} SET v = v + 1 WHERE id % 100 = 99; DELETE FROM {table} WHERE id = {id};
                     INSERT INTO {table} VALUES (-{id})
                     """);
@@ -122,6 +126,7 @@ public sealed class ExactlyOnceTests(EngineCluster cluster)
         // One WAL record of COPY has many rows, and a subtransaction's changes are merged in.
         await stream.ExecuteAsync($"""
             BEGIN;
+            {TakeTurn};
             COPY {table} (id) FROM PROGRAM 'seq 100001 100100';
             SAVEPOINT undone; DELETE FROM {table}; ROLLBACK TO undone;
             SAVEPOINT done; UPDATE {table} SET v = v + 1; RELEASE done;

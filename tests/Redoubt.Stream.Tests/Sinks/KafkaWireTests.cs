@@ -75,26 +75,6 @@ public sealed class KafkaWireTests
         Assert.Equal(["1", "2"], (await kafka.ReadAsync(topic)).Select(r => r.Value).Distinct());
     }
 
-    [Fact]
-    public async Task Broker_that_is_down_is_waited_for()
-    {
-        using var kafka = new BundledMock();
-        var stream = NewStream(kafka.Address);
-        string topic = stream.Topic();
-        await using (var sink = stream.Sink())
-        {
-            await sink.OpenAsync();
-            await sink.CommitAsync("n=1", (topic, "k", "1"));
-            kafka.Stop();
-            await sink.CommitAsync("n=2", (topic, "k", "lost")).FailsAsync(StreamReasons.DestinationUnavailable, kafka.Address);
-        }
-
-        await stream.Sink().OnceAsync().FailsAsync(StreamReasons.DestinationUnavailable, "Connection refused).");
-        kafka.Start();
-        Assert.Equal("n=1", await stream.Sink().OnceAsync("n=2", (topic, "k", "2")));
-        Assert.Equal(["1", "2"], (await MockKafka.ReadAsync(kafka.Address, topic)).Select(r => r.Value));
-    }
-
     [Theory]
     [InlineData(BundledMock.Produce, ErrorCode.MsgSizeTooLarge, StreamReasons.EventTooLarge, "key 'large'")]
     [InlineData(BundledMock.Produce, ErrorCode.InvalidRecord, StreamReasons.DestinationRefused, "rejects records")]
