@@ -42,7 +42,9 @@ public sealed class BuildTests : IDisposable
                 "restore", Path.Combine(RepositoryLayout.Root, "services", "Redoubt.Wal"), "--configfile", configuration,
                 "--no-http-cache", "--disable-build-servers", $"-p:ArtifactsPath={_folder}",
             ]);
-        listener.Stop();
+
+        // After Stop, disposing would bind the port again, which a child that another test is just starting may still hold.
+        listener.Close();
         await serving;
         Assert.True(restore.ExitCode == 0, restore.Output + restore.Error);
         Assert.Contains("warning NU1904", restore.Output, StringComparison.Ordinal);

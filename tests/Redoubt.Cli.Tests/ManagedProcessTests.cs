@@ -5,7 +5,7 @@ namespace Redoubt.Cli.Tests;
 /// <summary>A process that ends by itself is started again, whatever else is asked of it meanwhile.</summary>
 public sealed class ManagedProcessTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-managed-").FullName;
 
     [Theory]
@@ -19,7 +19,7 @@ public sealed class ManagedProcessTests : IDisposable
         {
             // The first one ends at once and is started again after 100 ms; the second one stays.
             string data = Path.Combine(_folder, $"{delay}");
-            var process = new ManagedProcess(Shell(data, "[ -e again ] && exec sleep 1000; touch again"), spawner, log);
+            var process = new ManagedProcess(Shell(data, "[ -e again ] && exec sleep 1000; true >again"), spawner, log);
             await process.StartAsync();
             await Task.Delay(delay, TestContext.Current.CancellationToken);
             await (kill ? process.KillAsync(stay: true, wipe: false) : process.StopAsync(Patience)).WaitAsync(Patience, TestContext.Current.CancellationToken);

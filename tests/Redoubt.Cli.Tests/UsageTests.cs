@@ -1,3 +1,6 @@
+using System.CommandLine;
+using Redoubt.Cli.Shell;
+
 namespace Redoubt.Cli.Tests;
 
 /// <summary>Help, exit status and the one clear sentence of every wrong call.</summary>
@@ -38,7 +41,19 @@ public sealed class UsageTests : IDisposable
     [InlineData("archive check")]
     [InlineData("bench archive")]
     [InlineData("bench cold")]
-    public async Task Every_command_has_help_with_an_example(string command)
+    public void Every_command_has_help_with_an_example(string command)
+    {
+        using StringWriter output = new(), error = new();
+        int status = CommandTree.Parse([.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"])
+            .Invoke(new InvocationConfiguration { Output = output, Error = error });
+        Assert.Equal((0, ""), (status, error.ToString()));
+        Assert.Contains("Example: ./redoubt " + command, output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("drill kill")]
+    public async Task Help_is_status_0_and_goes_to_standard_output(string command)
     {
         var run = await CommandLine.RunAsync(_home, [.. command.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--help"]);
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
