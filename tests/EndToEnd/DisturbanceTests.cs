@@ -21,6 +21,18 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         return newest!;
     }
 
+    private async Task DeleteUnlessGoneAsync(Database database, string pod, int graceSeconds)
+    {
+        try
+        {
+            await Target.Client.DeleteNamespacedPodAsync(pod, database.Namespace, gracePeriodSeconds: graceSeconds);
+        }
+        catch (k8s.Autorest.HttpOperationException e) when (e.Response.StatusCode == System.Net.HttpStatusCode.NotFound)
+        {
+            // the operator, too, deletes a pod whose claim is deleted
+        }
+    }
+
     private async Task UnharmedAsync(Func<Database, Task> disturb)
     {
         var database = await installed.StandardAsync();
@@ -82,7 +94,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
     {
         var uid = (await Target.Client.ReadNamespacedPersistentVolumeClaimAsync("orders-storage-2", database.Namespace)).Uid();
         await Target.Client.DeleteNamespacedPersistentVolumeClaimAsync("orders-storage-2", database.Namespace);
-        await Target.Client.DeleteNamespacedPodAsync("orders-storage-2", database.Namespace, gracePeriodSeconds: 1);
+        await DeleteUnlessGoneAsync(database, "orders-storage-2", graceSeconds: 1);
         await Target.KillOperatorAsync();
         await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedPersistentVolumeClaimAsync("orders-storage-2", database.Namespace)).Uid() != uid,
             TimeSpan.FromMinutes(2), database.StoryAsync);
@@ -237,7 +249,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             }
             else
             {
-                await Target.Client.DeleteNamespacedPodAsync(pod, database.Namespace, gracePeriodSeconds: 0);
+                await DeleteUnlessGoneAsync(database, pod, graceSeconds: 0);
             }
             return null;
         }

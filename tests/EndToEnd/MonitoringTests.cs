@@ -87,8 +87,12 @@ public sealed class MonitoringTests(InstalledFixture installed)
         await Wait.UntilAsync(async () => (await Target.LogAsync(database.Namespace, primary)).Contains("two lines"), TimeSpan.FromMinutes(1), database.StoryAsync);
         using var steady = await Target.KeepOperatorAsync();
         await Target.OperatorIsReadyAsync();
-        var pods = (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running" && p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses.All(c => c.State.Terminated is null)).ToList();
-        Assert.True(pods.Count >= 9);
+
+        // An operator that another test has just killed may still have looked ready.
+        List<V1Pod> pods = [];
+        await Wait.UntilAsync(
+            async () => (pods = [.. (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running" && p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses.All(c => c.State.Running is not null))]).Count >= 9,
+            TimeSpan.FromMinutes(2), database.StoryAsync);
         var statements = new List<string?>();
         foreach (var pod in pods)
         {

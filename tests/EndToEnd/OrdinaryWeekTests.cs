@@ -133,6 +133,7 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
         await using var ledger = await Ledger.StartAsync(database);
         var name = $"{database.Name}-app";
         const string password = "p@ss/w#rd%20:x?y";
+        using var steady = await Target.KeepOperatorAsync(); // the password of a deleted Secret is only in the leader's memory
         await Target.Client.PatchNamespacedSecretAsync(
             new V1Patch($$$"""{"data":{"password":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(password))}}}"}}""", V1Patch.PatchType.MergePatch), name, database.Namespace);
         var clock = Stopwatch.StartNew();
@@ -146,6 +147,7 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
 
         await Target.Client.DeleteNamespacedSecretAsync(name, database.Namespace);
         await Wait.UntilAsync(async () => await ValueAsync("password") == password, TimeSpan.FromSeconds(60), database.StoryAsync);
+        steady.Dispose();
         await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
         await ledger.NothingIsLostAsync();
 

@@ -30,10 +30,11 @@ public sealed class ReplicaTests(InstalledFixture installed)
     {
         var database = await installed.StandardAsync();
         await using var ledger = await Ledger.StartAsync(database);
+        await database.SqlAsync("create table seen (one int)"); // before the replicas, so that each has it
         await ScaleAsync(database, 3);
 
         // What is committed shows on a replica soon, and nobody writes there.
-        await database.SqlAsync("create table if not exists seen as select 1 as one");
+        await database.SqlAsync("insert into seen values (1)");
         await Wait.UntilAsync(async () => await ReadAsync(database, "ro", "select one from seen where pg_is_in_recovery()") is 1, TimeSpan.FromMinutes(1), database.StoryAsync);
         Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => ReadAsync(database, "ro", "insert into seen values (2) returning one"))).SqlState);
         await ScaleAsync(database, 1);

@@ -54,8 +54,11 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
             // Whether the reason reaches the pod's status is a race within the kubelet. It always is in the pod's events.
             string reason = $"Usage of EmptyDir volume \"{cache.Name}\" exceeds the limit";
             await IsToldAsync(database, $"terminated by its node (Evicted: {reason}", $"kubectl events --for pod/{second.Name()}");
-            string events = await Target.KubectlAsync(null, "-n", database.Namespace, "events", "--for", $"pod/{second.Name()}");
-            Assert.Contains(reason, events, StringComparison.Ordinal);
+            string[] events = ["-n", database.Namespace, "events", "--for", $"pod/{second.Name()}"];
+            await Wait.UntilAsync(
+                async () => (await Target.KubectlAsync(null, events)).Contains(reason, StringComparison.Ordinal),
+                Deadline,
+                database.StoryAsync);
         }
 
         await database.IsWholeAsync();

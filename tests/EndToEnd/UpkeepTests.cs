@@ -52,7 +52,7 @@ public sealed class UpkeepTests(InstalledFixture installed)
         const string Metric = "redoubt_tls_certificate_expires_timestamp_seconds";
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
         var shown = new Dictionary<string, double>();
-        foreach (var pod in (await database.PodsAsync()).Where(p => p.Status.Phase == "Running"))
+        foreach (var pod in (await LivingAsync(database)).Where(p => p.Status.Phase == "Running"))
         {
             var port = pod.Spec.Containers[0].Ports.Single(p => p.Name == "http").ContainerPort;
             var line = (await http.GetStringAsync($"http://{pod.Status.PodIP}:{port}/metrics")).Split('\n').Single(l => l.StartsWith(Metric, StringComparison.Ordinal));
@@ -60,6 +60,10 @@ public sealed class UpkeepTests(InstalledFixture installed)
         }
         return shown;
     }
+
+    /// <summary>Its pods, without a compute that an earlier test's fault has replaced and that is still going.</summary>
+    private static async Task<IEnumerable<V1Pod>> LivingAsync(Database database) => (await database.PodsAsync())
+        .Where(p => p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses?.Any(c => c.State.Terminated is not null) != true);
 
     private async Task UntouchedAsync(Func<Database, Task> renew)
     {
@@ -72,6 +76,6 @@ public sealed class UpkeepTests(InstalledFixture installed)
         await ledger.NothingIsLostAsync();
         Assert.Equal(before, await LivesAsync());
 
-        async Task<List<string>> LivesAsync() => [.. (await database.PodsAsync()).Select(p => $"{p.Name()} {p.Uid()} {p.Status.ContainerStatuses.Sum(s => s.RestartCount)}").Order(StringComparer.Ordinal)];
+        async Task<List<string>> LivesAsync() => [.. (await LivingAsync(database)).Select(p => $"{p.Name()} {p.Uid()} {p.Status.ContainerStatuses.Sum(s => s.RestartCount)}").Order(StringComparer.Ordinal)];
     }
 }

@@ -66,6 +66,8 @@ public sealed class BranchTests(InstalledFixture installed)
             await Target.KubectlAsync(null, "-n", shop.Namespace, "wait", "--for=condition=Ready", "--timeout=2m", "dbb/pr-1"));
         Assert.Empty(await BranchPodsAsync(shop));
 
+        // The Service leads to a gateway a moment after that is ready.
+        await (await shop.ConnectPatientlyAsync(service: "gateway")).DisposeAsync();
         var branch = await AddressAsync(shop, "pr-1");
         await shop.SqlAsync("INSERT INTO users VALUES (2, 'bob@example.com')");
         Assert.Equal("masked1,mine", await AskAsync(branch, $"INSERT INTO users VALUES (3, 'mine'); {Emails}"));

@@ -43,13 +43,12 @@ public sealed class SessionTests(InstalledFixture installed)
         await database.PluginAsync("psql", "--superuser", "--", "-v", "ON_ERROR_STOP=1", "-c", TenantClient.Schema);
         string[] gateways = [.. (await database.PodsAsync("gateway")).Select(p => p.Uid())];
 
+        // First, as it waits until the Service leads to the gateways. Every new primary sets this role's password from the Secret.
+        await using var app = await database.ConnectPatientlyAsync(service: "gateway");
         var (host, port) = (await target.ReachAsync(database.Namespace, "tenants-gateway"))!.Value;
         await using TenantClient psql = TenantClient.OfPsql(program!, port, host), jdbc = TenantClient.OfJdbc(port, host),
             npgsql = await TenantClient.OfNpgsqlAsync(port, host);
         TenantClient[] clients = [psql, jdbc, npgsql];
-
-        // Every new primary sets this role's password from the Secret.
-        await using var app = await database.ConnectPatientlyAsync(service: "gateway");
         try
         {
             await Task.WhenAll(clients.Select(client => client.OrderAsync()));
