@@ -46,7 +46,7 @@ internal sealed class Ledger : IAsyncDisposable
                     await using var command = new NpgsqlCommand($"insert into {_table} values ({id}, repeat('x', 200))", connection) { CommandTimeout = 10 };
                     await command.ExecuteNonQueryAsync();
                     _acknowledged.Enqueue((id, _clock.Elapsed));
-                    await Task.Delay(50);
+                    await Task.Delay(Tier.IsSoak ? 50 : 100);
                 }
             }
             catch (Exception e) when (e is NpgsqlException or k8s.Autorest.HttpOperationException or HttpRequestException or IOException or TimeoutException or InvalidOperationException)

@@ -5,7 +5,7 @@ namespace Redoubt.EndToEnd;
 /// <summary>Waits for a condition with a deadline.</summary>
 internal static class Wait
 {
-    /// <summary>Asks four times a second; errors of the way there count as "not yet".</summary>
+    /// <summary>Asks four times a second, or once where that is slow, as with kubectl; errors of the way there count as "not yet".</summary>
     /// <exception cref="TimeoutException">Not in time; the message holds what <paramref name="state"/> says.</exception>
     public static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan limit, Func<Task<string>> state)
     {
@@ -13,6 +13,7 @@ internal static class Wait
         Exception? last = null;
         while (clock.Elapsed < limit)
         {
+            var asked = clock.Elapsed;
             try
             {
                 if (await condition())
@@ -24,7 +25,7 @@ internal static class Wait
             {
                 last = e;
             }
-            await Task.Delay(250);
+            await Task.Delay((int)Math.Clamp(3 * (clock.Elapsed - asked).TotalMilliseconds, 250, 1000));
         }
         throw new TimeoutException($"not within {limit.TotalSeconds:0} s: {await state()} {last?.Message}");
     }

@@ -53,7 +53,7 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
         }
 
         // pgbench counts its clients' logins towards the time, and prints no rate without a transaction.
-        Assert.Contains("tps = ", await PluginAsync(shop, "bench", "--time=15"), StringComparison.Ordinal);
+        Assert.Contains("tps = ", await PluginAsync(shop, "bench", "--time=15", "--rate=10"), StringComparison.Ordinal);
         const string Left = "SELECT count(*) FROM pg_database WHERE datname LIKE 'redoubt_bench%'";
         Assert.Equal("0\n", await PluginAsync(shop, "psql", "-qXAt", "-c", @"\connect", "-c", @"\connect", "-c", Left));
 
