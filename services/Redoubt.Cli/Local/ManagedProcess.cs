@@ -220,7 +220,9 @@ internal sealed class ManagedProcess(ManagedProcess.Definition definition, Spawn
             }
 
             // A child that it has left may hold the pipe open. A process that was killed has no more to say, and is restarted at once.
-            await Task.WhenAny(_errors, Task.Delay(status == ExitKilled ? TimeSpan.Zero : TimeSpan.FromSeconds(1), CancellationToken.None));
+            // One that is not started again has no other chance to give its reason.
+            int seconds = status switch { ExitKilled => 0, ExitConfiguration => 10, _ => 1 };
+            await Task.WhenAny(_errors, Task.Delay(TimeSpan.FromSeconds(seconds), CancellationToken.None));
             log.Note($"exited with status {status}");
             if (wanted.IsCancellationRequested)
             {

@@ -16,7 +16,12 @@ namespace Redoubt.Cli.Local;
 internal sealed class StatusReader : IDisposable
 {
     private const string Unreached = "compute cannot reach it";
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(1500);
+
+    /// <summary>A process that does not answer is reported as starting, which one on a busy machine should not be.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Clients of the read port wait for this answer.</summary>
+    private static readonly TimeSpan LagPatience = TimeSpan.FromMilliseconds(1500);
     private readonly HttpClient _http = new() { Timeout = Patience };
 
     /// <summary>The cluster as it is now.</summary>
@@ -88,8 +93,11 @@ internal sealed class StatusReader : IDisposable
         await IsListeningAsync(process) ? await AskAsync(process, StreamJson.Default.ChangeStreamReport) : null;
 
     /// <summary>Milliseconds that a replica is behind; null: it is not ready.</summary>
-    public async Task<double?> LagMsAsync(ManagedProcess replica) =>
-        await AskComputeAsync(replica) is { State: ProcessStates.Ready } report ? report.LagMs : null;
+    public async Task<double?> LagMsAsync(ManagedProcess replica)
+    {
+        using var patience = new CancellationTokenSource(LagPatience);
+        return await AskAsync(replica, StatusJson.Compute, patience.Token) is { State: ProcessStates.Ready } report ? report.LagMs : null;
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -178,7 +186,7 @@ internal sealed class StatusReader : IDisposable
         return observed;
     }
 
-    private async Task<T?> AskAsync<T>(ManagedProcess process, JsonTypeInfo<T> document)
+    private async Task<T?> AskAsync<T>(ManagedProcess process, JsonTypeInfo<T> document, CancellationToken cancellation = default)
         where T : class
     {
         if (process.Pid is null)
@@ -188,9 +196,9 @@ internal sealed class StatusReader : IDisposable
 
         try
         {
-            return JsonSerializer.Deserialize(await _http.GetByteArrayAsync($"http://{process.Is.Http}/status"), document);
+            return JsonSerializer.Deserialize(await _http.GetByteArrayAsync($"http://{process.Is.Http}/status", cancellation), document);
         }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException or JsonException or IOException)
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or IOException)
         {
             return null;
         }

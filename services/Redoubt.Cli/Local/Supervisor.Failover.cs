@@ -64,8 +64,12 @@ internal sealed partial class Supervisor
             next.Become(InRole(becomes, was));
             AskToPromote(next);
             old.Become(InRole(was, becomes));
-            _processes[^1] = next;
-            _replicas = [.. _replicas.Select(r => r == next ? old : r)];
+            lock (_places)
+            {
+                _processes = [.. _processes.Select(p => p == old ? next : p)];
+                _replicas = [.. _replicas.Select(r => r == next ? old : r)];
+            }
+
             Change(_spec with { Primary = next.Is.Name, Replicas = [.. _spec.Replicas.Select(r => r.Name == next.Is.Name ? r with { Name = old.Is.Name } : r)] });
             await WaitUntilPrimaryAsync(next);
             double took = Stopwatch.GetElapsedTime(began).TotalSeconds;

@@ -47,9 +47,13 @@ internal sealed partial class Supervisor
             await AwaitMemberAsync(successor);
 
             Change(_spec with { Folders = new Dictionary<string, string>(_spec.Folders ?? new Dictionary<string, string>()) { [target] = Path.GetFileName(next.DataDir) } });
-            _processes = [.. _processes.Select(p => p == old ? successor : p)];
+            lock (_places)
+            {
+                _processes = [.. _processes.Select(p => p == old ? successor : p)];
+            }
+
             _successor = null;
-            foreach (var process in _processes.Concat(Replicas))
+            foreach (var process in ProcessesAndReplicas())
             {
                 process.Become(process.Is with
                 {

@@ -24,6 +24,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private ClusterSpec _spec;
     private readonly int _port;
     private readonly FileStream _lock;
+
+    /// <summary>Held while a process takes another one's place. The lists are replaced, never changed: others are reading them.</summary>
+    private readonly Lock _places = new();
     private volatile List<ManagedProcess> _processes;
     private readonly List<LogFile> _logs = [];
     private readonly StatusReader _status = new();
@@ -124,7 +127,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
     public async Task<ClusterStatus> StatusAsync()
     {
         var branches = Branches.StatusAsync();
-        var status = await WithPortsAsync(await _status.ReadAsync(_spec, _processes, Replicas, _port));
+        var (processes, replicas) = Places();
+        var status = await WithPortsAsync(await _status.ReadAsync(_spec, processes, replicas, _port));
         return await Streams.AddToAsync(status with { Branches = await branches });
     }
 
@@ -135,7 +139,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
         while (true)
         {
             bool isLast = clock.Elapsed > StartingPatience;
-            var status = await WithPortsAsync(await _status.ReadStartingAsync(_spec, _processes, Replicas, _port, asksProgress: isLast));
+            var (processes, replicas) = Places();
+            var status = await WithPortsAsync(await _status.ReadStartingAsync(_spec, processes, replicas, _port, asksProgress: isLast));
             if (status.Phase is ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Failed || isLast)
             {
                 return status;
@@ -151,7 +156,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <summary>Makes the primary and the replicas read the parameters file again.</summary>
     public string Reload()
     {
-        foreach (var process in _processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage && p.Pid is not null))
+        foreach (var process in ProcessesAndReplicas().Where(p => p.Is.Role != ProcessRoles.Storage && p.Pid is not null))
         {
             _ = ProcessTree.Signal(process.Pid!.Value, ProcessTree.Hangup);
         }
@@ -269,7 +274,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await Streams.DisposeAsync();
         await _reads.DisposeAsync();
         var branches = Branches.DisposeAsync().AsTask();
-        await Task.WhenAll(_processes.Concat(Replicas).Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()).Append(branches));
+        await Task.WhenAll(ProcessesAndReplicas().Where(p => p.Is.Role != ProcessRoles.Storage).Select(p => p.StopAsync(ComputePatience)).Append(_gateway.DisposeAsync().AsTask()).Append(branches));
         await Task.WhenAll(_processes.Where(p => p.Is.Role == ProcessRoles.Storage).Append(_successor).OfType<ManagedProcess>().Select(p => p.StopAsync(StoragePatience)));
         await _stop.CancelAsync();
         await _certificates;
@@ -281,6 +286,21 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _logs.ForEach(log => log.Dispose());
         _lock.Dispose();
         _stop.Dispose();
+    }
+
+    /// <summary>Both lists as of one moment, so that a failover leaves no process out.</summary>
+    private (List<ManagedProcess> Processes, IReadOnlyList<ManagedProcess> Replicas) Places()
+    {
+        lock (_places)
+        {
+            return (_processes, _replicas);
+        }
+    }
+
+    private IEnumerable<ManagedProcess> ProcessesAndReplicas()
+    {
+        var (processes, replicas) = Places();
+        return processes.Concat(replicas);
     }
 
     private Task<ClusterStatus> WithPortsAsync(ClusterStatus status) => _status.WithGatewayAsync(
@@ -330,7 +350,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     private List<ManagedProcess> Find(string target)
     {
-        var all = _processes.Concat(Replicas).Append(_gateway.Process).Concat(Branches.Computes.All.Select(branch => branch.Process))
+        var all = ProcessesAndReplicas().Append(_gateway.Process).Concat(Branches.Computes.All.Select(branch => branch.Process))
             .Concat(Streams.Processes).OfType<ManagedProcess>().ToList();
         var found = ZonePattern().Match(target) is { Success: true } zone
             ? _processes.Where(p => p.Is.Zone == zone.Groups[1].Value).ToList()

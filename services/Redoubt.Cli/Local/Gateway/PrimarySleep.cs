@@ -16,6 +16,9 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
     /// <summary>The agent drops a request after 10 s. A refusal that is reported earlier could still be followed by a sleep.</summary>
     private static readonly TimeSpan RequestLifetime = TimeSpan.FromSeconds(10.5);
 
+    /// <summary>A reason that was last seen earlier in a request has passed: the agent may be in a slow shutdown.</summary>
+    private static readonly TimeSpan ReasonCountsFrom = TimeSpan.FromSeconds(7);
+
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -44,7 +47,7 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
                     return $"{cluster} has slept, and a client has woken it.";
                 }
 
-                reason = asked is null ? null : report.KeptAwakeBy ?? reason;
+                reason = sinceRequest.Elapsed < ReasonCountsFrom ? null : report.KeptAwakeBy ?? reason;
                 if (asked?.Pid != pid || sinceRequest.Elapsed > RequestLifetime)
                 {
                     if (asked?.Pid == pid && reason is not null)
