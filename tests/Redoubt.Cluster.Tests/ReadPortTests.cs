@@ -1,5 +1,8 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using Npgsql;
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 
 namespace Redoubt.Cluster.Tests;
@@ -66,7 +69,7 @@ public sealed class ReadPortTests
         await using (var command = new NpgsqlCommand("SELECT pg_sleep(60)", connection))
         {
             var sleeping = command.ExecuteNonQueryAsync();
-            await TestCluster.UntilAsync(async () => await AskAsync<long>(reads, "SELECT count(*) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(60)'") == 1, "the statement to run");
+            await TestCluster.UntilAsync(async () => await AskAsync<long>(reads, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND query = 'SELECT pg_sleep(60)'") == 1, "the statement to run");
             command.Cancel();
             var cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
             Assert.Equal("57014", Assert.IsType<PostgresException>(cancelled.InnerException).SqlState);
@@ -97,6 +100,50 @@ public sealed class ReadPortTests
         Assert.Equal("f", await PsqlAsync(reads, writes, "prefer-standby"));
         await cluster.DownAndUpAsync();
         Assert.Equal(endpoints.Ro, (await cluster.StatusAsync()).Endpoints!.Ro);
+    }
+
+    [Fact, Quick]
+    public async Task A_statement_can_be_cancelled_on_a_replica_that_takes_no_new_sessions()
+    {
+        using var replica = new TcpListener(IPAddress.Loopback, FreePorts.Take(1)[0]);
+        replica.Start();
+        int[] fresh = [((IPEndPoint)replica.LocalEndpoint).Port];
+        await using var port = new ReadPort(0, () => Task.FromResult(Volatile.Read(ref fresh)));
+        using var deadline = new CancellationTokenSource(TestCluster.Patience);
+        byte[] startup = [0, 0, 0, 9, 0, 3, 0, 0, 0], cancel = [0, 0, 0, 16, 4, 210, 22, 46, 0, 0, 0, 1, 0, 0, 0, 2];
+        using var client = await SendAsync(startup);
+        using var session = await ReceiveAsync(startup);
+
+        // The port remembers for a moment who was fresh.
+        Volatile.Write(ref fresh, []);
+        await TestCluster.UntilAsync(
+            async () =>
+            {
+                using var late = await SendAsync(startup);
+                await TestCluster.UntilAsync(() => Task.FromResult(late.Available > 0 || replica.Pending()), "the port to decide");
+                using var served = late.Available > 0 ? null : await ReceiveAsync(startup);
+                return served is null;
+            },
+            "a refusal");
+        using var canceller = await SendAsync(cancel);
+        using var request = await ReceiveAsync(cancel);
+
+        async Task<TcpClient> SendAsync(byte[] message)
+        {
+            var sender = new TcpClient();
+            await sender.ConnectAsync(IPAddress.Loopback, port.Port, deadline.Token);
+            await sender.GetStream().WriteAsync(message, deadline.Token);
+            return sender;
+        }
+
+        async Task<TcpClient> ReceiveAsync(byte[] expected)
+        {
+            var accepted = await replica.AcceptTcpClientAsync(deadline.Token);
+            byte[] message = new byte[expected.Length];
+            await accepted.GetStream().ReadExactlyAsync(message, deadline.Token);
+            Assert.Equal(expected, message);
+            return accepted;
+        }
     }
 
     private static NpgsqlMultiHostDataSource BothHosts(string reads, string writes) => new NpgsqlDataSourceBuilder(
@@ -140,7 +187,13 @@ public sealed class ReadPortTests
             Assert.True((bool)(await last.ExecuteScalarAsync())!);
         }
 
-        Assert.Equal(await AskAsync<long>(writes, "SELECT count(*) FROM t"), await AskAsync<long>(reads, "SELECT count(*) FROM t"));
+        // The next connection may go to another replica, which has to be waited for too.
+        long written = await AskAsync<long>(writes, "SELECT count(*) FROM t");
+        await using var next = await OpenAsync(reads);
+        await using var read = new NpgsqlCommand($"SELECT replayed('{await token.ExecuteScalarAsync()}', '60 s')", next);
+        Assert.True((bool)(await read.ExecuteScalarAsync())!);
+        read.CommandText = "SELECT count(*) FROM t";
+        Assert.Equal(written, await read.ExecuteScalarAsync());
         return ms.Order().ElementAt(Writes / 2);
     }
 
@@ -209,5 +262,5 @@ public sealed class ReadPortTests
     private static int PortOf(string connectionString) => new NpgsqlConnectionStringBuilder(connectionString).Port;
 
     private static string At(string uri) =>
-        new NpgsqlConnectionStringBuilder { Host = "127.0.0.1", Port = new Uri(uri).Port, Username = "postgres", Database = "postgres", Pooling = false, Timeout = 30 }.ConnectionString;
+        new NpgsqlConnectionStringBuilder { Host = "127.0.0.1", Port = new Uri(uri).Port, Username = "postgres", Database = "postgres", Pooling = false, Timeout = 30, CancellationTimeout = 30_000 }.ConnectionString;
 }

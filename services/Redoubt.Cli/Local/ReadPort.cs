@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -24,6 +25,9 @@ internal sealed class ReadPort : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _accepting;
     private readonly Lock _gate = new();
+
+    /// <summary>The replica's port of each open session.</summary>
+    private readonly ConcurrentDictionary<Socket, int> _sessions = new();
     private Task<int[]>? _replicas;
     private long _lookedAt;
     private uint _turn;
@@ -100,21 +104,24 @@ internal sealed class ReadPort : IAsyncDisposable
                     return;
                 }
 
-                int[] replicas = await ReplicasAsync();
                 if (BinaryPrimitives.ReadInt32BigEndian(startup.AsSpan(4)) == CancelRequest)
                 {
                     // Whose session it is only that replica knows; their process ids differ, so it is nobody's else.
-                    await Task.WhenAll(replicas.Select(port => CancelAsync(port, startup)));
+                    // It may be too far behind for new sessions by now, held back by that very statement.
+                    await Task.WhenAll(_sessions.Values.Distinct().Select(port => CancelAsync(port, startup)));
                     return;
                 }
 
+                int[] replicas = await ReplicasAsync();
                 uint turn = Interlocked.Increment(ref _turn);
                 for (int i = 0; i < replicas.Length; i++)
                 {
-                    if (await ConnectAsync(replicas[(int)((turn + (uint)i) % (uint)replicas.Length)]) is { } replica)
+                    int port = replicas[(int)((turn + (uint)i) % (uint)replicas.Length)];
+                    if (await ConnectAsync(port) is { } replica)
                     {
                         using (replica)
                         {
+                            _sessions[client] = port;
                             await SendAsync(replica, startup);
                             await Task.WhenAll(CopyAsync(client, replica), CopyAsync(replica, client));
                             return;
@@ -128,6 +135,10 @@ internal sealed class ReadPort : IAsyncDisposable
             catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
             {
                 // One side has gone, and the other one goes too.
+            }
+            finally
+            {
+                _sessions.TryRemove(client, out _);
             }
         }
     }
