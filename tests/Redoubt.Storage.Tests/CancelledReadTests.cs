@@ -7,6 +7,8 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Tests;
 
 /// <summary>Readers that go away in the middle of a long answer, as a compute does that is killed, or that had the pages from another segment first.</summary>
+/// <remarks>Alone: requests are counted over the whole process, and its garbage would stall another test's servers.</remarks>
+[Collection(typeof(AloneCollection))]
 public sealed class CancelledReadTests
 {
     private const int Pages = 512;

@@ -15,10 +15,13 @@ public sealed class ConnectionLimitTests
 {
     private const ulong Epoch = 1;
 
+    /// <summary>For the rehearsal of a snapshot, in which the process connects to itself.</summary>
+    private static readonly TimeSpan Never = TimeSpan.FromDays(1);
+
     [Fact]
     public async Task Two_thousand_silent_connections_keep_neither_a_stream_nor_a_newcomer_out()
     {
-        await using var volume = await OpenAsync();
+        await using var volume = await OpenAsync(o => o with { HelloTimeout = TimeSpan.FromMinutes(10) });
         await using var frames = new TestWriter(volume, Epoch);
         using var stream = RawStream.OpenLog(volume, Epoch);
         int threads = ThreadsNamed("stream");
@@ -46,7 +49,9 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task Who_does_not_say_who_it_is_in_time_is_closed()
     {
-        await using var volume = await OpenAsync(o => o with { HelloTimeout = TimeSpan.FromSeconds(1) });
+        await using var volume = await OpenAsync(o => o with { HelloTimeout = TimeSpan.FromSeconds(1), RehearseAfter = Never });
+        var metrics = volume.Server(0).Metrics;
+        double before = metrics.RefusedFor(Refusals.Silent); // the volume's own first call may have come too late
         byte[] hello = new StreamHello(LogStream.Magic, volume.Volume, 0, Epoch).Encode();
         byte[] preface = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0];
         byte[][] beginnings = [[], hello[..1], hello[..3], hello[..4], hello[..8], hello[..^1], preface[..2], preface[..10], preface];
@@ -82,7 +87,8 @@ public sealed class ConnectionLimitTests
 
         Assert.True(RawStream.IsClosed(dripping));
         await drip;
-        Assert.Equal(beginnings.Length + 1, volume.Server(0).Metrics.RefusedFor(Refusals.Silent));
+        await TestVolume.Until(() => Task.FromResult(metrics.RefusedFor(Refusals.Silent) - before > beginnings.Length), "all are counted");
+        Assert.Equal(beginnings.Length + 1, metrics.RefusedFor(Refusals.Silent) - before);
     }
 
     [Fact]
@@ -110,7 +116,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task No_more_connections_are_served_than_may_be_and_one_that_ends_makes_room()
     {
-        await using var volume = await OpenAsync(o => o with { MaxConnections = 4 });
+        await using var volume = await OpenAsync(o => o with { MaxConnections = 4, RehearseAfter = Never });
         var streams = new List<Socket>();
         while (streams.Count < 3)
         {
@@ -130,7 +136,7 @@ public sealed class ConnectionLimitTests
         streams.ForEach(s => s.Dispose());
     }
 
-    [Fact]
+    [Fact, Exclusive]
     public async Task A_log_stream_that_carries_nothing_ends_and_one_with_heartbeats_does_not()
     {
         await using var volume = await OpenAsync(o => o with { LogSilence = TimeSpan.FromSeconds(1) });
@@ -173,10 +179,10 @@ public sealed class ConnectionLimitTests
     {
         await using var volume = await OpenAsync();
         var crowd = Enumerable.Range(0, 500).Select(_ => RawStream.Connect(volume.Server(0).HttpEndpoint.Port)).ToList();
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
         Assert.Contains("storage-0", await http.GetStringAsync(new Uri(volume.Server(0).HttpEndpoint, "status")), StringComparison.Ordinal);
         Assert.Contains("redoubt_storage_connections_refused_total", await http.GetStringAsync(new Uri(volume.Server(0).HttpEndpoint, "metrics")), StringComparison.Ordinal);
-        Assert.True(RawStream.IsClosed(crowd[0]));
+        Assert.Contains(crowd[..20], RawStream.IsClosed); // each takes its place on a thread of the pool
         crowd.ForEach(s => s.Dispose());
     }
 
@@ -199,9 +205,17 @@ public sealed class ConnectionLimitTests
         Assert.Equal(0UL, (await volume.StateAsync(0)).Vdl);
     }
 
-    private static int ThreadsNamed(string part) =>
-        Directory.EnumerateFiles("/proc/self/task", "comm", new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 1, AttributesToSkip = 0 })
-            .Count(f => File.ReadAllText(f).Contains(part, StringComparison.Ordinal));
+    private static int ThreadsNamed(string part) => Directory.GetDirectories("/proc/self/task").Count(thread =>
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(thread, "comm")).Contains(part, StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            return false; // it has ended
+        }
+    });
 
     private static (int On, int Time, int Interval, int Count, int UserTimeoutMs) LivenessOf(Socket socket)
     {

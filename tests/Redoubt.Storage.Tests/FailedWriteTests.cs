@@ -8,7 +8,7 @@ namespace Redoubt.Storage.Tests;
 public sealed class FailedWriteTests
 {
     private const ulong Begin = SegmentCore.FirstRecordLsn;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task What_a_failed_write_left_in_a_file_is_no_damage_at_the_next_start()

@@ -157,7 +157,7 @@ public sealed class FlipTests
                 RandomAccess.Write(file, one, at);
             }
         }
-        catch (FileNotFoundException)
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             // It was removed in this moment.
         }

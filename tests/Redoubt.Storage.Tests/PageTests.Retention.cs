@@ -117,7 +117,14 @@ public sealed partial class PageTests
                 // The store has the machine's dates.
                 foreach (string file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Where(dated.Add))
                 {
-                    File.SetLastWriteTimeUtc(file, time.GetUtcNow().UtcDateTime);
+                    try
+                    {
+                        File.SetLastWriteTimeUtc(file, time.GetUtcNow().UtcDateTime);
+                    }
+                    catch (FileNotFoundException)
+                    {
+                        // An upload has been renamed, or retention has deleted it.
+                    }
                 }
             }
         }

@@ -13,10 +13,14 @@ namespace Redoubt.Storage.Tests;
 /// <summary>A volume of real storage servers in this process, on loopback and real files.</summary>
 internal sealed class TestVolume : IAsyncDisposable
 {
+    /// <summary>Seconds for work of the background threads, which get about a hundredth of a busy processor.</summary>
+    public const int BackgroundSeconds = 300;
+
     private readonly string _root = Path.Combine(Path.GetTempPath(), "redoubt-storage-" + Guid.NewGuid().ToString("N")[..12]);
     private readonly StorageServer?[] _servers;
     private readonly GrpcChannel?[] _channels;
     private readonly int[] _ports;
+    private readonly int[] _starts;
     private readonly TestIssuer _issuer;
     private bool _issues;
 
@@ -29,6 +33,7 @@ internal sealed class TestVolume : IAsyncDisposable
         Certificates = new TestCertificates(Path.Combine(_root, "tls"), Root);
         _servers = new StorageServer?[shape.Copies];
         _channels = new GrpcChannel?[shape.Copies];
+        _starts = new int[shape.Copies];
         _ports = FreePorts.Take(shape.Copies);
         _issuer = new TestIssuer(
             Root, shape, Path.Combine(_root, "membership"), () => [.. _channels.Index().Where(c => c.Item is not null).Select(c => new StorageTarget(c.Index, new(c.Item)))]);
@@ -108,6 +113,7 @@ internal sealed class TestVolume : IAsyncDisposable
     public async Task StartAsync(int index)
     {
         _servers[index] = await StorageServer.StartAsync(Options(index));
+        _starts[index]++;
         _channels[index] = Channel(index, HasTls ? TlsIdentity.Open(Certificates.Compute, Root) : null);
         if (_issues)
         {
@@ -148,6 +154,9 @@ internal sealed class TestVolume : IAsyncDisposable
 
     public bool IsUp(int index) => _servers[index] is not null;
 
+    /// <summary>How often a copy has been started.</summary>
+    public int Starts(int index) => _starts[index];
+
     public SnapshotService.SnapshotServiceClient Snapshots(int index) =>
         new(_channels[index] ?? throw new InvalidOperationException($"storage-{index} is down"));
 
@@ -178,10 +187,10 @@ internal sealed class TestVolume : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for a condition; fails after 20 seconds.</summary>
-    public static async Task Until(Func<Task<bool>> condition, string what)
+    /// <summary>Waits for a condition; fails after so many seconds.</summary>
+    public static async Task Until(Func<Task<bool>> condition, string what, int seconds = 60)
     {
-        var deadline = DateTime.UtcNow.AddSeconds(60);
+        var deadline = DateTime.UtcNow.AddSeconds(seconds);
         while (!await condition())
         {
             Assert.True(DateTime.UtcNow < deadline, "in vain: " + what);

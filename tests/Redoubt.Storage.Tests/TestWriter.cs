@@ -13,6 +13,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
 {
     private readonly Dictionary<int, Stream> _streams = [];
     private readonly Dictionary<int, Task> _readers = [];
+    private readonly Dictionary<int, int> _startsAtConnect = [];
     private readonly Dictionary<int, (ulong Epoch, ulong Scl)> _replies = [];
     private readonly Dictionary<int, ulong> _horizons = [];
     private readonly Dictionary<int, uint> _rooms = [];
@@ -27,7 +28,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     public ulong Vdl { get; set; }
 
     /// <summary>Waits until copies have applied all by themselves, in one batch: a read that came meanwhile would end the batch where it is.</summary>
-    public Task UntilApplied(int[] on) => Task.WhenAll(on.Select(i => TestVolume.Until(async () => (await volume.StateAsync(i, group)).Applied >= End, "applied")));
+    public Task UntilApplied(int[] on) => Task.WhenAll(on.Select(i => TestVolume.Until(async () => (await volume.StateAsync(i, group)).Applied >= End, "applied", TestVolume.BackgroundSeconds)));
 
     /// <summary>The latest reply of a segment.</summary>
     public (ulong Epoch, ulong Scl) Reply(int index)
@@ -92,6 +93,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
 
         await stream.WriteAsync(new StreamHello(LogStream.Magic, volume.Volume, group, epoch).Encode());
         _streams[index] = stream;
+        _startsAtConnect[index] = volume.Starts(index);
         _readers[index] = Task.Run(() => ReadAcksAsync(index, stream));
     }
 
@@ -140,7 +142,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     public async Task TellDurableAsync(int index, ulong vdl)
     {
         Vdl = Math.Max(Vdl, Math.Min(vdl, End));
-        if (_readers[index].IsCompleted)
+        if (_readers[index].IsCompleted || _startsAtConnect[index] != volume.Starts(index))
         {
             _streams[index].Dispose();
             await ConnectAsync(index);

@@ -133,8 +133,8 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
 
     private void Ended(StreamChannel channel)
     {
-        _channels.TryRemove(channel, out _);
         served.Remove();
+        _channels.TryRemove(channel, out _);
         _running.Signal();
     }
 }

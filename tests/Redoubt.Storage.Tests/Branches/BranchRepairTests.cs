@@ -140,8 +140,9 @@ public sealed class BranchRepairTests
         volume.Change = o => o with { ScrubBytesPerSecond = 4 << 20 };
         await volume.StartAsync(0);
         var host = volume.Server(0).Host;
+        Segment? visited = null;
         await TestVolume.Until(
-            () => Task.FromResult(host.Branches.Open.Find(branch.Id)?.Volume?.Segments[0].Metrics.CorruptionRepaired > 0),
+            () => Task.FromResult((visited ??= host.Branches.Open.Find(branch.Id)?.Volume?.Segments[0])?.Metrics.CorruptionRepaired > 0),
             "it is repaired");
         await TestVolume.Until(
             () => Task.FromResult(File.GetLastWriteTimeUtc(Path.Combine(branch.Folder(0), "visited")) > DateTime.UtcNow.AddDays(-1)),

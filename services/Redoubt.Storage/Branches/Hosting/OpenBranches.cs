@@ -251,12 +251,13 @@ internal sealed class OpenBranches(VolumeHost root, IBranchCatalog catalog, Bran
         }
         finally
         {
-            branch.Dispose();
             lock (_gate)
             {
                 _open.Remove(branch.Id);
             }
 
+            // Only now may its parent close.
+            branch.Dispose();
             Changed?.Invoke();
         }
     }
