@@ -233,6 +233,8 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         ledger.Log.KeepSpares(retention.Spares);
         if (ledger.BeginLogBehind(ledger.Log.Finished(), store.FlushedApplied, retention.Limits(SlotRetention.NeededFrom(store, ledger.LogStart))) is var (last, begins))
         {
+            // Its pages count against a branch's limit before the log stops counting.
+            context.Space.NoteStore(context.Group, store.Bytes);
             ledger.Log.RemoveUpTo(last, retention.Spares);
             context.Logger.LogTrimmed(context.Group, new Lsn(begins), ledger.Log.Bytes);
         }

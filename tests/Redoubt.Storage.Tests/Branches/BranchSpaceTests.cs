@@ -41,6 +41,22 @@ public sealed class BranchSpaceTests
     }
 
     [Fact]
+    public async Task Pages_count_against_the_limit_as_soon_as_their_WAL_is_removed()
+    {
+        await using var volume = await TestVolume.StartAsync(1);
+        await using var root = await TestBranch.RootAsync(volume);
+        await using var branch = await root.BranchAsync("a", maxBytes: 8 * MiB);
+        await branch.OpenAsync();
+        await branch.WriteAsync(0, 5 * PagesPerMiB);
+        await branch.AssertPagesAsync(0);
+        var host = volume.Server(0).Host.Branches;
+        var segment = host.Open.Find(branch.Id)!.Volume!.Segments[0];
+        segment.Upkeep();
+        Assert.InRange(segment.Log.Bytes, 0, 4 * MiB);
+        Assert.InRange(host.BytesOf(branch.Id), 5 * MiB, long.MaxValue);
+    }
+
+    [Fact]
     public void Log_files_grow_while_they_fill_quickly_and_are_small_again_after_a_pause()
     {
         var time = new SkippedTime();
@@ -87,21 +103,32 @@ public sealed class BranchSpaceTests
             await branch.WriteAsync((uint)(written++ * PagesPerMiB), PagesPerMiB);
         }
 
+        // Pages count twice until their WAL is removed, so it stays tight only once they alone exceed the limit.
         Assert.InRange(written, 3, 16);
+        while (written <= 8)
+        {
+            await branch.WriteAsync((uint)(written++ * PagesPerMiB), PagesPerMiB);
+        }
+
         var spill = new PutSpillRequest { Volume = branch.Id, Epoch = 1, Contents = ByteString.CopyFromUtf8("x") };
         var refused = await Assert.ThrowsAsync<RpcException>(
             () => volume.Client(0).PutSpillAsync(spill, cancellationToken: Token).ResponseAsync);
         Assert.Contains("its limit of 8 MiB", refused.Status.Detail, StringComparison.Ordinal);
 
-        await FillAsync(branch, (uint)(written * PagesPerMiB), atMostMib: 64);
-        Assert.Contains("its limit of 8 MiB", (await branch.Volume.StateAsync(0)).Message, StringComparison.Ordinal);
+        string why = await FillAsync(branch, (uint)(written * PagesPerMiB), atMostMib: 64);
+        Assert.Contains("its limit of 8 MiB", why, StringComparison.Ordinal);
         await root.WriteAsync(0);
         Assert.False(root.Writer.IsTight(0));
 
         await branch.SetLimitAsync(1024 * MiB);
         await branch.CommitAsync();
-        await branch.WriteAsync(0);
-        Assert.False(branch.Writer.IsTight(0));
+        await TestVolume.Until(
+            async () =>
+            {
+                await branch.WriteAsync(0);
+                return !branch.Writer.IsTight(0);
+            },
+            "the new limit is in force");
         await branch.AssertPagesAsync(0);
     }
 
@@ -181,7 +208,8 @@ public sealed class BranchSpaceTests
         await branch.CommitAsync();
         await TestVolume.Until(
             async () => (await branch.Volume.StateAsync(0)).Message.Contains("No space left for branches", StringComparison.Ordinal),
-            "the apply stops");
+            "the apply stops",
+            TestVolume.BackgroundSeconds);
         await root.WriteAsync(0);
         Assert.False(root.Writer.IsTight(0));
     }
@@ -201,19 +229,21 @@ public sealed class BranchSpaceTests
     }
 
     /// <summary>Writes until a batch is not acknowledged.</summary>
-    private static async Task FillAsync(TestBranch branch, uint block, int atMostMib)
+    /// <returns>What the copy said when it refused.</returns>
+    private static async Task<string> FillAsync(TestBranch branch, uint block, int atMostMib)
     {
         for (int quarters = 0; ; quarters++, block += PagesPerMiB / 4)
         {
             Assert.InRange(quarters, 0, 4 * atMostMib);
             await branch.SendAsync(block, PagesPerMiB / 4);
+            SegmentState? state = null;
             await TestVolume.Until(
                 async () => branch.Writer.Acked(0) >= branch.Writer.End
-                    || (await branch.Volume.StateAsync(0)).State == SegmentStates.Failed,
+                    || (state = await branch.Volume.StateAsync(0)).State == SegmentStates.Failed,
                 "an acknowledgement or a refusal");
             if (branch.Writer.Acked(0) < branch.Writer.End)
             {
-                return;
+                return state!.Message;
             }
 
             branch.Writer.Vdl = branch.Writer.End;
