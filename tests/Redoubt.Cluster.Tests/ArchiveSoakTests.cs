@@ -81,13 +81,7 @@ public sealed class ArchiveSoakTests : IDisposable
     {
         var run = await Tool.RunAsync(
             RepositoryLayout.DotnetHost, [RepositoryLayout.Service("Redoubt.Cli") + ".dll", .. arguments, "--dir", Dir, "--detach"],
-            environment: new Dictionary<string, string>
-            {
-                ["REDOUBT_HOME"] = RepositoryLayout.Home,
-                ["REDOUBT_ROOT"] = RepositoryLayout.Root,
-                ["REDOUBT_ARCHIVE_BASE_MB"] = "1",
-                ["REDOUBT_ARCHIVE_AUDIT_SECONDS"] = "1",
-            });
+            environment: Variables(("REDOUBT_ARCHIVE_BASE_MB", "1"), ("REDOUBT_ARCHIVE_AUDIT_SECONDS", "1")));
         Assert.True(run.ExitCode == 0, run.Error + run.Output);
         using var spec = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(Dir, "cluster.json")));
         (_uri, _volume) = (await UriAsync(Dir), Text(spec.RootElement, "volume")!);
@@ -153,11 +147,7 @@ public sealed class ArchiveSoakTests : IDisposable
         return from;
     }
 
-    private async Task<string> MessageAsync()
-    {
-        using var status = JsonDocument.Parse((await RunAsync("status", "--dir", Dir, "-o", "json")).Output);
-        return Text(status.RootElement, "message") ?? "";
-    }
+    private async Task<string> MessageAsync() => (await ClusterStatusAsync(Dir)).Message ?? "";
 
     private string[] Objects() =>
     [

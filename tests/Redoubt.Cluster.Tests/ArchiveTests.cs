@@ -12,6 +12,8 @@ namespace Redoubt.Cluster.Tests;
 public sealed class ArchiveTests : IDisposable
 {
     private const int Clients = 4;
+    private const int Accounts = 20_000;
+    private static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(50);
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-archive-").FullName;
 
     public ArchiveTests() => File.SetUnixFileMode(_home, (UnixFileMode)0b111_101_101);
@@ -37,7 +39,7 @@ public sealed class ArchiveTests : IDisposable
         {
             await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
             string uri = await UriAsync(old);
-            var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10) };
+            var bank = new Bank(uri, scale: 1) { ThinkTime = ThinkTime, Accounts = Accounts };
             await bank.CreateAsync();
             await HasBaseAsync(old);
 
@@ -47,7 +49,7 @@ public sealed class ArchiveTests : IDisposable
             await SucceedAsync("drill", "archive", fault, "--dir", old);
             if (fault == "down")
             {
-                await TestCluster.UntilAsync(async () => (await RunAsync("status", "--dir", old, "-o", "json")).Output.Contains("nothing is archived: ", StringComparison.Ordinal), "the status to say it");
+                await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(old)).Message?.Contains("nothing is archived: ", StringComparison.Ordinal) == true, "the status to say it");
             }
 
             await SucceedAsync("drill", "kill", "storage-0", "--dir", old);
@@ -58,6 +60,7 @@ public sealed class ArchiveTests : IDisposable
             await SucceedAsync("drill", "kill", "compute", "--dir", old);
             await GoOnAsync(bank);
             var archived = DateTime.UtcNow;
+            await GoOnAsync(bank); // the archive's last commit is a later one
             await ArchivedAsync(old, uri);
 
             // Everything dies at once while the store fails again: no process has the time to archive the rest.
@@ -90,7 +93,7 @@ public sealed class ArchiveTests : IDisposable
         try
         {
             await SucceedAsync("up", "--dir", old, "--copies", "1", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
-            var bank = new Bank(await UriAsync(old), scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10) };
+            var bank = new Bank(await UriAsync(old), scale: 1) { ThinkTime = ThinkTime, Accounts = Accounts };
             await bank.CreateAsync();
             using var stop = new CancellationTokenSource();
             var clients = bank.RunAsync(Clients, stop.Token);

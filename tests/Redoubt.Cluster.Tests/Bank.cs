@@ -33,17 +33,21 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
     /// <summary>What a client waits before each transaction.</summary>
     public TimeSpan ThinkTime { get; init; }
 
+    /// <summary>Accounts of each branch: fewer than pgbench's where the size of the data plays no part.</summary>
+    public int Accounts { get; init; } = 100_000;
+
     public async Task CreateAsync()
     {
         await using var connection = await connect();
         await using var create = new NpgsqlCommand($"""
             CREATE TABLE pgbench_branches (bid int PRIMARY KEY, bbalance int, filler char(88)) WITH (fillfactor = 100);
             CREATE TABLE pgbench_tellers (tid int PRIMARY KEY, bid int, tbalance int, filler char(84)) WITH (fillfactor = 100);
-            CREATE TABLE pgbench_accounts (aid int PRIMARY KEY, bid int, abalance int, filler char(84)) WITH (fillfactor = 100);
+            CREATE TABLE pgbench_accounts (aid int, bid int, abalance int, filler char(84)) WITH (fillfactor = 100);
             CREATE TABLE pgbench_history (tid int, bid int, aid int, delta int, mtime timestamp, filler char(22));
             INSERT INTO pgbench_branches SELECT i, 0, '' FROM generate_series(1, {scale}) i;
             INSERT INTO pgbench_tellers SELECT i, (i - 1) / 10 + 1, 0, '' FROM generate_series(1, {scale * 10}) i;
-            INSERT INTO pgbench_accounts SELECT i, (i - 1) / 100000 + 1, 0, '' FROM generate_series(1, {scale * 100000}) i;
+            INSERT INTO pgbench_accounts SELECT i, (i - 1) / {Accounts} + 1, 0, '' FROM generate_series(1, {scale * Accounts}) i;
+            ALTER TABLE pgbench_accounts ADD PRIMARY KEY (aid);
             """, connection);
         await create.ExecuteNonQueryAsync();
         await using var vacuum = new NpgsqlCommand("VACUUM ANALYZE", connection);
@@ -123,7 +127,7 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
             try
             {
                 connection ??= await connect();
-                int aid = random.Next(1, (scale * 100000) + 1), tid = random.Next(1, (scale * 10) + 1), bid = random.Next(1, scale + 1), delta = random.Next(-5000, 5001);
+                int aid = random.Next(1, (scale * Accounts) + 1), tid = random.Next(1, (scale * 10) + 1), bid = random.Next(1, scale + 1), delta = random.Next(-5000, 5001);
                 await using var transaction = await connection.BeginTransactionAsync(CancellationToken.None);
                 await using var work = new NpgsqlCommand(
                     $"""

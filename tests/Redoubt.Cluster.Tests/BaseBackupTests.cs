@@ -55,6 +55,7 @@ public sealed class BaseBackupTests
         await using var stock = await StockServer.MakeAsync();
         using var stop = new CancellationTokenSource();
         var writing = WriteAsync(cluster, stop.Token);
+        await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT EXISTS (TABLE transfer)"), "the first transfer");
         await backup.TakeAsync(port, stock.Postgres.DataFolder);
         await stop.CancelAsync();
         long written = await writing;
@@ -89,6 +90,7 @@ public sealed class BaseBackupTests
                 $"UPDATE account SET balance = balance - 1 WHERE i = {(number % 500) + 1}; UPDATE account SET balance = balance + 1 WHERE i = {(number * 7 % 500) + 1}; INSERT INTO transfer VALUES ({number})",
                 connection);
             await command.ExecuteNonQueryAsync(CancellationToken.None);
+            await Task.Delay(5, CancellationToken.None);
         }
 
         return number;

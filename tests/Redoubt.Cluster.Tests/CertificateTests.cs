@@ -89,6 +89,7 @@ public sealed class CertificateTests
 
             await using var command = new NpgsqlCommand($"INSERT INTO written VALUES ({writer}, {n})", connection);
             await command.ExecuteNonQueryAsync(CancellationToken.None);
+            await Task.Delay(20, CancellationToken.None);
         }
     }
 }

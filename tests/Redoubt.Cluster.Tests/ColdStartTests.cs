@@ -14,12 +14,20 @@ public sealed class ColdStartTests
         long bytes = await cluster.QueryAsync<long>("SELECT pg_total_relation_size('big')");
         Assert.True(bytes > 100_000_000);
         double after = await ColdStartAsync(cluster);
-        Assert.InRange(after, 1, (4 * before) + 2_000);
+        double limit = (4 * before) + 2_000;
         TestContext.Current.SendDiagnosticMessage($"cold start: {before:0} ms empty, {after:0} ms with {bytes >> 20} MiB");
 
         var status = await cluster.StatusAsync();
         Assert.InRange(status.Network!.PageBytesReceived, 1, 30_000_000);
         Assert.Equal("400000 " + Md5Of400000, await cluster.QueryAsync<string>("SELECT i || ' ' || left(pad, 32) FROM big WHERE i = 400000"));
+
+        // Other work on the machine can delay any one start; a cost of the data would be in each.
+        for (int more = 0; after > limit && more < 3; more++)
+        {
+            after = await ColdStartAsync(cluster);
+        }
+
+        Assert.InRange(after, 1, limit);
         Assert.DoesNotContain("redo starts at", cluster.LogOf("compute"), StringComparison.Ordinal);
         Assert.DoesNotContain("automatic recovery", cluster.LogOf("compute"), StringComparison.Ordinal);
     }

@@ -38,8 +38,7 @@ internal sealed class CommandClusters : IAsyncDisposable
     /// <summary>The options that name a new cluster.</summary>
     public string[] As(string name) => ["--as", name, "--as-dir", Dir(name), "--port", FreePort(), "--detach"];
 
-    public async Task<ClusterStatus> StatusAsync(string name) =>
-        await ControlClient.StatusAsync(new ClusterPaths(Dir(name)), CancellationToken.None);
+    public Task<ClusterStatus> StatusAsync(string name) => ClusterStatusAsync(Dir(name));
 
     /// <summary>Runs statements, as soon as the cluster takes connections; the result is the first one's value as text.</summary>
     public async Task<string?> SqlAsync(string name, string sql, string database = "postgres")

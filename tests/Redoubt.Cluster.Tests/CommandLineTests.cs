@@ -21,7 +21,14 @@ public sealed class CommandLineTests : IDisposable
     [Fact, Quick]
     public async Task Up_status_drill_down_and_up_again()
     {
-        using var taken = new TcpListener(IPAddress.Loopback, FreePorts.Take(1)[0]);
+        // The cluster takes the next port, which no other test may have been given.
+        int first;
+        do
+        {
+            first = FreePorts.Take(1)[0];
+        }
+        while (!FreePorts.TryTake(first + 1));
+        using var taken = new TcpListener(IPAddress.Loopback, first);
         taken.Start();
         string dir = Path.Combine(_home, "demo");
         string port = $"{((IPEndPoint)taken.LocalEndpoint).Port}";

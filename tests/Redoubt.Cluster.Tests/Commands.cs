@@ -10,8 +10,13 @@ namespace Redoubt.Cluster.Tests;
 internal static class Commands
 {
     public static Task<ToolResult> RunAsync(params string[] arguments) => Tool.RunAsync(
-        RepositoryLayout.DotnetHost, [RepositoryLayout.Service("Redoubt.Cli") + ".dll", .. arguments],
-        environment: new Dictionary<string, string> { ["REDOUBT_HOME"] = RepositoryLayout.Home, ["REDOUBT_ROOT"] = RepositoryLayout.Root });
+        RepositoryLayout.DotnetHost, [RepositoryLayout.Service("Redoubt.Cli") + ".dll", .. arguments], environment: Variables());
+
+    /// <summary>What the launcher gives a command, and more. Without its delay, a short command spends a third of its CPU on recompiling.</summary>
+    public static Dictionary<string, string> Variables(params (string Name, string Value)[] more) => new(more.ToDictionary())
+    {
+        ["REDOUBT_HOME"] = RepositoryLayout.Home, ["REDOUBT_ROOT"] = RepositoryLayout.Root, ["DOTNET_TC_CallCountingDelayMs"] = "7D0",
+    };
 
     /// <summary>A value for <c>--port</c> that no other test has.</summary>
     public static string FreePort() => $"{FreePorts.Take(1)[0]}";
@@ -25,9 +30,11 @@ internal static class Commands
 
     public static async Task<JsonElement> JsonAsync(params string[] arguments) => JsonDocument.Parse(await SucceedAsync(arguments)).RootElement;
 
+    /// <summary>What <c>status</c> would print for the running cluster in a folder, without the cost of a process.</summary>
+    public static Task<ClusterStatus> ClusterStatusAsync(string dir) => ControlClient.StatusAsync(new ClusterPaths(dir), CancellationToken.None);
+
     /// <summary>Where the primary of the cluster in a folder answers.</summary>
-    public static async Task<string> UriAsync(string dir) =>
-        (await JsonAsync("status", "--dir", dir, "-o", "json")).GetProperty("endpoints").GetProperty("primary").GetString()!;
+    public static async Task<string> UriAsync(string dir) => (await ClusterStatusAsync(dir)).Endpoints!.Primary!;
 
     /// <summary>A connection to it.</summary>
     public static async Task<NpgsqlConnection> OpenAsync(string uri)

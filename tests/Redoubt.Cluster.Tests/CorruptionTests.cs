@@ -13,7 +13,7 @@ public sealed class CorruptionTests
         // A new start reads the whole log.
         await cluster.DrillAsync("kill", "storage-1");
         await cluster.WaitForAsync("storage-1 to be repaired", s => s.Phase == "Ready");
-        Assert.Matches("(?i)(crc|corrupt|damaged)", cluster.LogOf("storage-1"));
+        await cluster.LoggedAsync("storage-1", "(?i)(crc|corrupt|damaged)");
         await bank.RunForAsync(2, TimeSpan.FromSeconds(3));
         await bank.AssertNothingLostAsync();
         await cluster.VerifyAsync();

@@ -12,7 +12,7 @@ public sealed class DurabilityTests
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         var random = new Random(seed);
         await using var cluster = await TestCluster.StartAsync(copies: 6);
-        var bank = new Bank(cluster, scale: 2);
+        var bank = new Bank(cluster, scale: 2) { Accounts = 20_000 };
         await bank.CreateAsync();
         using var stop = new CancellationTokenSource();
         var clients = bank.RunAsync(8, stop.Token);

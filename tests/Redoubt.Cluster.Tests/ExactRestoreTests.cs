@@ -79,9 +79,7 @@ public sealed class ExactRestoreTests : IAsyncDisposable
         var refused = await RunAsync("promote", "--dir", Made);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("shop was restored in place", refused.Error, StringComparison.Ordinal);
-        await TestCluster.UntilAsync(
-            async () => (await JsonAsync("status", "--dir", Made, "-o", "json")).GetProperty("phase").GetString() == "Degraded",
-            "the follower to say it");
+        await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(Made)).Phase == "Degraded", "the follower to say it");
         await SucceedAsync("promote", "--dir", Made, "--force");
 
         await TestCluster.UntilAsync(

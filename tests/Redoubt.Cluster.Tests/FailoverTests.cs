@@ -22,7 +22,7 @@ public sealed class FailoverTests
         TestContext.Current.SendDiagnosticMessage($"seed {seed}");
         var random = new Random(seed);
         await using var cluster = await TestCluster.StartAsync(copies, replicas: 2, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
-        var bank = new Bank(cluster, scale: 1);
+        var bank = new Bank(cluster, scale: 1) { Accounts = soak ? 100_000 : 20_000 };
         await bank.CreateAsync();
         await cluster.ExecuteAsync("CREATE UNLOGGED TABLE scratch (i int PRIMARY KEY); INSERT INTO scratch VALUES (1); CREATE TABLE t (i int)");
         await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')");
@@ -88,25 +88,21 @@ public sealed class FailoverTests
         cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0"); // only the pages that the replica has kept count
         await cluster.Supervisor.AddReplicaAsync();
         await cluster.Supervisor.AddReplicaAsync();
-        Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 1), process: "replica-0"));
+        await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT to_regclass('news') IS NOT NULL", process: "replica-0"), "the tables");
         await cluster.ExecuteAsync("INSERT INTO news VALUES (1)");
         Assert.Equal("1", await cluster.QueryAsync<string>(Inserts));
         await cluster.ExecuteAsync("INSERT INTO news VALUES (2)");
 
         int other = await PostgresOfAsync(cluster, "replica-1");
-        await cluster.Supervisor.FailoverAsync("replica-0", isPlanned: true);
+        double local = await SwitchOverAsync(cluster);
+        for (int late = 1; local < 0.8 && late <= 3; late++)
+        {
+            // A replica that is held up for two seconds gives up its pages, and says so. Nothing else excuses it.
+            await cluster.LoggedAsync("replica-0", $"(?s)((its end|not stop) in time.*){{{late}}}");
+            await cluster.Supervisor.FailoverAsync("compute", isPlanned: true);
+            local = await SwitchOverAsync(cluster);
+        }
 
-        // The new primary's collation check reads catalogs that the replica never used. Only the query's pages count.
-        using var http = new HttpClient();
-        var document = new Uri(new Uri((await cluster.StatusAsync()).Processes.Single(p => p.Name == "replica-0").Metrics!), "/status");
-        await TestCluster.UntilAsync(
-            async () => (await http.GetStringAsync(document)).Contains("collationMismatches", StringComparison.Ordinal), "the collation check");
-        var before = await cluster.MetricsAsync("replica-0");
-        Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 2)));
-        var metrics = await cluster.MetricsAsync("replica-0");
-        double reads = metrics["redoubt_cache_reads"] - before["redoubt_cache_reads"];
-        double local = 1 - ((metrics["redoubt_pages_served_total"] - before["redoubt_pages_served_total"]) / reads);
-        TestContext.Current.SendDiagnosticMessage($"{local:P1} of {reads} pages were local");
         Assert.InRange(local, 0.8, 1);
         Assert.Equal("2", await cluster.QueryAsync<string>(Inserts)); // what was consumed does not come again after an end in order
 
@@ -166,6 +162,26 @@ public sealed class FailoverTests
         await stop.CancelAsync();
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 20);
         Assert.Equal(150_000, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
+    }
+
+    /// <summary>Reads on <c>replica-0</c>, makes it the primary and reads again. Returns the share of pages that it had.</summary>
+    private static async Task<double> SwitchOverAsync(TestCluster cluster)
+    {
+        Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 1), process: "replica-0"));
+        await cluster.Supervisor.FailoverAsync("replica-0", isPlanned: true);
+
+        // The new primary's collation check reads catalogs that the replica never used. Only the query's pages count.
+        using var http = new HttpClient();
+        var document = new Uri(new Uri((await cluster.StatusAsync()).Processes.Single(p => p.Name == "replica-0").Metrics!), "/status");
+        await TestCluster.UntilAsync(
+            async () => (await http.GetStringAsync(document)).Contains("collationMismatches", StringComparison.Ordinal), "the collation check");
+        var before = await cluster.MetricsAsync("replica-0");
+        Assert.Equal(200L * 5000, await cluster.QueryAsync<long>(Reads(seed: 2)));
+        var metrics = await cluster.MetricsAsync("replica-0");
+        double reads = metrics["redoubt_cache_reads"] - before["redoubt_cache_reads"];
+        double local = 1 - ((metrics["redoubt_pages_served_total"] - before["redoubt_pages_served_total"]) / reads);
+        TestContext.Current.SendDiagnosticMessage($"{local:P1} of {reads} pages were local");
+        return local;
     }
 
     /// <summary>Reads 5,000 rows of <c>t</c> by their key.</summary>

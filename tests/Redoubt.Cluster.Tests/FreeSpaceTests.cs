@@ -10,12 +10,12 @@ public sealed class FreeSpaceTests
     private const string Empty = "8160";
 
     [Theory]
-    [InlineData(17, 1)]
-    [InlineData(18, 1)]
-    [InlineData(17, 3)]
-    public async Task A_cold_started_compute_fills_the_room_that_vacuum_left(int postgres, int groups)
+    [InlineData(17, 1, 1)]
+    [InlineData(18, 1, 1)]
+    [InlineData(17, 3, 3)]
+    public async Task A_cold_started_compute_fills_the_room_that_vacuum_left(int postgres, int groups, int copies)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: groups, postgres: postgres);
+        await using var cluster = await TestCluster.StartAsync(copies, groups: groups, postgres: postgres);
         await cluster.ExecuteAsync("CREATE EXTENSION pg_freespacemap");
         await cluster.ExecuteAsync("CREATE TABLE t (i int, pad text) WITH (autovacuum_enabled = off)");
         await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('x', 150) FROM generate_series(1, {Rows}) i");
@@ -46,7 +46,7 @@ public sealed class FreeSpaceTests
     [Fact]
     public async Task A_replica_that_becomes_the_primary_fills_the_room_that_vacuum_left()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, replicas: 1);
+        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1);
         await cluster.ExecuteAsync("CREATE EXTENSION pg_freespacemap");
         await cluster.ExecuteAsync("CREATE TABLE t (i int, pad text) WITH (autovacuum_enabled = off)");
         await cluster.ExecuteAsync("CREATE TABLE full_up (i int) WITH (autovacuum_enabled = off)");

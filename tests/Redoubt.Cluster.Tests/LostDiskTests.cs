@@ -52,7 +52,8 @@ public sealed class LostDiskTests : IDisposable
         await using var cluster = await TestCluster.StartAsync(parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         foreach (var storage in cluster.Supervisor.Definitions.Where(d => d.Role == "storage"))
         {
-            ((Dictionary<string, string>)storage.Environment)["REDOUBT_LOG_FILE_MB"] = "1";
+            var environment = (Dictionary<string, string>)storage.Environment;
+            (environment["REDOUBT_LOG_FILE_MB"], environment["REDOUBT_LOG_RETENTION_MB"]) = ("1", "8");
             await RestartAsync(cluster, "kill", storage.Name);
         }
 
@@ -74,7 +75,7 @@ public sealed class LostDiskTests : IDisposable
         for (int copy = 0; copy < 3; copy++)
         {
             await RestartAsync(cluster, "wipe", $"storage-{copy}");
-            Assert.Contains("rebuilt", cluster.LogOf($"storage-{copy}"), StringComparison.OrdinalIgnoreCase);
+            await cluster.LoggedAsync($"storage-{copy}", "rebuilt");
             await cluster.DrillAsync("wipe", "compute");
             Assert.Equal(1000, await cluster.QueryAsync<long>(
                 "SELECT count(*) FROM pg_logical_slot_peek_changes('cdc', NULL, NULL) WHERE data LIKE 'table public.t: INSERT%'"));

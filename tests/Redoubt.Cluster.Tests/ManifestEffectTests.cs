@@ -105,14 +105,8 @@ public sealed class ManifestEffectTests : IAsyncDisposable
                 "-c", "printf %s \"$0\" | \"$@\"", manifest, RepositoryLayout.DotnetHost, RepositoryLayout.Service("Redoubt.Cli") + ".dll",
                 .. command, "-f", "-", "--port", FreePort(), "--detach",
             ],
-            environment: new Dictionary<string, string>
-            {
-                ["REDOUBT_HOME"] = RepositoryLayout.Home,
-                ["REDOUBT_ROOT"] = RepositoryLayout.Root,
-                ["AWS_ACCESS_KEY_ID"] = S3Server.Key,
-                ["AWS_SECRET_ACCESS_KEY"] = S3Server.Key,
-                ["AWS_EC2_METADATA_DISABLED"] = "true",
-            });
+            environment: Variables(
+                ("AWS_ACCESS_KEY_ID", S3Server.Key), ("AWS_SECRET_ACCESS_KEY", S3Server.Key), ("AWS_EC2_METADATA_DISABLED", "true")));
         Assert.True(run.ExitCode == exitCode, string.Create(CultureInfo.InvariantCulture, $"{run.ExitCode}: {run.Error}{run.Output}"));
         return run;
     }

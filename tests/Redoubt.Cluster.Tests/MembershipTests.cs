@@ -9,11 +9,12 @@ public class MembershipTests
     public async Task A_storage_process_is_replaced_at_another_address_while_clients_write_and_the_new_one_counts()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);
-        var bank = new Bank(cluster, scale: 1);
+        var bank = new Bank(cluster, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10) };
         await bank.CreateAsync();
         using (var stop = new CancellationTokenSource())
         {
             var clients = bank.RunAsync(2, stop.Token);
+            await TestCluster.UntilAsync(() => Task.FromResult(bank.Committed > 0), "clients to begin");
             var old = cluster.Supervisor.Definitions[1];
             for (int time = 0; time < 2; time++)
             {

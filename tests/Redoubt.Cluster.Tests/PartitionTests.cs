@@ -21,7 +21,7 @@ public class PartitionTests
     public async Task A_link_that_flaps_costs_no_commit_and_heals()
     {
         await using var cluster = await TestCluster.StartAsync(copies: 3);
-        var bank = new Bank(cluster, scale: 1);
+        var bank = new Bank(cluster, scale: 1) { Accounts = 20_000 };
         await bank.CreateAsync();
         await cluster.DrillAsync("flap", "storage-1", 200);
         await bank.RunForAsync(2, TimeSpan.FromSeconds(4));
@@ -34,7 +34,8 @@ public class PartitionTests
     [Fact]
     public async Task Commits_wait_while_compute_is_cut_off_and_go_on_when_it_is_healed()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        // A partition that outlasts the lease ends the sessions: QuorumFlushTests has that.
+        await using var cluster = await TestCluster.StartAsync(copies: 3, change: spec => spec with { LeaseMs = 120_000 });
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         await cluster.DrillAsync("partition", "compute");
         await cluster.WaitForAsync("compute to be cut off", s => s.Phase == "Unavailable");

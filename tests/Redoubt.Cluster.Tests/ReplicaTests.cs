@@ -76,10 +76,10 @@ public sealed class ReplicaTests
             await Task.Delay(300);
         }
 
+        await TestCluster.UntilAsync(() => Task.FromResult(Volatile.Read(ref reads) > 20 || !failures.IsEmpty), "more than 20 reads");
         await stop.CancelAsync();
         await Task.WhenAll(work);
         Assert.Empty(failures);
-        Assert.True(reads > 20, $"only {reads} reads");
         foreach (string name in (string[])["compute", .. replicas])
         {
             Assert.True((await cluster.MetricsAsync(name))["redoubt_cache_evicted"] > 1000, $"hardly a page left the disk of {name}");
@@ -98,12 +98,10 @@ public sealed class ReplicaTests
         await using var cluster = await TestCluster.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 1000) i");
         await cluster.ExecuteAsync("BEGIN; INSERT INTO t VALUES (0); PREPARE TRANSACTION 'later'");
-        await cluster.Supervisor.AddReplicaAsync();
-        Assert.Equal(1000, await CountAsync("replica-0"));
+        await AddAsync("replica-0");
 
         await cluster.DrillAsync("stop", "compute");
-        await cluster.Supervisor.AddReplicaAsync();
-        Assert.Equal(1000, await CountAsync("replica-1"));
+        await AddAsync("replica-1");
 
         await cluster.DrillAsync("start", "compute");
         await cluster.ExecuteAsync("COMMIT PREPARED 'later'");
@@ -127,6 +125,19 @@ public sealed class ReplicaTests
         await cluster.DownAndUpAsync();
         await TestCluster.UntilAsync(async () => await CountAsync("replica-1") == 1001, "the replica that is left to come back");
 
+        async Task AddAsync(string replica)
+        {
+            // A new replica waits for what was committed before, but no longer than two seconds.
+            long began = Environment.TickCount64;
+            await cluster.Supervisor.AddReplicaAsync();
+            if (Environment.TickCount64 - began >= 2_000)
+            {
+                await TestCluster.UntilAsync(() => cluster.QueryAsync<bool>("SELECT to_regclass('t') IS NOT NULL", process: replica), "the table");
+            }
+
+            Assert.Equal(1000, await CountAsync(replica));
+        }
+
         async Task<long> CountAsync(string replica) => await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: replica);
     }
 
@@ -148,6 +159,7 @@ public sealed class ReplicaTests
             for (long began = Environment.TickCount64; rows < 10_000 || Environment.TickCount64 - began < 5_000;)
             {
                 rows += await insert.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+                await Task.Delay(rows < 10_000 ? 0 : 20);
             }
         }
 
@@ -186,7 +198,7 @@ public sealed class ReplicaTests
         await File.WriteAllTextAsync(Path.Combine(replica.DataDir!, "pgdata/promote"), "", TestContext.Current.CancellationToken);
         Assert.True(ProcessTree.Signal(replica.PostgresPid!.Value, UserSignal));
         await TestCluster.UntilAsync(async () => (await cluster.StatusAsync()).Processes.Single(p => p.Role == "replica") is { State: "ready" } now && now.PostgresPid != replica.PostgresPid, "the replica to start anew");
-        Assert.Contains("redoubt failover", cluster.LogOf("replica-0"), StringComparison.Ordinal);
+        await cluster.LoggedAsync("replica-0", "redoubt failover");
         Assert.True(await cluster.QueryAsync<bool>("SELECT pg_is_in_recovery()", process: "replica-0"));
         await cluster.ExecuteAsync("INSERT INTO t VALUES (1)");
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: "replica-0") == 1, "the replica to follow its primary");

@@ -19,6 +19,12 @@ public sealed partial class SlotTests
         await subscriber.ExecuteAsync("CREATE TABLE t (i int PRIMARY KEY, filler text)");
         int port = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
         await subscriber.ExecuteAsync($"CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port={port} user=postgres dbname=postgres' PUBLICATION p");
+
+        // The table's synchronisation has a slot of its own.
+        await TestCluster.UntilAsync(
+            async () => await subscriber.CountAsync("SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'r'") == 1
+                && await cluster.QueryAsync<long>("SELECT count(*) FROM pg_replication_slots") == 1,
+            "the table to be synchronised");
         await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('late', 'test_decoding'), pg_create_logical_replication_slot('dropped', 'test_decoding')");
         await cluster.ExecuteAsync("SELECT pg_create_physical_replication_slot('standby', true)");
 

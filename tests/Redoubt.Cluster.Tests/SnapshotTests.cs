@@ -26,7 +26,7 @@ public sealed class SnapshotTests : IDisposable
         {
             await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", FreePort(), "--detach");
             string uri = await UriAsync(old);
-            var bank = new Bank(uri, scale: 1);
+            var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(isSoak ? 0 : 25) };
             await bank.CreateAsync();
             using var stop = new CancellationTokenSource();
             var clients = bank.RunAsync(8, stop.Token);
@@ -210,7 +210,7 @@ public sealed class SnapshotTests : IDisposable
 
     private static async Task<string> ReadyUriAsync(string dir)
     {
-        await TestCluster.UntilAsync(async () => (await JsonAsync("status", "--dir", dir, "-o", "json")).GetProperty("phase").GetString() is "Ready" or "Degraded", "the cluster to be ready");
+        await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(dir)).Phase is "Ready" or "Degraded", "the cluster to be ready");
         string uri = await UriAsync(dir);
         await TestCluster.UntilAsync(
             async () =>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Cli.Bench;
 using Redoubt.Cli.Commands;
@@ -36,6 +37,7 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly Timer _end;
     private Supervisor _supervisor;
     private Task? _ended;
+    private int _connecting;
 
     private TestCluster(ClusterSpec spec, ClusterPaths paths, Supervisor supervisor)
     {
@@ -145,7 +147,10 @@ internal sealed class TestCluster : IAsyncDisposable
             catch (Exception e) when (e is NpgsqlException or TimeoutException && clock.Elapsed < Patience)
             {
                 await connection.DisposeAsync();
-                await Task.Delay(20);
+
+                // Many clients together try about as often as one.
+                await Task.Delay(20 * Interlocked.Increment(ref _connecting));
+                Interlocked.Decrement(ref _connecting);
             }
         }
     }
@@ -176,8 +181,9 @@ internal sealed class TestCluster : IAsyncDisposable
         {
             Assert.True(clock.Elapsed < Patience, $"waited in vain for {what}");
 
-            // A condition that starts a program would keep a processor busy.
-            await Task.Delay((int)Math.Clamp((clock.Elapsed - asked).TotalMilliseconds, 20, 500));
+            // A condition that starts a program or a backend would keep a processor busy.
+            var pause = (clock.Elapsed - asked) * (clock.Elapsed.TotalSeconds < 1 ? 1 : 4);
+            await Task.Delay((int)Math.Clamp(pause.TotalMilliseconds, 20, 500));
         }
     }
 
@@ -213,6 +219,10 @@ internal sealed class TestCluster : IAsyncDisposable
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();
     }
+
+    /// <summary>Waits for a line: it reaches the file some time after the event.</summary>
+    public Task LoggedAsync(string name, string pattern) =>
+        UntilAsync(() => Task.FromResult(Regex.IsMatch(LogOf(name), pattern)), $"{name} to log '{pattern}'");
 
     public async ValueTask DisposeAsync()
     {

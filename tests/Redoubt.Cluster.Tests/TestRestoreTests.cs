@@ -56,9 +56,6 @@ public sealed class TestRestoreTests : IDisposable
     private static string[] Arguments(string dir) =>
         [RepositoryLayout.Service("Redoubt.Cli") + ".dll", "archive", "check", "--restore", "--dir", dir];
 
-    private static Dictionary<string, string> Variables(params (string, string)[] more) =>
-        more.Append(("REDOUBT_HOME", RepositoryLayout.Home)).Append(("REDOUBT_ROOT", RepositoryLayout.Root)).ToDictionary();
-
     /// <summary>Kills a check once its storage has begun, which leaves its folder.</summary>
     private static async Task KillOneAsync(string dir)
     {

@@ -50,11 +50,13 @@ public sealed class UserStandbyTests
             await cluster.DrillAsync("stop", copy);
         }
 
-        string received = (await standby.Postgres.ScalarAsync("SELECT pg_last_wal_receive_lsn()", default))!;
+        // What was durable before may still be on its way to the standby.
+        await using var position = new NpgsqlCommand("SELECT pg_current_wal_insert_lsn()::text", looker);
+        string end = (string)(await position.ExecuteScalarAsync())!;
         waiting = insert.ExecuteNonQueryAsync();
         await Task.Delay(2000);
         Assert.False(waiting.IsCompleted);
-        Assert.Equal(received, await standby.Postgres.ScalarAsync("SELECT pg_last_wal_receive_lsn()", default));
+        Assert.InRange(await standby.CountAsync($"SELECT pg_last_wal_receive_lsn() - '{end}'"), long.MinValue, 0);
         foreach (string copy in HalfOfTheCopies)
         {
             await cluster.DrillAsync("start", copy);
