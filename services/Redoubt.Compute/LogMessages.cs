@@ -29,6 +29,10 @@ internal static partial class LogMessages
     [LoggerMessage(8, LogLevel.Information, "{Segment} group {Group}: the WAL stream is up")]
     public static partial void SegmentConnected(this ILogger logger, string segment, int group);
 
+    [LoggerMessage(84, LogLevel.Warning, "Renewal of the lease stood still in this process: {WaitMs} ms in waiting, {ReadMs} ms in reading acknowledgements, "
+        + "{SendMs} ms in sending; garbage collection has paused it for {GcMs} ms since its start")]
+    public static partial void RenewalStalled(this ILogger logger, long waitMs, long readMs, long sendMs, long gcMs);
+
     [LoggerMessage(9, LogLevel.Warning, "{WindowMb} MiB of WAL wait for a write quorum; reading PostgreSQL's WAL is paused")]
     public static partial void LogWindowFull(this ILogger logger, long windowMb);
 

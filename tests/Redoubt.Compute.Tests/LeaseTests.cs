@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
@@ -10,8 +11,8 @@ public sealed class LeaseTests
 {
     private const int LeaseMs = 10_000;
 
-    /// <summary>What a loaded machine may take to notice.</summary>
-    private const int SlackMs = 3_000;
+    /// <summary>For the threads of a process to stop one after the other.</summary>
+    private const int SlackMs = 1_000;
 
     [Theory]
     [InlineData("cut off")]
@@ -39,19 +40,15 @@ public sealed class LeaseTests
         }
         else
         {
-            // One of its threads must run once more to stop the others.
-            Signal(old.Process, "-STOP");
-            while (!(await File.ReadAllTextAsync($"/proc/{old.Process.Id}/stat", TestContext.Current.CancellationToken)).Contains(") T ", StringComparison.Ordinal))
-            {
-                await Task.Delay(5, TestContext.Current.CancellationToken);
-            }
+            await RealVolume.FreezeAsync(old.Process);
         }
 
+        long isolatedAt = since.ElapsedMilliseconds;
         var writing = write.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         var next = volume.StartAgentAsync("compute-b");
-        var (lastAnswer, ended) = await ReadUntilRefusedAsync(read, since);
-        Assert.InRange(lastAnswer, 1, LeaseMs + SlackMs);
-        Assert.InRange(ended, LeaseMs / 2, LeaseMs + SlackMs);
+        var (lastAnswered, ended) = await ReadUntilRefusedAsync(read, since);
+        Assert.InRange(lastAnswered, 1, isolatedAt + LeaseMs + SlackMs);
+        Assert.InRange(ended, LeaseMs / 2, 60_000); // before the client's own timeout
 
         // The new one is open for all, and nothing that the old one waits for is ever acknowledged.
         var primary = await next;
@@ -67,23 +64,39 @@ public sealed class LeaseTests
 
         // When it hears of the other it ends.
         links.Mend();
-        Signal(old.Process, "-CONT");
+        ProcessTree.Resume(old.Process.Id);
         await old.Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         Assert.Equal(3, old.Process.ExitCode);
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => writing);
         Assert.Equal("1,3", await primary.QueryAsync("SELECT string_agg(i::text, ',' ORDER BY i) FROM t"));
     }
 
-    /// <summary>Reads until it is refused; when the last answer came and when the refusal, in milliseconds.</summary>
-    private static async Task<(long LastAnswer, long Ended)> ReadUntilRefusedAsync(NpgsqlCommand read, Stopwatch since)
+    [Fact]
+    public async Task WAL_that_waits_for_slow_storage_longer_than_the_lease_costs_no_connection()
+    {
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var link = new Link(volume.Ports[0]);
+        var agent = await volume.StartAgentAsync(
+            "compute", new Dictionary<string, string> { ["REDOUBT_SEGMENTS"] = $"storage-0=https://127.0.0.1:{link.Port}", ["REDOUBT_LEASE_MS"] = $"{LeaseMs}" });
+        const string Messages = "SELECT count(pg_logical_emit_message(true, 'x', repeat('x', 65536))) FROM generate_series(1, ";
+        await agent.ExecuteAsync(Messages + "1)");
+        link.Delay = TimeSpan.FromMilliseconds(100);
+        var clock = Stopwatch.StartNew();
+        await agent.ExecuteAsync(Messages + "150)");
+        Assert.InRange(clock.ElapsedMilliseconds, LeaseMs, long.MaxValue);
+    }
+
+    /// <summary>Reads until it is refused; when the last read that was answered began and when the refusal came, in milliseconds.</summary>
+    private static async Task<(long LastAnswered, long Ended)> ReadUntilRefusedAsync(NpgsqlCommand read, Stopwatch since)
     {
         long lastAnswer = 0;
         while (since.ElapsedMilliseconds < 60_000)
         {
             try
             {
+                long began = since.ElapsedMilliseconds;
                 Assert.Equal(1L, await read.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-                lastAnswer = since.ElapsedMilliseconds;
+                lastAnswer = began;
                 await Task.Delay(20, TestContext.Current.CancellationToken);
             }
             catch (NpgsqlException)
@@ -100,12 +113,6 @@ public sealed class LeaseTests
         var connection = new NpgsqlConnection(agent.ConnectionString);
         await connection.OpenAsync(TestContext.Current.CancellationToken);
         return connection;
-    }
-
-    private static void Signal(Process process, string signal)
-    {
-        using var kill = Process.Start("kill", [signal, process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-        kill.WaitForExit();
     }
 
     /// <summary>One to each storage process.</summary>

@@ -23,7 +23,7 @@ internal sealed class Link : IAsyncDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     /// <summary>How long each piece of up to 64 KiB is held back.</summary>
-    public TimeSpan Delay { get; init; }
+    public TimeSpan Delay { get; set; }
 
     public void Cut() => Volatile.Write(ref _whole, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 

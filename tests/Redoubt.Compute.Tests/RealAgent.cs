@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.Processes;
 
 namespace Redoubt.Compute.Tests;
 
@@ -65,6 +67,9 @@ internal sealed class RealAgent(Process process, string folder, int httpPort, in
 
         throw new TimeoutException($"waited in vain for {what}: {last}");
     }
+
+    /// <summary>Waits until the log matches: a line arrives some time after what it tells of.</summary>
+    public Task WhenLoggedAsync(string pattern) => RealVolume.UntilAsync(() => Regex.IsMatch(Log, pattern), $"'{pattern}' in the log");
 
     public async Task WhenReadyAsync(TimeSpan patience)
     {
@@ -147,6 +152,14 @@ internal sealed class RealAgent(Process process, string folder, int httpPort, in
             // With a limit it waits for the process alone: without, for the end of its output too, which PostgreSQL's processes hold while they die.
             process.WaitForExit(TimeSpan.FromMinutes(1));
         }
+    }
+
+    /// <summary>Kills the agent and takes its disk away, once PostgreSQL's processes cannot make files there any more.</summary>
+    public void KillAndWipe()
+    {
+        Kill();
+        ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(folder));
+        Directory.Delete(folder, recursive: true);
     }
 
     /// <summary>SIGTERM, and the exit status.</summary>

@@ -20,6 +20,7 @@ namespace Redoubt.Compute.Tests;
 /// <summary>Storage processes and agents of a volume, as real processes on loopback, in a folder of their own.</summary>
 internal sealed class RealVolume : IAsyncDisposable
 {
+    private const int SigStop = 19;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
     private readonly VolumeShape _shape;
     private readonly int _version;
@@ -122,6 +123,13 @@ internal sealed class RealVolume : IAsyncDisposable
         {
             Assert.True(clock.Elapsed.TotalSeconds < 60, $"waited in vain for {what}");
         }
+    }
+
+    /// <summary>SIGSTOP, and waits for its effect: one thread of the process must run once more to stop the others.</summary>
+    public static Task FreezeAsync(Process process)
+    {
+        Assert.True(ProcessTree.Signal(process.Id, SigStop));
+        return UntilAsync(() => File.ReadAllText($"/proc/{process.Id}/stat").Contains(") T ", StringComparison.Ordinal), "the process to stop");
     }
 
     /// <summary>The volume's id.</summary>
@@ -255,6 +263,7 @@ internal sealed class RealVolume : IAsyncDisposable
             process.Dispose();
         }
 
+        ShowLogs();
         try
         {
             Directory.Delete(_folder, recursive: true);
@@ -262,6 +271,22 @@ internal sealed class RealVolume : IAsyncDisposable
         catch (IOException)
         {
             // A dying server may still write; the temporary folder is the system's to clean.
+        }
+    }
+
+    /// <summary>Puts the end of every log into the test's output, which is shown when it fails. The newest agent's comes last.</summary>
+    private void ShowLogs()
+    {
+        var logs = Enumerable.Range(0, _storage.Count).Select(copy => (Folder: StorageFolder(copy), Lines: 6))
+            .Concat(_agents.Select(agent => agent.Folder).Reverse().Distinct().Reverse().Select(folder => (Folder: folder, Lines: 15)));
+        foreach (var (folder, lines) in logs)
+        {
+            using var log = new StreamReader(new FileStream(folder + ".log", FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+            var last = log.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(lines).Prepend($"--- {Path.GetFileName(folder)}");
+            foreach (string line in last)
+            {
+                TestContext.Current.TestOutputHelper?.WriteLine(string.Concat(line.Take(250).Select(c => c is >= ' ' and <= '~' ? c : '?')));
+            }
         }
     }
 

@@ -10,11 +10,13 @@ internal sealed class AckThread : IDisposable
     private const int NewStreamsAfterMs = 10;
     private const int SilenceMs = 6_000;
     private const int SeeAllMs = 20;
+    private const int StallMs = 5_000;
 
     private readonly SegmentStream[] _streams;
     private readonly Func<int> _beat;
     private readonly Func<SegmentStream, bool> _decides;
     private readonly Action<Exception> _failed;
+    private readonly ILogger _logger;
     private readonly Thread _thread;
     private volatile bool _stopping;
 
@@ -22,12 +24,14 @@ internal sealed class AckThread : IDisposable
     /// <param name="beat">Sends heartbeats that are due; returns in how many milliseconds the next may be.</param>
     /// <param name="decides">Whether a copy is the one whose acknowledgement its group waits for.</param>
     /// <param name="failed">Told when this ends by an error: nothing is acknowledged any more.</param>
-    public AckThread(SegmentStream[] streams, Func<int> beat, Func<SegmentStream, bool> decides, Action<Exception> failed)
+    /// <param name="logger">Told when a turn takes so long that the lease is in danger.</param>
+    public AckThread(SegmentStream[] streams, Func<int> beat, Func<SegmentStream, bool> decides, Action<Exception> failed, ILogger logger)
     {
         _streams = streams;
         _beat = beat;
         _decides = decides;
         _failed = failed;
+        _logger = logger;
         _thread = new Thread(Run) { Name = "acks", IsBackground = true };
         _thread.Start();
     }
@@ -58,7 +62,7 @@ internal sealed class AckThread : IDisposable
         var polled = new PollFd[_streams.Length];
         var which = new SegmentStream[_streams.Length];
         int patience = 0;
-        long allSeenAt = 0;
+        long allSeenAt = 0, turnBegan = Environment.TickCount64;
         bool heard = true;
         while (!_stopping)
         {
@@ -85,6 +89,7 @@ internal sealed class AckThread : IDisposable
 
             // A socket that fills up while this thread waits is noticed at the next turn.
             int ready = NativePoll.Wait(polled.AsSpan(0, count), all ? patience : Math.Min(patience, NewStreamsAfterMs));
+            long polledAt = Environment.TickCount64;
             for (int i = 0; i < count && ready > 0; i++)
             {
                 if ((polled[i].Returned & ~NativePoll.Writable) != 0 || (some && which[i].OwesAcknowledgement))
@@ -99,9 +104,16 @@ internal sealed class AckThread : IDisposable
             }
 
             heard = ready > 0 || !some;
-            allSeenAt = some ? allSeenAt : Environment.TickCount64;
+            long readAt = Environment.TickCount64;
+            allSeenAt = some ? allSeenAt : readAt;
             patience = _beat();
             long now = Environment.TickCount64;
+            if (now - turnBegan > StallMs)
+            {
+                _logger.RenewalStalled(polledAt - turnBegan, readAt - polledAt, now - readAt, (long)GC.GetTotalPauseDuration().TotalMilliseconds);
+            }
+
+            turnBegan = now;
             foreach (var stream in _streams)
             {
                 stream.BreakIfSilentSince(now - SilenceMs);

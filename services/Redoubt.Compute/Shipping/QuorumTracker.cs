@@ -129,6 +129,15 @@ public sealed class QuorumTracker
         return oldest;
     }
 
+    /// <summary>The disk that has acknowledged last for its copy still obeyed the epoch at that time; any other seat changes nothing.</summary>
+    public void Confirm(int group, Seat seat, ulong confirmedMs)
+    {
+        if (IsCurrent(seat) && _seats[group][seat.Copy] == seat)
+        {
+            _confirmed[group][seat.Copy] = Math.Max(_confirmed[group][seat.Copy], confirmedMs);
+        }
+    }
+
     /// <summary>When a copy last confirmed the epoch, ms; 0: never.</summary>
     public ulong Confirmed(int group, int copy) => _confirmed[group][copy];
 

@@ -1,3 +1,4 @@
+using Redoubt.Compute.Volume;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Shipping;
@@ -8,7 +9,12 @@ namespace Redoubt.Compute.Shipping;
 /// </summary>
 public sealed partial class VolumeWriter
 {
+    /// <summary>A confirmation that is older is stuck behind WAL: an idle stream brings one with every beat.</summary>
+    private const int StaleAfterMs = 2 * IdleBeatMs;
+
+    private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromSeconds(5);
     private readonly Lease _lease = new();
+    private ulong _askedAt;
 
     /// <summary>How long after a confirmation this writer may be believed, ms.</summary>
     public required int LeaseMs { get; init; }
@@ -31,6 +37,16 @@ public sealed partial class VolumeWriter
             confirmed = _quorum.Confirmed(out weakest);
         }
 
+        if (confirmed != 0 && confirmed + StaleAfterMs < now && _askedAt + IdleBeatMs < now && !_lease.IsLost)
+        {
+            _askedAt = now;
+            var stop = _stop.Token;
+            foreach (var stream in _streams.SelectMany(g => g).Where(s => s.IsConnected))
+            {
+                _ = Task.Run(() => ConfirmAsync(stream.Segment, stop), stop);
+            }
+        }
+
         if (!_lease.Update(confirmed, (ulong)LeaseMs, now))
         {
             return;
@@ -49,5 +65,28 @@ public sealed partial class VolumeWriter
 
         LeaseLost?.Invoke(
             $"fewer than {_shape.Copies - _shape.WriteQuorum + 1} copies of group {weakest} have confirmed epoch {Volume.Epoch} for {LeaseMs} ms ({answer} of {_shape.Copies} do), so another primary may have the volume");
+    }
+
+    /// <summary>Asks a copy for its epoch beside the stream, where the clock of a batch may wait behind WAL for longer than the lease.</summary>
+    private async Task ConfirmAsync(GrpcSegment segment, CancellationToken stop)
+    {
+        try
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            timeout.CancelAfter(ConfirmTimeout);
+            ulong asked = BootClock.NowMs;
+            var state = await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
+            if (state.Epoch == Volume.Epoch)
+            {
+                lock (_gate)
+                {
+                    _quorum.Confirm(segment.Group, _quorum.SeatOf(segment.Group, segment.Copy, state), asked);
+                }
+            }
+        }
+        catch (Exception)
+        {
+            // No answer is no confirmation. The stream reports what is wrong with the copy.
+        }
     }
 }
