@@ -26,6 +26,7 @@ public sealed class ServerFiles
     private const string SharedMemory = "/dev/shm";
     private const string Prefix = "redoubt-";
     private const string InUse = "in-use";
+    private const int ClearingPatienceMs = 2_000;
 
     /// <summary>A parameter that PostgreSQL does not know: only a server with pgshim, which reads nothing there, starts on this directory. In a folder that base backups leave out.</summary>
     private const string Guard = "pg_stat_tmp/redoubt.conf";
@@ -159,9 +160,12 @@ public sealed class ServerFiles
             Remake(SocketFolder);
         }
 
-        _inUse = new FileStream(Path.Combine(MemoryFolder, InUse), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None);
+        // It gets its name when it is locked: another agent that starts meanwhile would take the folder for abandoned.
+        string inUse = Path.Combine(MemoryFolder, InUse);
+        _inUse = new FileStream(inUse + ".new", FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None);
         _inUse.Write(Encoding.UTF8.GetBytes(_options.DataDir));
         _inUse.Flush();
+        File.Move(inUse + ".new", inUse, overwrite: true);
         NativeFile.CreateZeroed(Locks, LockSlots * 64, _account);
         Budget = new DiskBudget(_options.DataDir, _options.DiskSizeFile, _options.DiskKeepFreePercent)
         {
@@ -213,7 +217,7 @@ public sealed class ServerFiles
         {
             try
             {
-                using var inUse = new StreamReader(new FileStream(Path.Combine(folder, InUse), FileMode.Open, FileAccess.ReadWrite, FileShare.None));
+                using var inUse = new StreamReader(LockMemory(folder));
                 if (folder == MemoryFolder || !Directory.Exists(inUse.ReadToEnd()))
                 {
                     Directory.Delete(folder, recursive: true);
@@ -229,6 +233,23 @@ public sealed class ServerFiles
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
                 // In use, just being made, or somebody else's.
+            }
+        }
+    }
+
+    /// <summary>Waits only for its own: another agent that clears that folder out would go on deleting in the one that is made next.</summary>
+    private FileStream LockMemory(string folder)
+    {
+        string path = Path.Combine(folder, InUse);
+        for (long until = System.Environment.TickCount64 + ClearingPatienceMs; ; Thread.Sleep(5))
+        {
+            try
+            {
+                return new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+            }
+            catch (IOException) when (folder == MemoryFolder && System.Environment.TickCount64 < until && File.Exists(path))
+            {
+                // Locked.
             }
         }
     }
