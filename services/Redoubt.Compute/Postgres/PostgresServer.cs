@@ -82,7 +82,7 @@ public sealed class PostgresServer
             Output.Follow(process.StandardError.BaseStream, pipes);
             process.WaitForExit();
             pipes?.Release();
-            Output.WaitForEnd();
+            Output.WaitForEnd(isClean: process.ExitCode == 0);
             _exited.SetResult(process.ExitCode);
         }
         catch (Exception e)

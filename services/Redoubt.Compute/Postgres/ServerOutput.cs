@@ -16,6 +16,7 @@ public sealed class ServerOutput(ILogger? log = null)
     /// <summary>Of a line that becomes an entry: a statement may be long; a longer one is cut, and no JSON any more.</summary>
     private const int LongestEntry = 16 << 20;
     private static readonly TimeSpan EndPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CleanEndPatience = TimeSpan.FromSeconds(3);
     private readonly List<Thread> _threads = [];
     private readonly Lock _noting = new();
     private volatile string? _reason;
@@ -46,9 +47,10 @@ public sealed class ServerOutput(ILogger? log = null)
     }
 
     /// <summary>Waits until all that a server that has ended wrote was read. A process of it that lingers keeps nobody waiting for long.</summary>
-    public void WaitForEnd()
+    /// <param name="isClean">It has waited for its children, so what is left is the reading of its last lines.</param>
+    public void WaitForEnd(bool isClean)
     {
-        long end = Environment.TickCount64 + (long)EndPatience.TotalMilliseconds;
+        long end = Environment.TickCount64 + (long)(isClean ? CleanEndPatience : EndPatience).TotalMilliseconds;
         foreach (var thread in _threads)
         {
             thread.Join((int)Math.Max(0, end - Environment.TickCount64));
