@@ -82,10 +82,10 @@ public sealed class AccountsTests
 
         foreach (string password in new[] { "other", NonAscii, "\ud83d\udc18\ufb01", "\u0627\u0644" })
         {
+            string made = await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba");
             volume.WriteFile("app", password + "\n");
             volume.WriteFile("superuser", password + "!\n");
             await WithinAsync(() => agent.AskAsync("SELECT 1", "dba", "", "shop"));
-            string made = await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba");
             await WithinAsync(async () => Assert.NotEqual(made, await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba")));
 
             // PostgreSQL is the judge of what this password is: its own verifier and ours accept the same.

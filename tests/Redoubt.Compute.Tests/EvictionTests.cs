@@ -87,7 +87,8 @@ public sealed class EvictionTests
         Assert.InRange(Allocated(agent.Folder) >> 20, 2 * DiskMb, Ample);
         GiveDisk(volume, DiskMb);
         await RealVolume.UntilAsync(() => Allocated(agent.Folder) >> 20 < DiskMb, "the cache to shrink");
-        Assert.Equal("32MB", await agent.QueryAsync("select setting || unit from pg_settings where name = 'max_wal_size'"));
+        await RealVolume.UntilAsync(
+            () => agent.QueryAsync("select setting || unit from pg_settings where name = 'max_wal_size'").Result == "32MB", "PostgreSQL to reload");
         GiveDisk(volume, Ample);
         await RealVolume.UntilAsync(() => agent.QueryAsync("select sum(i) from t").Result == "20000100000" && Allocated(agent.Folder) >> 20 > 2 * DiskMb, "it to grow");
         Assert.Equal(started, await agent.QueryAsync("select pg_postmaster_start_time()::text"));
@@ -118,13 +119,15 @@ public sealed class EvictionTests
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume);
         await agent.ExecuteAsync("create table t as select i, repeat('x', 900) pad from generate_series(1, 20000) i; create unlogged table u (i int, pad text)");
+        const string Checkpointer = "select pid from pg_stat_activity where backend_type = 'checkpointer'";
+        int checkpointer = int.Parse(await agent.QueryAsync(Checkpointer), CultureInfo.InvariantCulture);
         var refused = await Assert.ThrowsAsync<NpgsqlException>(() => agent.ExecuteAsync("insert into u select i, repeat('x', 900) from generate_series(1, 200000) i"));
         Assert.Equal("53100", ((PostgresException)refused.InnerException!).SqlState);
         Assert.Equal("20000", await agent.QueryAsync("select count(*) from t"));
         await agent.ExecuteAsync("truncate u"); // a transaction of its own: until it has ended the rows take their room
         await agent.ExecuteAsync("update t set i = i + 1");
 
-        Assert.Equal("1", await agent.QueryAsync("select count(*) from pg_stat_activity where backend_type = 'checkpointer' and backend_start < now() - interval '5 s'"));
+        Assert.Equal($"{checkpointer}", await agent.QueryAsync(Checkpointer));
     }
 
     [Fact]

@@ -46,8 +46,7 @@ public class GroupsTests
             await RebuildAsync(volume, copy, groups);
         }
 
-        second.Kill();
-        Directory.Delete(second.Folder, recursive: true);
+        second.KillAndWipe();
         var third = await StartAsync(volume);
         Assert.Equal(Text(Number(sum) + 20_000), await third.QueryAsync("SELECT sum(v) FROM t"));
         await third.ExecuteAsync("UPDATE t SET v = v + 1");
@@ -69,8 +68,7 @@ public class GroupsTests
 
         await first.ExecuteAsync("CHECKPOINT");
         await NightAsync(volume, first, groups);
-        first.Kill();
-        Directory.Delete(first.Folder, recursive: true);
+        first.KillAndWipe();
 
         // What the horizon has passed while the groups were quiet is readable by a new compute, and by one that was up all night.
         var second = await StartAsync(volume, horizonAgeMs: 1000);

@@ -54,7 +54,7 @@ public sealed partial class LeftoversTests
     public async Task Who_waits_for_a_quorum_that_nobody_can_tell_him_of_any_more_ends()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
-        var agent = await volume.StartAgentAsync("compute");
+        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_LEASE_MS"] = "600000" });
         await agent.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
         await using var session = new Npgsql.NpgsqlConnection(agent.ConnectionString);
         await session.OpenAsync(TestContext.Current.CancellationToken);

@@ -98,7 +98,9 @@ public sealed class ParameterEffectsTests
         string[] origins = version < 18 ? [] : ["max_active_replication_origins"];
         var limits = string.Concat(origins.Append("max_replication_slots").Select(name => $"{name} = 1\n"));
         volume.WriteFile("parameters", $"{limits}ssl_ciphers = HIGH\nshared_preload_libraries = '{library}'\n");
-        Assert.Contains("wal_level", Warned(await agent.WhenAsync("the change", s => Rejected(s).Count == 0)));
+        var reloaded = await agent.WhenAsync("the reload", s => s.GetProperty("pendingRestart").GetArrayLength() > 0);
+        Assert.Empty(Rejected(await agent.StatusAsync()));
+        Assert.Contains("wal_level", Warned(reloaded));
         agent.Kill();
         File.Delete(library);
         agent = await volume.StartAgentAsync("compute", settings);

@@ -45,7 +45,9 @@ public sealed class PostgresMetricsTests
         await agent.ExecuteAsync("CREATE EXTENSION pg_stat_statements");
         await agent.ExecuteAsync("CREATE ROLE mallory LOGIN");
         await agent.ExecuteAsync("CREATE DATABASE shop OWNER mallory");
-        await agent.AskAsync("CREATE TABLE orders AS SELECT g FROM generate_series(1, 1000) g", "mallory", database: "shop");
+
+        // It sleeps to be among the slowest, however long the short ones below wait for a processor.
+        await agent.AskAsync("CREATE TABLE orders AS SELECT g FROM generate_series(1, 1000) g, pg_sleep(1)", "mallory", database: "shop");
         await agent.AskAsync("DELETE FROM orders WHERE g <= 300", "mallory", database: "shop");
         await agent.AskAsync("ALTER ROLE mallory PASSWORD 'opensesame'", "mallory", database: "shop");
         for (int i = 0; i < 40; i++)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
@@ -50,8 +51,7 @@ public class PrimaryTests
         await first.ExecuteAsync("UPDATE account SET note = 'last' WHERE id = 7");
         string sum = await first.QueryAsync("SELECT sum(balance::bigint * id) FROM account");
         long epoch = (await first.StatusAsync()).GetProperty("epoch").GetInt64();
-        first.Kill();
-        Directory.Delete(first.Folder, recursive: true);
+        first.KillAndWipe();
 
         var second = await volume.StartAgentAsync("compute");
         Assert.True((await second.StatusAsync()).GetProperty("epoch").GetInt64() > epoch);
@@ -77,10 +77,9 @@ public class PrimaryTests
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, groups), version);
         var first = await volume.StartAgentAsync("compute");
         await first.ExecuteAsync("CREATE TABLE t (i int); CREATE UNLOGGED TABLE scratch (i int); CREATE SEQUENCE ticket");
-        await first.ExecuteAsync("INSERT INTO t SELECT generate_series(1, 5000); INSERT INTO scratch SELECT generate_series(1, 100)");
+        await first.ExecuteAsync("INSERT INTO t SELECT generate_series(1, 5000); INSERT INTO scratch SELECT generate_series(1, 100); SELECT pg_stat_force_next_flush()");
         Assert.Equal("1", await first.QueryAsync("SELECT nextval('ticket')"));
         await first.ExecuteAsync("SELECT pg_create_physical_replication_slot('kept', true)");
-        await first.ExecuteAsync("SELECT pg_stat_force_next_flush()");
         const string Inserted = "SELECT n_tup_ins FROM pg_stat_user_tables WHERE relname = 't'";
         Assert.Equal("5000", await first.QueryAsync(Inserted));
         Assert.Equal(0, await first.StopAsync());
@@ -92,6 +91,7 @@ public class PrimaryTests
         Assert.Equal("kept", await second.QueryAsync("SELECT slot_name FROM pg_replication_slots"));
         Assert.Equal("5000", await second.QueryAsync("SELECT count(*) FROM t"));
         await second.ExecuteAsync("INSERT INTO t SELECT generate_series(1, 5000)");
+        await second.WhenLoggedAsync("Reusing the data directory");
         Assert.Equal(1, GoingOn(second));
         await second.ExecuteAsync("CREATE EXTENSION bloom; CREATE INDEX past_the_log ON scratch USING bloom (i)");
 
@@ -154,22 +154,16 @@ public class PrimaryTests
     public async Task Commits_wait_without_a_write_quorum_and_go_on_when_it_returns()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(3));
-        var agent = await volume.StartAgentAsync("compute");
+        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_LEASE_MS"] = "600000" });
         await agent.ExecuteAsync("CREATE TABLE t (id int)");
-        Pause(volume.Storage(0), "-STOP");
+        await RealVolume.FreezeAsync(volume.Storage(0));
         await agent.ExecuteAsync("INSERT INTO t VALUES (1)");
-        Pause(volume.Storage(1), "-STOP");
+        await RealVolume.FreezeAsync(volume.Storage(1));
         var waiting = agent.ExecuteAsync("INSERT INTO t VALUES (2)");
         await Assert.ThrowsAsync<TimeoutException>(() => waiting.WaitAsync(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken));
-        Pause(volume.Storage(1), "-CONT");
-        Pause(volume.Storage(0), "-CONT");
+        ProcessTree.Resume(volume.Storage(1).Id);
+        ProcessTree.Resume(volume.Storage(0).Id);
         await waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
         Assert.Equal("2", await agent.QueryAsync("SELECT count(*) FROM t"));
-    }
-
-    private static void Pause(Process process, string signal)
-    {
-        using var kill = Process.Start("kill", [signal, process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-        kill.WaitForExit();
     }
 }

@@ -36,9 +36,9 @@ public sealed class ServerSettingsTests
         foreach (var (line, name, words) in Bad)
         {
             volume.WriteFile("parameters", $"maintenance_work_mem = '88MB'\n{line}\n");
-            var status = await agent.WhenAsync(line, s => Rejected(s).Any(r => r.Name == name && r.Reason.Contains(words, StringComparison.Ordinal)));
+            var status = await agent.WhenAsync(line, s => Rejected(s).Any(r => r.Name == name && r.Reason.Contains(words, StringComparison.Ordinal))
+                && s.GetProperty("message").GetString()!.Contains(words, StringComparison.Ordinal));
             Assert.Single(Rejected(status));
-            Assert.Contains(words, status.GetProperty("message").GetString(), StringComparison.Ordinal);
             Assert.Equal("ready", status.GetProperty("state").GetString());
         }
 
@@ -54,17 +54,16 @@ public sealed class ServerSettingsTests
         Assert.Equal(3, Rejected(await agent.StatusAsync()).Count);
 
         // Without a disk that remembers: what PostgreSQL takes of it.
-        agent.Kill();
-        Directory.Delete(agent.Folder, recursive: true);
+        agent.KillAndWipe();
         agent = await volume.StartAgentAsync("compute", settings);
         Assert.Equal("77MB", await agent.AskAsync("SHOW maintenance_work_mem", "postgres"));
         Assert.Equal(3, Rejected(await agent.StatusAsync()).Count);
 
         // Put right.
         volume.WriteFile("parameters", "maintenance_work_mem = '66MB'\nshared_buffers = '64MB'\n");
-        var right = await agent.WhenAsync("the good file", s => Rejected(s).Count == 0 && s.GetProperty("pendingRestart").GetArrayLength() > 0);
+        var right = await agent.WhenAsync("the good file", s => Rejected(s).Count == 0 && s.GetProperty("pendingRestart").GetArrayLength() > 0
+            && s.GetProperty("message").GetString() == "");
         Assert.Equal("shared_buffers", Assert.Single(right.GetProperty("pendingRestart").EnumerateArray()).GetString());
-        Assert.Equal("", right.GetProperty("message").GetString());
         Assert.Equal("66MB", await agent.AskAsync("SHOW maintenance_work_mem", "postgres"));
     }
 
@@ -83,8 +82,7 @@ public sealed class ServerSettingsTests
         Assert.Equal("1", await agent.AskAsync("SELECT 1", "postgres"));
 
         // Without a disk that remembers: everybody shows a password until it is put right.
-        agent.Kill();
-        Directory.Delete(agent.Folder, recursive: true);
+        agent.KillAndWipe();
         agent = await volume.StartAgentAsync("compute", settings);
         Assert.Contains(Rejected(await agent.StatusAsync()), r => r.Name == "pg_hba.conf");
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("SELECT 1", "postgres"));
@@ -140,8 +138,8 @@ public sealed class ServerSettingsTests
         var agent = await volume.StartAgentAsync("compute", Settings(volume, ""));
         int first = (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32();
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("COPY (SELECT 1) TO PROGRAM 'kill -9 $PPID'", "postgres"));
-        await agent.WhenAsync("another postgres", s => s.GetProperty("state").GetString() == "ready" && s.GetProperty("postgresPid").GetInt32() != first);
-        Assert.Matches(@"postgres exited with status [1-9]\d* \(LOG: .* was terminated by signal 9: Killed\); restarting", agent.Log);
+        await agent.WhenAsync("another postgres", s => s.GetProperty("state").GetString() == "ready" && s.GetProperty("postgresPid").GetInt32() is > 0 and var pid && pid != first);
+        await agent.WhenLoggedAsync(@"postgres exited with status [1-9]\d* \(LOG: .* was terminated by signal 9: Killed\); restarting");
         Assert.DoesNotContain("postgres exited with status 0", agent.Log, StringComparison.Ordinal);
     }
 

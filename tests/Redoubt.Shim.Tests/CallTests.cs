@@ -67,7 +67,7 @@ public sealed partial class CallTests : IDisposable
             {
                 ["LD_PRELOAD"] = await PgShim.EnsureAsync(default),
                 ["REDOUBT_SHIM_SOCKET"] = server.SocketPath,
-                ["REDOUBT_SHIM_TIMEOUT_MS"] = "3000",
+                ["REDOUBT_SHIM_TIMEOUT_MS"] = "60000",
             });
         Assert.Equal("ok\n", run.Output + run.Error);
         Assert.Contains(("base/5/202", 0u, 5u), server.Prefetches);

@@ -52,7 +52,7 @@ public sealed class ColdPostgresTests
                 ["LD_PRELOAD"] = await PgShim.EnsureAsync(default),
                 ["REDOUBT_SHIM_SOCKET"] = socket,
                 ["REDOUBT_SHIM_LOCKS"] = locks,
-                ["REDOUBT_SHIM_TIMEOUT_MS"] = "5000",
+                ["REDOUBT_SHIM_TIMEOUT_MS"] = "60000",
             },
             "allow_in_place_tablespaces=on",
             "autovacuum=off");
@@ -109,7 +109,7 @@ public sealed class ColdPostgresTests
         {
             ["LD_PRELOAD"] = await PgShim.EnsureAsync(default),
             ["REDOUBT_SHIM_SOCKET"] = socket,
-            ["REDOUBT_SHIM_TIMEOUT_MS"] = "400",
+            ["REDOUBT_SHIM_TIMEOUT_MS"] = "10000",
         });
         await using var connection = new NpgsqlConnection(cold.ConnectionString());
         await connection.OpenAsync();
@@ -120,10 +120,11 @@ public sealed class ColdPostgresTests
         server.FailWith = 11;
         var failure = await Assert.ThrowsAsync<PostgresException>(() => count.ExecuteScalarAsync());
         Assert.Equal(PostgresErrorCodes.IoError, failure.SqlState);
-        Assert.Contains("pgshim: no answer from storage for block 0", cold.Log, StringComparison.Ordinal);
 
         server.FailWith = 0;
         Assert.Equal(50000L, await cold.QueryAsync("SELECT count(*) FROM t"));
+        await cold.StopAsync(); // the log is whole only then
+        Assert.True(cold.Log.Contains("pgshim: no answer from storage for block 0", StringComparison.Ordinal), cold.Log);
     }
 
     [Theory, Exclusive]

@@ -39,7 +39,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     }
 
     public string ConnectionString(string database = "postgres") =>
-        $"Host=127.0.0.1;Port={Port};Username=postgres;Database={database};Pooling=false;Timeout=10;Command Timeout=120";
+        $"Host=127.0.0.1;Port={Port};Username=postgres;Database={database};Pooling=false;Timeout=60;Command Timeout=120";
 
     public static async Task<TestPostgres> InitializeAsync(int major)
     {

@@ -27,6 +27,7 @@ public sealed class BranchAgentTests
         Assert.Equal(0, await parent.StopAsync());
 
         var (sleeping, agent) = await StartAsync("sleeping", maxBytes: 0);
+        await agent.WhenLoggedAsync("ready to accept connections");
         Assert.Equal(1, Starts(agent));
         await agent.ExecuteAsync("UPDATE t SET pad = '' WHERE n = 1");
         var told = await gateway.StateAsync(ProcessStates.Ready);

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Npgsql;
 using Redoubt.Compute.Tests.Sleep;
 using Redoubt.Control.Branches;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Protocol;
 
@@ -52,6 +53,7 @@ public sealed class ScriptTests
         var crashing = await volume.StartAgentAsync("crashing", settings, untilReady: false);
         await RealVolume.UntilAsync(() => crashing.Log.Contains("half way", StringComparison.Ordinal), "the second script");
         await AssertClosedAsync(crashing);
+        await gateway.NextAsync<ComputeState>();
         Assert.Null(await gateway.LoginAsync("postgres"));
         crashing.Kill();
 

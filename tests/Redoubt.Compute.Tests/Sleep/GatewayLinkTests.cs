@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Npgsql;
 using Redoubt.Compute.Gateways.Login;
 using Redoubt.Control.Gateway;
@@ -106,7 +107,7 @@ public sealed class GatewayLinkTests
     public async Task A_stop_drains_while_PostgreSQL_serves_and_does_not_wait_for_ever_for_a_silent_gateway()
     {
         await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
-        using var gateway = new GatewayPeer(volume) { AnswersDrains = false };
+        using var gateway = new GatewayPeer(volume);
         using var silent = new GatewayPeer(volume) { AnswersDrains = false };
         var both = new GatewaySettings([.. new[] { gateway, silent }.SelectMany(g => GatewaySettings.Parse(g.Settings()).Gateways)], null);
         string file = volume.WriteFile("gateway.json", "");
@@ -127,13 +128,26 @@ public sealed class GatewayLinkTests
             Assert.NotNull(await gateway.LoginAsync("postgres"));
         }
 
+        await using var session = await agent.SessionAsync();
+        await using var statement = new NpgsqlCommand("SELECT pg_sleep(600)", session);
+        var running = statement.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        var sinceStop = Stopwatch.StartNew();
         var stopping = agent.StopAsync();
         var drain = await gateway.NextAsync<LinkMessage>(m => m is DrainRequest or ComputeState { State: not ProcessStates.Ready });
+
+        // The agent waits 3 s for its checkpoint and 6 s for the answer, which has been sent by now.
+        bool isBeforeTimeouts = sinceStop.ElapsedMilliseconds < 2_500;
         Assert.Equal((5_000, true), (Assert.IsType<DrainRequest>(drain).DeadlineMs, ((DrainRequest)drain).Force));
-        await gateway.SendAsync(new DrainAnswer(((DrainRequest)drain).Id, 0));
+        var ended = await Assert.ThrowsAsync<PostgresException>(() => running);
+        Assert.Equal(PostgresErrorCodes.AdminShutdown, ended.SqlState);
+        Assert.InRange(sinceStop.ElapsedMilliseconds, 5_000, long.MaxValue);
         Assert.NotEqual(ProcessStates.Ready, (await gateway.NextAsync<ComputeState>()).State);
         Assert.Equal(0, await stopping);
-        Assert.Matches("(?s)checkpoint complete.*1 gateway.s. did not confirm.*fast shutdown.*database system is shut down", agent.Log);
+
+        // The agent's lines and PostgreSQL's are each in order, but not among each other.
+        string checkpoint = isBeforeTimeouts ? "checkpoint complete" : "checkpoint starting";
+        Assert.Matches($"(?s){checkpoint}.*fast shutdown.*database system is shut down", agent.Log);
+        Assert.Matches($" {(isBeforeTimeouts ? "1" : "[12]")} gateway.s. did not confirm", agent.Log);
     }
 
     [Fact]

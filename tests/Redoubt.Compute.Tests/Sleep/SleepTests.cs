@@ -174,8 +174,15 @@ public sealed class SleepTests
             await volume.WhenStorageAsync(0, 0, "the replica's xmin", s => s.ReplicasXmin != 0);
             Assert.Equal(HttpStatusCode.Forbidden, await OrderAsync(primary, AgentOrder.Sleep, signedAs: AgentOrder.Wake));
             Assert.Equal(HttpStatusCode.Conflict, await OrderAsync(replica, AgentOrder.Sleep));
-            Assert.Equal(HttpStatusCode.OK, await OrderAsync(primary, AgentOrder.Sleep));
-            await primary.WhenStateAsync(ProcessStates.Sleeping);
+
+            // An order lapses, so the operator repeats it too.
+            for (var deadline = DateTime.UtcNow.AddMinutes(1); (await primary.StatusAsync()).Text("state") != ProcessStates.Sleeping;)
+            {
+                Assert.True(DateTime.UtcNow < deadline);
+                Assert.Equal(HttpStatusCode.OK, await OrderAsync(primary, AgentOrder.Sleep));
+                await Task.Delay(200, Cancel);
+            }
+
             Assert.Equal(HttpStatusCode.OK, await OrderAsync(primary, AgentOrder.Wake));
             await primary.WhenStateAsync(ProcessStates.Ready);
             await primary.ExecuteAsync("CREATE EXTENSION pageinspect; DELETE FROM t WHERE n > 1");
