@@ -100,10 +100,6 @@ public sealed class PluginVerbTests
             """.ReplaceLineEndings(" "));
         SetStatus(harness, "demo", $"{{volumeId: {Volume}, archive: {{lsn: 0/5, time: '2020-03-01T13:00:00Z', lagSeconds: 600}}}}");
 
-        string early = await plugin.ErrorAsync(1, "restore", "--to-time", "2020-03-01 14:03:00+01", "--as", "new", "--timeout", "20s");
-        Assert.Contains("waiting for the archive of demo to reach that time", early);
-        Assert.Null(harness.Cluster("new"));
-
         var run = plugin.RunAsync(0, "restore", "--to-time", "2020-03-01 13:03:00.25+01", "--as", "new");
         await harness.UntilAsync(() => harness.Cluster("new") is not null || run.IsCompleted, () => "it is created");
         const string Held = "{type: SubscriptionsHeld, status: 'True', reason: ClusterIsCopy, message: orders is held back, "
@@ -123,27 +119,40 @@ public sealed class PluginVerbTests
         Assert.All(new object?[] { spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Tls.Hosts }, Assert.Null);
     }
 
-    [Theory]
-    [InlineData("switchover demo", "demo-compute-2 to become the primary; last status: Stuck. The request is withdrawn")]
-    [InlineData("restore demo --to-lsn 0/1A --in-place", "demo to be restored; last status: Stuck. The request is withdrawn")]
-    [InlineData("restore demo --as new", "new to be ready; last status: The operator has not reported on it yet")]
-    [InlineData("snapshot demo late", "snapshot late; last status: The operator has not reported on it yet")]
-    [InlineData("promote standby", "standby to be promoted; last status: Behind")]
-    public async Task Every_wait_ends_at_its_deadline_and_leaves_no_surprise(string typed, string awaited)
+    /// <summary>All at once, so that the deadline can leave a process on a busy machine time to reach its wait.</summary>
+    [Fact]
+    public async Task Every_wait_ends_at_its_deadline_and_leaves_no_surprise()
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         using var plugin = await PluginRunner.OfAsync(harness);
-        harness.Apply($"{{{Archived}, replicas: 1}}");
-        SetStatus(harness, "demo", $$"""
-            {volumeId: {{Volume}}, message: Stuck, primary: demo-compute-1, replicaPods: [{name: demo-compute-2, state: ready}]}
-            """);
+        string[] stuck = ["demo", "shop", "source"];
+        foreach (string name in stuck)
+        {
+            harness.Apply($"{{{Archived}, replicas: 1}}", name);
+            SetStatus(harness, name, $$"""
+                {volumeId: {{Volume}}, message: Stuck, primary: {{name}}-compute-1,
+                 replicaPods: [{name: {{name}}-compute-2, state: ready}]}
+                """);
+        }
+
+        harness.Apply($"{{{Archived}}}", "behind");
+        SetStatus(harness, "behind", $"{{volumeId: {Volume}, archive: {{lsn: 0/5, time: '2020-03-01T13:00:00Z', lagSeconds: 600}}}}");
         harness.Apply("{bootstrap: {restore: {objectStore: {url: 's3://backups/demo', region: here}, follow: true}}}", "standby");
         SetStatus(harness, "standby", $"{{message: Behind, restore: {{volumeId: {Volume}, lsn: 0/1, follows: true}}}}");
 
-        string error = await plugin.ErrorAsync(1, [.. typed.Split(' '), "--timeout=20s"]);
-        Assert.StartsWith($"Timed out after 20s (--timeout) waiting for {awaited}", error);
-        Assert.Null(harness.Cluster()!.Spec.RestoreTo);
-        Assert.Null(harness.Cluster()!.GetAnnotation(Names.PrimaryAnnotation));
+        await Task.WhenAll(
+            TimesOutAsync("switchover demo", "demo-compute-2 to become the primary; last status: Stuck. The request is withdrawn"),
+            TimesOutAsync("restore shop --to-lsn 0/1A --in-place", "shop to be restored; last status: Stuck. The request is withdrawn"),
+            TimesOutAsync("restore source --as new", "new to be ready; last status: The operator has not reported on it yet"),
+            TimesOutAsync("restore behind --to-time 2020-03-01T14:03:00+01:00 --as early", "the archive of behind to reach that time"),
+            TimesOutAsync("snapshot source late", "snapshot late; last status: The operator has not reported on it yet"),
+            TimesOutAsync("promote standby", "standby to be promoted; last status: Behind"));
+        Assert.Null(harness.Cluster("early"));
+        Assert.All(stuck, name => Assert.Null(harness.Cluster(name)!.Spec.RestoreTo));
+        Assert.All(stuck, name => Assert.Null(harness.Cluster(name)!.GetAnnotation(Names.PrimaryAnnotation)));
+
+        async Task TimesOutAsync(string typed, string awaited) => Assert.StartsWith(
+            $"Timed out after 1min (--timeout) waiting for {awaited}", await plugin.ErrorAsync(1, [.. typed.Split(' '), "--timeout=60s"]));
     }
 
     [Fact]
