@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Redoubt.Compute.Replica;
 using Redoubt.Processes;
 
 namespace Redoubt.Compute.Reader;
@@ -23,7 +24,7 @@ internal sealed class DecoderWalServer : IAsyncDisposable
         _listener.Bind(new UnixDomainSocketEndPoint(path));
         NativeFile.ChangeOwner(path, owner);
         _listener.Listen();
-        _accepting = Task.Run(AcceptAsync);
+        _accepting = Task.Run(() => SessionThreads.AcceptAsync(_listener, Serve, _stop.Token));
     }
 
     public async ValueTask DisposeAsync()
@@ -32,27 +33,6 @@ internal sealed class DecoderWalServer : IAsyncDisposable
         await _accepting.ConfigureAwait(false);
         _listener.Dispose();
         _stop.Dispose();
-    }
-
-    private async Task AcceptAsync()
-    {
-        var sessions = new List<Task>();
-        while (!_stop.IsCancellationRequested)
-        {
-            try
-            {
-                var socket = await _listener.AcceptAsync(_stop.Token).ConfigureAwait(false);
-                sessions.RemoveAll(s => s.IsCompleted);
-                sessions.Add(Task.Factory.StartNew(
-                    () => Serve(socket), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
-            }
-            catch (Exception e) when (e is OperationCanceledException or SocketException)
-            {
-                // The end, or the backend has gone already.
-            }
-        }
-
-        await Task.WhenAll(sessions).ConfigureAwait(false);
     }
 
     private void Serve(Socket socket)

@@ -37,7 +37,7 @@ internal sealed class WalSender : IAsyncDisposable
         _listener.Bind(new UnixDomainSocketEndPoint(path));
         NativeFile.ChangeOwner(path, owner);
         _listener.Listen(8);
-        _accepting = Task.Run(AcceptAsync);
+        _accepting = Task.Run(() => SessionThreads.AcceptAsync(_listener, Serve, _stop.Token));
     }
 
     /// <summary>Completes, with the reason, when PostgreSQL cannot go on with the log.</summary>
@@ -57,26 +57,6 @@ internal sealed class WalSender : IAsyncDisposable
         _listener.Dispose();
         await _accepting.ConfigureAwait(false);
         _stop.Dispose();
-    }
-
-    private async Task AcceptAsync()
-    {
-        var sessions = new List<Task>();
-        while (!_stop.IsCancellationRequested)
-        {
-            try
-            {
-                var socket = await _listener.AcceptAsync(_stop.Token).ConfigureAwait(false);
-                sessions.RemoveAll(s => s.IsCompleted);
-                sessions.Add(Task.Factory.StartNew(() => Serve(socket), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
-            }
-            catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException or TaskSchedulerException)
-            {
-                // The end, the walreceiver has gone already, or there is no thread for it: it comes again.
-            }
-        }
-
-        await Task.WhenAll(sessions).ConfigureAwait(false);
     }
 
     private void Serve(Socket socket)
