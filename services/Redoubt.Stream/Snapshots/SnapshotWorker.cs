@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Collections.Concurrent;
 using Npgsql;
 using Redoubt.Streaming.Events;
@@ -55,15 +54,18 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
         await CommitAsync(cancellation);
     }
 
-    /// <summary>The bytes of the whole lines at the start whose rows are sent already. A line begins with <c>(BLOCK,ITEM)</c>.</summary>
+    /// <summary>The bytes of the whole lines at the start whose rows are sent already.</summary>
     private static int SentBytes(ReadOnlySpan<byte> text, long after)
     {
         int at = 0;
-        while (text[at..].IndexOf((byte)'\n') is >= 0 and var length
-            && Utf8Parser.TryParse(text[(at + 1)..], out long block, out int digits)
-            && Utf8Parser.TryParse(text[(at + digits + 2)..], out long item, out _)
-            && ((block << BlockRange.ItemBits) | item) <= after)
+        while (text[at..].IndexOf((byte)'\n') is >= 0 and var length)
         {
+            var line = text.Slice(at, length);
+            if (CopyText.TakeRowId(ref line) > after)
+            {
+                break;
+            }
+
             at += length + 1;
         }
 
