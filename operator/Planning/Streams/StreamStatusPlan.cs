@@ -9,7 +9,6 @@ public static class StreamStatusPlan
 {
     /// <summary>An object has at most 1.5 MiB, and a database may have any number of tables.</summary>
     private const int MostTables = 100;
-    private const string Excluded = "Excluded";
 
     /// <summary>An answer or two that are missed change no status.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(10);
@@ -67,7 +66,7 @@ public static class StreamStatusPlan
             LagBytes = report?.LagBytes,
             LagSeconds = (long?)report?.LagSeconds,
             Slot = slot,
-            TableCount = tables?.Count(t => t.State != Excluded) ?? old.TableCount,
+            TableCount = tables?.Count(t => t.State != StreamTableStates.Excluded) ?? old.TableCount,
             Tables = tables is null ? old.Tables :
             [
                 .. tables.OrderBy(t => t.State == StreamStates.Streaming).ThenBy(t => t.Name, StringComparer.Ordinal).Take(MostTables)

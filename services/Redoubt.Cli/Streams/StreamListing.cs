@@ -66,7 +66,8 @@ public sealed record StreamListing
     public string? Metrics { get; init; }
 
     /// <summary>Whether every later commit to its tables becomes a change event.</summary>
-    internal bool HasStartingPoint => Position is not null && Tables.All(table => table.State is not ("Pending" or "Unknown"));
+    internal bool HasStartingPoint =>
+        Position is not null && Tables.All(table => table.State is not (StreamTableStates.Pending or "Unknown"));
 
     /// <summary>The state, with its reason and message.</summary>
     internal string Summary => $"{State}{(Reason is null ? "" : $" ({Reason})")}{(Message is null ? "" : $": {Message}")}";

@@ -8,8 +8,6 @@ namespace Redoubt.Streaming.Tables;
 /// <summary>The tables that a definition means in a catalog, and how they differ from a stream's state.</summary>
 internal sealed class TableSelection
 {
-    private const string Pending = "Pending";
-
     private readonly StreamDefinition _stream;
     private readonly IReadOnlyList<CatalogTable> _catalog;
     private readonly HashSet<SqlTableName> _names;
@@ -22,7 +20,7 @@ internal sealed class TableSelection
         (_stream, _catalog, _names) = (stream, catalog, [.. stream.Tables.Select(SqlTableName.Parse)]);
         foreach (var name in _names.Except(catalog.Select(table => table.Name)))
         {
-            _others.Add(new StreamTableReport { Name = name.ToString(), State = Pending });
+            _others.Add(new StreamTableReport { Name = name.ToString(), State = StreamTableStates.Pending });
             _problems.Add(new StreamException(
                 StreamReasons.TableMissing,
                 $"The table {Show(name)} does not exist in database {UserText.Quote(stream.Database)}; "
@@ -100,7 +98,7 @@ internal sealed class TableSelection
     private static StreamTableReport Report(WantedTable wanted, TableState? state, string? wait)
     {
         var report = new StreamTableReport { Name = wanted.Table.Name.ToString(), Topic = wanted.Topic, State = StreamStates.Streaming };
-        return !wanted.Continues(state) ? report with { State = Pending, Message = wait }
+        return !wanted.Continues(state) ? report with { State = StreamTableStates.Pending, Message = wait }
             : state!.Ranges.Count == 0 ? report
             : report with
             {
@@ -128,7 +126,8 @@ internal sealed class TableSelection
             if (table.Kind is not ('v' or 'm'))
             {
                 string why = unlogged ?? "belongs to an extension, and is published only if the stream names it";
-                _others.Add(new StreamTableReport { Name = table.Name.ToString(), State = "Excluded", Message = $"It {why}." });
+                _others.Add(
+                    new StreamTableReport { Name = table.Name.ToString(), State = StreamTableStates.Excluded, Message = $"It {why}." });
             }
 
             return;
