@@ -1,3 +1,5 @@
+using Redoubt.Control.Postgres;
+
 namespace Redoubt.Compute.Postgres;
 
 /// <summary>
@@ -9,22 +11,9 @@ internal static class SessionSettings
     private static readonly (string Name, string Value)[] All =
     [
         ("search_path", "pg_catalog"),
-        ("role", "none"),
-        ("default_transaction_read_only", "off"),
-        ("default_transaction_deferrable", "off"),
-        ("default_transaction_isolation", "read committed"),
-        ("statement_timeout", "0"),
-        ("lock_timeout", "0"),
-        ("transaction_timeout", "0"),
-        ("idle_session_timeout", "0"),
-        ("idle_in_transaction_session_timeout", "0"),
+        .. NeutralSession.Settings,
         ("session_preload_libraries", ""),
         ("local_preload_libraries", ""),
-        ("event_triggers", "off"),
-        ("lc_messages", "C"),
-
-        // The flush is the quorum. With "on" it would wait for synchronous standbys, which cannot connect before the agent has set the passwords.
-        ("synchronous_commit", "local"),
 
         // A verifier is no password, but it is nobody's to read.
         ("track_activities", "off"),
@@ -45,14 +34,11 @@ internal static class SessionSettings
     ];
 
     /// <summary>For <c>options</c> of a connection of <paramref name="role"/>.</summary>
-    public static string ForConnection(string role) => Options(All, role);
+    public static string ForConnection(string role) => NeutralSession.Options(All, role);
 
     /// <summary>The same for a user's script, which finds tables and libraries as any session of its database does.</summary>
-    public static string ForScript(string role) => Options(All.Where(s => s.Name is not ("search_path" or "session_preload_libraries" or "local_preload_libraries")), role);
+    public static string ForScript(string role) => NeutralSession.Options(All.Where(s => s.Name is not ("search_path" or "session_preload_libraries" or "local_preload_libraries")), role);
 
     /// <summary>For the command line of single-user mode.</summary>
     public static IEnumerable<string> ForSingleUser() => All.SelectMany(s => new[] { "-c", $"{s.Name}={s.Value}" });
-
-    private static string Options(IEnumerable<(string Name, string Value)> settings, string role) => string.Join(
-        ' ', settings.Append(("exit_on_error", "off")).Append(("session_authorization", role)).Select(s => $"-c {s.Item1}={s.Item2.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}"));
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Npgsql;
+using Redoubt.Control.Postgres;
 using Redoubt.Streaming.Events;
 using Redoubt.Wal;
 
@@ -15,25 +16,11 @@ internal static class Sessions
     private static readonly (string Name, string Value)[] Settings =
     [
         .. SessionSettings.Values,
-        ("role", "none"),
-        ("default_transaction_read_only", "off"),
-        ("default_transaction_deferrable", "off"),
-        ("default_transaction_isolation", "read committed"),
-        ("statement_timeout", "0"),
-        ("lock_timeout", "0"),
-        ("transaction_timeout", "0"),
-        ("idle_session_timeout", "0"),
-        ("idle_in_transaction_session_timeout", "0"),
+        .. NeutralSession.Settings,
         ("wal_sender_timeout", "0"),
         ("temp_file_limit", "-1"),
-        ("exit_on_error", "off"),
-        ("event_triggers", "off"),
         ("jit", "off"),
-        ("lc_messages", "C"),
         ("client_min_messages", "error"),
-
-        // The flush is the quorum. With "on" a commit would wait for the user's synchronous standbys.
-        ("synchronous_commit", "local"),
 
         // A statement that waits must not outlive a killed stream.
         ("client_connection_check_interval", "1000"),
@@ -51,7 +38,7 @@ internal static class Sessions
         ApplicationName = "redoubt stream",
         ClientEncoding = "UTF8",
         GssEncryptionMode = GssEncryptionMode.Disable,
-        Options = string.Join(' ', Settings.Concat(more).Append((Name: "session_authorization", Value: user)).Select(OptionOf)),
+        Options = NeutralSession.Options(Settings.Concat(more), user),
         ["Server Compatibility Mode"] = "NoTypeLoading",
     };
 
@@ -101,7 +88,4 @@ internal static class Sessions
         bool truth => truth ? "t" : "f",
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
-
-    private static string OptionOf((string Name, string Value) setting) =>
-        $"-c {setting.Name}={setting.Value.Replace("\\", @"\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal)}";
 }
