@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Decoding;
@@ -19,8 +18,6 @@ namespace Redoubt.Streaming;
 /// </summary>
 internal sealed class StreamEngine
 {
-    private static readonly TimeSpan DivergenceTimeout = TimeSpan.FromSeconds(5);
-
     private readonly StreamOptions _options;
     private readonly Func<IEventSink> _sinks;
     private readonly StreamStatus _status;
@@ -170,22 +167,13 @@ internal sealed class StreamEngine
 
     private async Task<StorageView> CheckVolumeAsync(Destination destination, CancellationToken cancellation)
     {
-        for (long began = Stopwatch.GetTimestamp(); ; await Task.Delay(_options.PollInterval, cancellation))
+        var storage = await _reader.InspectAsync(cancellation);
+        if (destination.State.Position is { } position)
         {
-            var storage = await _reader.InspectAsync(cancellation);
-            var position = destination.State.Position;
-            position?.RequireVolume(storage.Volume);
-            if (position is null || !storage.IsOlderThan(position))
-            {
-                return storage;
-            }
-
-            // Storage learns a moment late what is durable. The finding is stored, as new WAL would hide it.
-            if (Stopwatch.GetElapsedTime(began) > DivergenceTimeout)
-            {
-                await destination.CommitAsync(
-                    null, state => state with { Position = position with { DivergedAt = storage.End } }, cancellation);
-            }
+            position.RequireVolume(storage.Volume);
+            await _reader.RequireHistoryAsync(position, cancellation);
         }
+
+        return storage;
     }
 }

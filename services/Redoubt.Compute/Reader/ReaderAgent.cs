@@ -23,6 +23,7 @@ internal sealed class ReaderAgent(
 {
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private readonly SlotReport _report = new(options, storage, status);
+    private readonly WalFingerprints _fingerprints = new(options, storage, status, logger);
     private string _lastProblem = "";
 
     /// <inheritdoc/>
@@ -151,6 +152,13 @@ internal sealed class ReaderAgent(
                 break;
             case ReaderVerbs.Inspect:
                 await connection.AnswerAsync(await _report.MakeAsync(order.Slot, end).ConfigureAwait(false)).ConfigureAwait(false);
+                break;
+            case ReaderVerbs.Fingerprint:
+                await connection.AnswerAsync(await _fingerprints.ReadAsync(LsnOf(order), end).ConfigureAwait(false)).ConfigureAwait(false);
+                break;
+            case ReaderVerbs.Followed:
+                var followed = await _fingerprints.FollowedAsync(LsnOf(order), end).ConfigureAwait(false);
+                await connection.AnswerAsync(followed).ConfigureAwait(false);
                 break;
             default:
                 throw new OrderFailedException($"{UserText.Quote(order.Verb)} is no order that this reader knows");

@@ -25,6 +25,10 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
     private GrpcSegment? _segment;
     private StreamChannel? _channel;
     private ulong _last;
+    private byte[] _lastBody = [];
+
+    /// <summary>The copy must send the last entry again before any other: storage may be an older copy of itself by now.</summary>
+    private bool _awaitsLast;
     private int _failures;
     private long _failedAt;
     private long _inTimeAt;
@@ -41,7 +45,8 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
         if (_channel is null && Environment.TickCount64 - _failedAt >= PauseMs && (_segment = volume.LogSource(group, _failures)) is not null)
         {
             Span<byte> request = stackalloc byte[sizeof(ulong)];
-            BinaryPrimitives.WriteUInt64LittleEndian(request, Position);
+            _awaitsLast = volume.IsOfReader && _last > from.Value;
+            BinaryPrimitives.WriteUInt64LittleEndian(request, _awaitsLast ? _last - 1 : Position);
             try
             {
                 _channel = _segment.OpenStream(TailStream.Magic, epoch: 0, MostLatenessMs);
@@ -58,7 +63,7 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
     }
 
     /// <summary>The descriptor is readable.</summary>
-    /// <exception cref="OutdatedReplicaException">No copy keeps the log from there on.</exception>
+    /// <exception cref="OutdatedReplicaException">No copy keeps the log from there on, or it is another log.</exception>
     public void Receive()
     {
         _inTimeAt = Environment.TickCount64;
@@ -109,9 +114,12 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
                 return;
             }
 
-            ulong epoch = _segment!.Read(payload, Take);
-            volume.Delivered(_segment, _last, epoch);
-            _failures = 0;
+            ulong before = _last, epoch = _segment!.Read(payload, Take);
+            if (_last > before)
+            {
+                volume.Delivered(_segment, _last, epoch);
+                _failures = 0;
+            }
         }
 
         rest.CopyTo(_received);
@@ -121,10 +129,20 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
     /// <remarks>A stream that begins inside a long record brings all its parts.</remarks>
     private void Take(in LogEntry entry)
     {
+        if (_awaitsLast && entry.End.Value >= _last)
+        {
+            if (entry.End.Value > _last || !entry.Body.SequenceEqual(_lastBody))
+            {
+                throw new OutdatedReplicaException($"storage has other WAL at {new Lsn(_last)} than it has sent");
+            }
+
+            _awaitsLast = false;
+        }
+
         if (entry.End.Value > _last)
         {
-            Entries.Enqueue(new TailEntry(entry.Kind, entry.PrevEnd, entry.Start, entry.End, entry.GroupMask, entry.Body.ToArray()));
-            _last = entry.End.Value;
+            (_last, _lastBody) = (entry.End.Value, entry.Body.ToArray());
+            Entries.Enqueue(new TailEntry(entry.Kind, entry.PrevEnd, entry.Start, entry.End, entry.GroupMask, _lastBody));
         }
     }
 

@@ -13,6 +13,7 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
     private readonly Lsn _begin = begin;
     private Lsn _replayed = begin;
     private Lsn _sent = begin;
+    private TailEntry? _lastRecord;
     private double _lagMs;
 
     /// <summary>False when it shows the past.</summary>
@@ -83,6 +84,26 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
 
     /// <summary>True while nothing is left to replay, and the volume has had no writer for a while.</summary>
     public bool IsIdle => volume.IsIdle && !IsBehind;
+
+    /// <summary>The last record of storage that went to PostgreSQL, or its last part. It is set first, and never goes back.</summary>
+    internal TailEntry? LastRecord
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _lastRecord;
+            }
+        }
+
+        set
+        {
+            lock (_gate)
+            {
+                _lastRecord = value is null || value.Value.End < _lastRecord?.End ? _lastRecord : value;
+            }
+        }
+    }
 
     /// <inheritdoc cref="SkipMarks.TakeSkipped"/>
     public ulong TakeSkipped() => volume.Marks?.TakeSkipped() ?? 0;

@@ -63,6 +63,9 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>Null where every record is replayed.</summary>
     internal SkipMarks? Marks { get; set; }
 
+    /// <summary>It serves a change stream's reader.</summary>
+    internal bool IsOfReader => _options.ReaderSocket is not null;
+
     /// <summary>The highest VDL that a copy has heard of.</summary>
     public ulong Vdl { get; private set; }
 
@@ -118,6 +121,11 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 
     /// <summary>True only when every copy of some group says that its log begins after a position.</summary>
     public bool HasLost(Lsn position) => _copies.Any(g => g.All(c => c.IsHeard && c.State!.LogStart > position.Value));
+
+    /// <summary>True only when no record that ends at or after a position was acknowledged before the copies answered.</summary>
+    public bool EndsBefore(Lsn position) => _copies.All(g =>
+        g.Count(c => c.IsHeard && c.State!.Joined) > Copies - _options.Shape.WriteQuorum
+        && !g.Any(c => c.State?.RecordEnd >= position.Value));
 
     /// <summary>Reads begin at an LSN: the bootstrap's.</summary>
     public void Begin(IReadOnlyList<GroupPosition> points)

@@ -122,14 +122,17 @@ internal sealed partial class WalSenderSession(
         for (bool any = false; ;)
         {
             tail.Receive(any ? AnswersGatherMs : progress.IsIdle ? AskWhileIdleMs : AskWhileBehindMs, alsoFor: any ? -1 : receiver.Descriptor);
+            TailEntry? last = null;
             for (any = false; tail.TryTake(out var entry); any = true)
             {
                 Add(entry, image);
+                last = entry.Kind.EndsRecord() ? entry : last;
             }
 
             if (any)
             {
                 pages.Fetch();
+                progress.LastRecord = last;
                 progress.Sent(image.Position, _commits);
                 _commits.Clear();
                 Send(image);

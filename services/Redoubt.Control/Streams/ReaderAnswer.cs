@@ -12,8 +12,11 @@ public sealed record ReaderAnswer
     /// <summary>The id of the volume.</summary>
     public string? Volume { get; init; }
 
-    /// <summary>The pin's LSN, or the end of the durable WAL.</summary>
+    /// <summary>The pin's LSN, the end of the durable WAL, or that of the record with the <see cref="Digest"/>.</summary>
     public string? Lsn { get; init; }
+
+    /// <summary>Of a WAL record; null when the WAL ends before the LSN that was asked for.</summary>
+    public string? Digest { get; init; }
 
     /// <summary>Where PostgreSQL listens. Its superuser needs no password there.</summary>
     public string? SocketFolder { get; init; }

@@ -9,6 +9,6 @@ public sealed record ReaderOrder
     /// <summary><see cref="StreamDefinition.Slot"/>.</summary>
     public required string Slot { get; init; }
 
-    /// <summary>For <see cref="ReaderVerbs.Pin"/>, the lowest LSN that will do; for a snapshot, the pin's.</summary>
+    /// <summary>For a pin or a fingerprint, the lowest LSN that will do; for a snapshot, the pin's.</summary>
     public string? Lsn { get; init; }
 }

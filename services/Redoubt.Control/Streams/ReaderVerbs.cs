@@ -20,4 +20,10 @@ public static class ReaderVerbs
 
     /// <summary>Report the volume, the end of its WAL and what the slot holds, from storage alone.</summary>
     public const string Inspect = "inspect";
+
+    /// <summary>Report the end and the digest of the first WAL record in storage that ends at or after an LSN.</summary>
+    public const string Fingerprint = "fingerprint";
+
+    /// <summary>The same for some record of the decoder's WAL that ends at or after an LSN, usually from memory.</summary>
+    public const string Followed = "followed";
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
 using Redoubt.Streaming.Status;
@@ -11,6 +12,7 @@ namespace Redoubt.Streaming.Decoding;
 /// <see cref="TryEnter"/> and <see cref="Leave"/>. Between transactions it is committed as soon as the destination is free.
 /// </summary>
 /// <param name="options">The stream's.</param>
+/// <param name="reader">Tells which history the decoder's WAL is of.</param>
 /// <param name="destination">Commits.</param>
 /// <param name="status">Told of the lag.</param>
 /// <param name="startedAt">The end of the WAL when the decoder started. A stream that gets there is well.</param>
@@ -18,6 +20,7 @@ namespace Redoubt.Streaming.Decoding;
 /// <param name="confirm">Tells the decoder what the destination has committed.</param>
 internal sealed class BatchExchange(
     StreamOptions options,
+    ReaderClient reader,
     Destination destination,
     StreamStatus status,
     Lsn startedAt,
@@ -137,7 +140,9 @@ internal sealed class BatchExchange(
                 continue;
             }
 
-            await destination.CommitAsync(next.Batch, next.Apply, cancellation);
+            var fingerprint = destination.Position.Fingerprint is { } known && known.End >= next.Decoded ? known
+                : await reader.FollowedAsync(next.Decoded, cancellation);
+            await destination.CommitAsync(next.Batch, state => next.Apply(state, fingerprint), cancellation);
             committedAt = Stopwatch.GetTimestamp();
             confirm(next.Lsn);
             next.Batch.Clear();
@@ -211,7 +216,11 @@ internal sealed class BatchExchange(
 
     private sealed record Handover(EventBatch Batch, Lsn Lsn, ChangeCursor? Split)
     {
-        public StreamState Apply(StreamState state) => (state.Position!.Lsn, state.Position.Split) == (Lsn, Split) ? state
-            : state with { Position = state.Position with { Lsn = Lsn, Split = Split } };
+        /// <summary>How far the batch depends on the WAL. A part of a transaction depends on its commit record.</summary>
+        public Lsn Decoded => Split is null ? Lsn : Lsn + 1;
+
+        public StreamState Apply(StreamState state, WalFingerprint fingerprint) =>
+            state.Position! with { Lsn = Lsn, Split = Split, Fingerprint = fingerprint } is var position && position == state.Position
+                ? state : state with { Position = position };
     }
 }

@@ -34,6 +34,9 @@ internal sealed class DecodingRun(
         end = destination.State.Live.Select(table => table.Since).Append(end).Max();
         using var server = await reader.DecodeAsync(cancellation);
         destination.Position.RequireVolume(server.Volume);
+
+        // Once more, as the decoder may have waited for storage for any time.
+        await reader.RequireHistoryAsync(destination.Position, cancellation);
         slot.Found();
         await using var catalog = await server.OpenAsync(cancellation);
         await RequireSlotAsync(catalog, cancellation);
@@ -52,6 +55,7 @@ internal sealed class DecodingRun(
         await replication.Open(cancellation);
         using var batches = new BatchExchange(
             options,
+            reader,
             destination,
             status,
             end,
@@ -73,12 +77,6 @@ internal sealed class DecodingRun(
                 if (slot.IsMissing)
                 {
                     throw Failures.SlotLost(_stream, "it was dropped, or its WAL was removed");
-                }
-
-                if (slot.Restart is { } restart && restart > (destination.Position.SlotRestart ?? Lsn.Invalid))
-                {
-                    await destination.CommitAsync(
-                        null, state => state with { Position = state.Position! with { SlotRestart = restart } }, token);
                 }
 
                 await watch.LookAsync(catalog, token);

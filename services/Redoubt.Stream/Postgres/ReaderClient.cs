@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Progress;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Postgres;
@@ -15,7 +16,7 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
     private const int LongestAnswer = 16 << 10;
 
     /// <summary><c>SizeOfXLogLongPHD</c>, access/xlog_internal.h. The LSNs before and behind a page's header are the same point.</summary>
-    public const ulong LongestPageHeader = 40;
+    private const ulong LongestPageHeader = 40;
 
     /// <summary>Tries of a tenth of the poll interval. The reader starts at the same time as the stream.</summary>
     private const int ConnectTries = 50;
@@ -39,6 +40,40 @@ internal sealed class ReaderClient(StreamOptions options, Action<string> superus
     public Task<ReaderServer> DecodeAsync(CancellationToken cancellation) => StartAsync(ReaderVerbs.Decode, null, cancellation);
 
     public Task<ReaderServer> SnapshotAsync(Lsn pin, CancellationToken cancellation) => StartAsync(ReaderVerbs.Snapshot, pin, cancellation);
+
+    /// <summary>The record in storage that ends at <paramref name="pin"/>.</summary>
+    public async Task<WalFingerprint> FingerprintAsync(Lsn pin, CancellationToken cancellation) =>
+        FingerprintOf(await AskAsync(ReaderVerbs.Fingerprint, pin, cancellation)) ?? throw EndsBefore(pin);
+
+    /// <summary>A record of the decoder's WAL that ends at or after <paramref name="decoded"/>.</summary>
+    public async Task<WalFingerprint> FollowedAsync(Lsn decoded, CancellationToken cancellation) =>
+        FingerprintOf(await AskAsync(ReaderVerbs.Followed, decoded, cancellation)) ?? throw EndsBefore(decoded);
+
+    /// <exception cref="StreamException">The volume's history is not the position's, or storage cannot tell.</exception>
+    public async Task RequireHistoryAsync(StreamPosition position, CancellationToken cancellation)
+    {
+        try
+        {
+            if (position.Fingerprint is { } known
+                && FingerprintOf(await AskAsync(ReaderVerbs.Fingerprint, known.End, cancellation)) != known)
+            {
+                throw new StreamException(
+                    StreamReasons.VolumeChanged,
+                    "The cluster runs on an older copy of its volume, as from a backup of the storage disks, which lacks the WAL that the "
+                    + $"stream has read up to {known.End}; {Failures.BeginAgain}.");
+            }
+        }
+        catch (StreamException e) when (e.Reason == StreamReasons.SlotLost)
+        {
+            // The slot holds that record unless it is lost or beyond the position. No decoder is read then, and its start says which.
+        }
+    }
+
+    private static WalFingerprint? FingerprintOf(ReaderAnswer answer) =>
+        answer.Digest is { } digest ? new WalFingerprint(Lsn.Parse(answer.Lsn), digest) : null;
+
+    private static StreamException EndsBefore(Lsn lsn) =>
+        new(StreamReasons.DatabaseUnavailable, $"The WAL in storage ends before {lsn}, which the stream has just read.");
 
     private async Task<ReaderAnswer> AskAsync(string verb, Lsn? lsn, CancellationToken cancellation)
     {

@@ -1,4 +1,3 @@
-using Redoubt.Streaming.Progress;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Postgres;
@@ -10,12 +9,5 @@ namespace Redoubt.Streaming.Postgres;
 /// <param name="SlotLimitBytes">The most WAL that is kept for a slot.</param>
 internal sealed record StorageView(string Volume, Lsn End, long? SlotHeldBytes, long? SlotLimitBytes)
 {
-    /// <summary>The restart LSN that the slot is saved with. It never goes back, unless the volume does.</summary>
-    public Lsn? SlotRestart => SlotHeldBytes is { } held ? new Lsn(End.Value - (ulong)held) : null;
-
     public double? SlotUsed => SlotLimitBytes > 0 ? (double?)SlotHeldBytes / SlotLimitBytes : null;
-
-    /// <summary>Whether it lacks what the volume had when <paramref name="position"/> was committed.</summary>
-    public bool IsOlderThan(StreamPosition position) =>
-        position.Lsn > End + ReaderClient.LongestPageHeader || SlotRestart < position.SlotRestart;
 }

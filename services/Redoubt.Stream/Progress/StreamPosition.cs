@@ -26,13 +26,13 @@ internal sealed record StreamPosition
     /// <summary>What is in the destination of the transaction whose commit record begins at <see cref="Lsn"/>; null: nothing.</summary>
     public ChangeCursor? Split { get; init; }
 
-    /// <summary>The slot's latest restart LSN that was seen in storage. An older copy of the volume has an earlier one.</summary>
-    public Lsn? SlotRestart { get; init; }
+    /// <summary>
+    /// A record that ends at or after all WAL that the destination has something of, by a change or by a snapshot. Null at first: a
+    /// volume that has the slot has the WAL up to there.
+    /// </summary>
+    public WalFingerprint? Fingerprint { get; init; }
 
-    /// <summary>Where the WAL ended when the volume was found to be an older copy. Its history is not the destination's.</summary>
-    public Lsn? DivergedAt { get; init; }
-
-    /// <exception cref="StreamException">The cluster runs on another volume, or on an older copy of this one.</exception>
+    /// <exception cref="StreamException">The cluster runs on another volume.</exception>
     public void RequireVolume(string volume)
     {
         if (volume != Volume)
@@ -40,14 +40,6 @@ internal sealed record StreamPosition
             throw new StreamException(
                 StreamReasons.VolumeChanged,
                 $"The stream began on volume {Volume}, and the cluster now runs on {volume}, as after a restore; {Failures.BeginAgain}.");
-        }
-
-        if (DivergedAt is { } end)
-        {
-            throw new StreamException(
-                StreamReasons.VolumeChanged,
-                $"The cluster runs on an older copy of its volume, found at {end}, which lacks the WAL up to the stream's position {Lsn}; "
-                + $"{Failures.BeginAgain}.");
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Control.Streams;
 using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Status;
 using Redoubt.Wal;
@@ -24,9 +25,6 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
 
     /// <summary>Whether storage has been without the slot for a while. The decoder's copy would hide that until its next start.</summary>
     public bool IsMissing => Volatile.Read(ref _looksWithoutSlot) >= LooksUntilLost;
-
-    /// <summary>The slot's restart LSN in storage, at the last look.</summary>
-    public Lsn? Restart => _storage?.SlotRestart;
 
     /// <summary>A decoder has just got a copy.</summary>
     public void Found() => Volatile.Write(ref _looksWithoutSlot, 0);
@@ -65,9 +63,8 @@ internal sealed class SlotKeeper(StreamOptions options, PrimaryServer primary, R
         string? failure = null;
         while (await PauseAsync(options.AdvanceInterval, cancellation))
         {
-            if (status.Position is not { DivergedAt: null } position
-                || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume
-                || storage.SlotRestart < position.SlotRestart)
+            if (status.Position is not { } position || status.Reason == StreamReasons.VolumeChanged
+                || _storage is not { SlotHeldBytes: not null } storage || storage.Volume != position.Volume)
             {
                 continue;
             }

@@ -126,13 +126,18 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             }
         }
 
+        var position = destination.Position;
+        if (position.Fingerprint is null || position.Fingerprint.End < pin)
+        {
+            position = position with { Fingerprint = await reader.FingerprintAsync(pin, cancellation) };
+        }
+
         // Without another table, nothing before the pin is of interest.
         await destination.CommitAsync(
             truncates,
             state => state.With(planned) with
             {
-                Position = state.Live.Any() || state.Position!.Lsn >= pin
-                    ? state.Position : state.Position with { Lsn = pin, Split = null },
+                Position = state.Live.Any() || position.Lsn >= pin ? position : position with { Lsn = pin, Split = null },
             },
             cancellation);
         foreach (var table in planned)

@@ -48,6 +48,9 @@ internal sealed class StreamStatus
     /// <summary>The last that the destination is known to have committed.</summary>
     public StreamPosition? Position => Volatile.Read(ref _state).Position;
 
+    /// <summary>Of the problem that is shown; null without one.</summary>
+    public string? Reason => Volatile.Read(ref _problem)?.Reason;
+
     /// <summary>The stream does something else now.</summary>
     public void Enter(string state, string message) => Change(() => (_phase, _message, _wait) = (state, message, null));
 

@@ -45,6 +45,7 @@ public sealed class StateTests
     [InlineData("position", "\"format\":1,", "", StreamReasons.PositionLost, "no format number")]
     [InlineData("position", "1/A0000028", "later", StreamReasons.PositionLost, "damaged")]
     [InlineData("position", "\"inRecord\":3,", "", StreamReasons.PositionLost, "damaged")]
+    [InlineData("position", "\"digest\"", "\"other\"", StreamReasons.PositionLost, "damaged")]
     [InlineData("position", "}", "", StreamReasons.PositionLost, "damaged")]
     [InlineData("table.shop.public.orders", "\"since\"", "\"other\"", StreamReasons.PositionLost, "damaged")]
     public void A_state_that_is_foreign_or_damaged_stops_the_stream(string key, string from, string to, string reason, string words)
@@ -64,14 +65,12 @@ public sealed class StateTests
         Assert.Equal(StreamReasons.PositionLost, Assert.Throws<StreamException>(() => StreamState.Read(values, Shop)).Reason);
     }
 
-    [Theory]
-    [InlineData("v2", "now runs on v2")]
-    [InlineData("v1", "older copy")]
-    public void Another_volume_or_an_older_copy_stops_the_stream(string volume, string words)
+    [Fact]
+    public void Another_volume_stops_the_stream()
     {
-        var failure = Assert.Throws<StreamException>(() => StreamState.Read(Fixture(), Shop).Position!.RequireVolume(volume));
+        var failure = Assert.Throws<StreamException>(() => StreamState.Read(Fixture(), Shop).Position!.RequireVolume("v2"));
         Assert.Equal(StreamReasons.VolumeChanged, failure.Reason);
-        Assert.Contains(words, failure.Message, StringComparison.Ordinal);
+        Assert.Contains("now runs on v2", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

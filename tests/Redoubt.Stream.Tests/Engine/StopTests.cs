@@ -1,6 +1,5 @@
 using Redoubt.Cluster.Tests;
 using Redoubt.Control.Streams;
-using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Tests.Sinks;
 
 namespace Redoubt.Streaming.Tests.Engine;
@@ -81,57 +80,6 @@ public sealed class StopTests(EngineCluster cluster)
             ALTER PUBLICATION {stream.Definition.Slot} SET (publish = 'insert, update, delete, truncate')
             """);
         Assert.Contains("altered the publication", await later.StoppedAsync(StreamReasons.SlotLost), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    [Soak]
-    public async Task A_position_beyond_the_WAL_stops_the_stream_also_when_the_WAL_has_grown_past_it()
-    {
-        await using var stream = await cluster.StreamAsync("postgres", "copied");
-        await stream.ExecuteAsync(TestStream.Table("copied", 1));
-        await using (var engine = stream.Start())
-        {
-            await stream.CatchUpAsync(engine, "copied");
-        }
-
-        var beyond = await stream.FlushAsync() + 500_000;
-        await using (var sink = stream.Kafka.Sink(stream.Definition))
-        {
-            using var destination = await Destination.OpenAsync(sink, stream.Definition, (_, _, _) => { }, default);
-            await destination.CommitAsync(null, state => state with { Position = state.Position! with { Lsn = beyond } }, default);
-        }
-
-        for (int start = 0; start < 2; start++)
-        {
-            await using var engine = stream.Start();
-            await engine.StoppedAsync(StreamReasons.VolumeChanged);
-            await stream.Cluster.WriteLogAsync(1);
-            Assert.True(await stream.FlushAsync() > beyond);
-        }
-    }
-
-    [Fact]
-    [Soak]
-    public async Task A_slot_that_has_gone_back_stops_the_stream_though_the_WAL_is_past_its_position()
-    {
-        await using var stream = await cluster.StreamAsync("postgres", "rewound");
-        await stream.ExecuteAsync(TestStream.Table("rewound", 1));
-        await using (var engine = stream.Start())
-        {
-            await stream.CatchUpAsync(engine, "rewound");
-            await engine.UntilAsync("a restart LSN in the position", _ => engine.Position?.SlotRestart is not null);
-        }
-
-        await using (var sink = stream.Kafka.Sink(stream.Definition))
-        {
-            using var destination = await Destination.OpenAsync(sink, stream.Definition, (_, _, _) => { }, default);
-            var later = destination.Position with { SlotRestart = destination.Position.Lsn + 8 };
-            await destination.CommitAsync(null, state => state with { Position = later }, default);
-        }
-
-        await stream.Cluster.WriteLogAsync(1);
-        await using var again = stream.Start();
-        await again.StoppedAsync(StreamReasons.VolumeChanged);
     }
 
     [Fact]
