@@ -118,6 +118,18 @@ public class QuorumTrackerTests
     }
 
     [Fact]
+    public void A_confirmation_beside_the_stream_renews_the_lease_and_does_not_count_as_a_batch_heard()
+    {
+        var tracker = Tracker(VolumeShape.ForCopies(1), 100, [100]);
+        tracker.Confirm(0, Member(0), 3);
+        Assert.Equal(0UL, tracker.Confirmed(out _)); // a disk that has not acknowledged yet
+        tracker.Acknowledge(0, Member(0), 100, confirmedMs: 5);
+        tracker.Confirm(0, Member(0), 9);
+        tracker.Confirm(0, default, 20);
+        Assert.Equal((9UL, 5UL), (tracker.Confirmed(out _), tracker.Returned(0, 0)));
+    }
+
+    [Fact]
     public void Acknowledgements_and_confirmations_of_an_older_configuration_count_no_more()
     {
         var shape = VolumeShape.ForCopies(3);

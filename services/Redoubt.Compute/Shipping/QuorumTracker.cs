@@ -14,6 +14,7 @@ public sealed class QuorumTracker
     private readonly VolumeShape _shape;
     private readonly ulong[][] _positions;
     private readonly ulong[][] _confirmed;
+    private readonly ulong[][] _returned;
     private readonly Seat[][] _seats;
     private readonly ulong[] _durable;
     private readonly ulong[] _groupVdl;
@@ -38,6 +39,7 @@ public sealed class QuorumTracker
         _durable = [.. groupEnds];
         _positions = [.. groupEnds.Select(_ => new ulong[shape.Copies])];
         _confirmed = [.. groupEnds.Select(_ => new ulong[shape.Copies])];
+        _returned = [.. groupEnds.Select(_ => new ulong[shape.Copies])];
         _seats = [.. groupEnds.Select(_ => new Seat[shape.Copies])];
         Configuration = configuration;
         _quorums = [.. groupEnds.Select((_, g) => new Quorum(configuration, shape, g))];
@@ -141,6 +143,9 @@ public sealed class QuorumTracker
     /// <summary>When a copy last confirmed the epoch, ms; 0: never.</summary>
     public ulong Confirmed(int group, int copy) => _confirmed[group][copy];
 
+    /// <summary>The clock of the last batch that a copy has acknowledged, ms. Unlike a confirmation, it says what the copy has heard.</summary>
+    public ulong Returned(int group, int copy) => _returned[group][copy];
+
     /// <summary>A copy's SCL is <paramref name="scl"/>; may be lower than before (a copy whose log is damaged). True when the VDL moved.</summary>
     /// <param name="group">Its group.</param>
     /// <param name="seat">From its greeting. One that is not current changes nothing.</param>
@@ -155,6 +160,7 @@ public sealed class QuorumTracker
 
         int copy = seat.Copy;
         _confirmed[group][copy] = _seats[group][copy] == seat ? Math.Max(_confirmed[group][copy], confirmedMs) : confirmedMs;
+        _returned[group][copy] = _seats[group][copy] == seat ? Math.Max(_returned[group][copy], confirmedMs) : confirmedMs;
         _seats[group][copy] = seat;
         _positions[group][copy] = scl;
         ulong durable = _quorums[group].Reached(QuorumKind.Write, _seats[group], _positions[group]);

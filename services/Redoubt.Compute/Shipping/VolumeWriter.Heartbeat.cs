@@ -44,7 +44,7 @@ public sealed partial class VolumeWriter
         {
             lock (_gate)
             {
-                if (_streams.Index().All(g => g.Item.All(s => !s.IsConnected || _quorum.Confirmed(g.Index, s.Segment.Copy) > since)))
+                if (_streams.Index().All(g => g.Item.All(s => !s.IsConnected || _quorum.Returned(g.Index, s.Segment.Copy) > since)))
                 {
                     return;
                 }
