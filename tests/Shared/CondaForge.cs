@@ -14,7 +14,12 @@ internal static class CondaForge
         string cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME")
             ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache");
         string prefix = Path.Combine(cache, "redoubt", environment), installed = prefix + ".installed";
-        if (!File.Exists(installed) && OnPath("micromamba") is null)
+        if (File.Exists(installed))
+        {
+            return Path.Combine(prefix, "bin", program);
+        }
+
+        if (OnPath("micromamba") is null)
         {
             Assert.SkipWhen(OnPath(program) is null, $"{program} is not installed, nor micromamba, which would fetch it from conda-forge");
             return OnPath(program)!;

@@ -12,7 +12,6 @@ namespace Redoubt.Shared;
 /// </summary>
 internal sealed partial class MockKafka : IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
     private readonly Process _process;
 
     private MockKafka(Process process, string address) => (_process, Address) = (process, address);
@@ -27,7 +26,7 @@ internal sealed partial class MockKafka : IAsyncDisposable
         var process = Kcat("-P", "-b", "127.0.0.1:1", "-t", "unused", "-X", $"test.mock.num.brokers={brokers}");
         try
         {
-            while (await process.StandardError.ReadLineAsync().WaitAsync(Deadline) is { } line)
+            while (await Wait.ForAsync("the address of the mock cluster", process.StandardError.ReadLineAsync()) is { } line)
             {
                 if (Replaced().Match(line) is { Success: true } match)
                 {
@@ -55,7 +54,7 @@ internal sealed partial class MockKafka : IAsyncDisposable
         try
         {
             var errors = kcat.StandardError.ReadToEndAsync();
-            string lines = await kcat.StandardOutput.ReadToEndAsync().WaitAsync(Deadline);
+            string lines = await Wait.ForAsync($"the records of {topic}", kcat.StandardOutput.ReadToEndAsync());
             await kcat.WaitForExitAsync();
             Assert.True(kcat.ExitCode == 0 || (await errors).Contains("Unknown topic", StringComparison.Ordinal), await errors);
             return [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Parse).OrderBy(r => (r.Partition, r.Offset))];
@@ -73,7 +72,7 @@ internal sealed partial class MockKafka : IAsyncDisposable
     public void Pause()
     {
         Signal("STOP");
-        Assert.True(SpinWait.SpinUntil(() => Directory.GetDirectories($"/proc/{_process.Id}/task").All(IsStopped), Deadline));
+        Wait.Until("the brokers to stop", () => Directory.GetDirectories($"/proc/{_process.Id}/task").All(IsStopped));
 
         static bool IsStopped(string thread) => File.ReadAllText($"{thread}/stat").Contains(") T ", StringComparison.Ordinal);
     }

@@ -14,7 +14,6 @@ internal sealed class S3Server : IAsyncDisposable
     /// <summary>Access key and secret key of its only account.</summary>
     public const string Key = "redoubt-tester";
 
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromMinutes(2);
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-s3").FullName;
     private Process? _process;
 
@@ -93,23 +92,8 @@ internal sealed class S3Server : IAsyncDisposable
 
     private async Task MakeBucketAsync(bool locked)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
-        {
-            try
-            {
-                _ = await Client.PutBucketAsync(
-                    new PutBucketRequest { BucketName = Bucket, ObjectLockEnabledForBucket = locked ? true : null });
-                break;
-            }
-            catch (Exception e) when (e is HttpRequestException or AmazonServiceException or IOException)
-            {
-                if (_process!.HasExited || clock.Elapsed > StartDeadline)
-                {
-                    Assert.Fail($"{e.Message}\n{await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}");
-                }
-            }
-        }
-
+        string refusal = "";
+        await Wait.UntilAsync("the S3 server to make a bucket", IsMadeAsync, describe: DescribeAsync);
         if (locked)
         {
             var rule = new ObjectLockRule { DefaultRetention = new() { Mode = ObjectLockRetentionMode.Governance, Days = 1 } };
@@ -119,5 +103,27 @@ internal sealed class S3Server : IAsyncDisposable
                 ObjectLockConfiguration = new() { ObjectLockEnabled = ObjectLockEnabled.Enabled, Rule = rule },
             });
         }
+
+        async Task<bool> IsMadeAsync()
+        {
+            try
+            {
+                _ = await Client.PutBucketAsync(
+                    new PutBucketRequest { BucketName = Bucket, ObjectLockEnabledForBucket = locked ? true : null });
+                return true;
+            }
+            catch (Exception e) when (e is HttpRequestException or AmazonServiceException or IOException)
+            {
+                refusal = e.Message;
+                if (_process!.HasExited)
+                {
+                    Assert.Fail(await DescribeAsync());
+                }
+
+                return false;
+            }
+        }
+
+        async Task<string> DescribeAsync() => $"{refusal}\n{await File.ReadAllTextAsync(Path.Combine(_folder, "log"))}";
     }
 }

@@ -13,7 +13,6 @@ internal sealed class KubeApiServer : IDisposable
     /// <summary>Runs a program until standard input closes, so that none outlives a suite that is killed.</summary>
     private const string Guard = """trap 'exit 1' CHLD; "$0" "$@" >>log 2>&1 </dev/null & read -r _; kill -9 $!; wait""";
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-kube-").FullName;
     private readonly int[] _ports = FreePorts.Take(3);
     private readonly List<Process> _processes = [];
@@ -117,16 +116,22 @@ internal sealed class KubeApiServer : IDisposable
         }
     }
 
-    /// <summary>Waits for a condition; fails with the end of the servers' log when that takes too long or one of them has ended.</summary>
-    public async Task UntilAsync(Func<bool> condition, string what)
+    /// <summary>Waits for a condition; fails with the end of the servers' log, and at once when one of them has ended.</summary>
+    public Task UntilAsync(Func<bool> condition, string what)
     {
-        for (var clock = Stopwatch.StartNew(); !condition(); await Task.Delay(100))
+        return Wait.UntilAsync($"\"{what}\"", Holds, describe: () => Task.FromResult(Log()));
+
+        bool Holds()
         {
-            if (clock.Elapsed > Deadline || _processes.Any(process => process.HasExited))
+            if (_processes.Any(process => process.HasExited))
             {
-                Assert.Fail($"Not reached: {what}\n{string.Join('\n', File.ReadLines(Path.Combine(_folder, "log")).TakeLast(20))}");
+                Assert.Fail($"A server has ended before \"{what}\":\n{Log()}");
             }
+
+            return condition();
         }
+
+        string Log() => string.Join('\n', File.ReadLines(Path.Combine(_folder, "log")).TakeLast(20));
     }
 
     /// <summary>The options with which kubectl is the administrator of this server.</summary>
