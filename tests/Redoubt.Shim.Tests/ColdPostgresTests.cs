@@ -65,7 +65,7 @@ public sealed class ColdPostgresTests
         await cold.QueryAsync("SELECT pg_prewarm('wide', 'prefetch')");
         Assert.NotNull(await cold.QueryAsync("SELECT sum(length(doc)) FROM wide"));
 
-        await TrafficAsync(cold, seconds: 3);
+        await TrafficAsync(cold);
         await cold.QueryAsync("CREATE INDEX accounts_balance ON accounts (abalance, aid)");
         await cold.QueryAsync("CREATE INDEX accounts_hash ON accounts USING hash (aid)");
         Assert.Equal(1L, await cold.QueryAsync("SET enable_seqscan = off; SET enable_indexonlyscan = off; DROP INDEX accounts_balance; SELECT count(*) FROM accounts WHERE aid = 30001"));
@@ -164,25 +164,27 @@ public sealed class ColdPostgresTests
         var answers = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         server.Before = (_, _) => answers.Task;
         await RunAsync(sessions[0], "SET statement_timeout = 500");
-        var clock = Stopwatch.StartNew();
+        var (began, clock) = (FairClock.Now, Stopwatch.StartNew());
         await EndsAsync(() => RunAsync(sessions[0], "SELECT count(*) FROM t"), "57014");
-        Assert.InRange(clock.ElapsedMilliseconds, 450, 5000);
+        Assert.InRange(clock.ElapsedMilliseconds, 450, long.MaxValue);
+        Assert.InRange((FairClock.Now - began).TotalMilliseconds, 0, 5000);
         var waits = new List<double>(); // from the request on
         foreach (var (session, call, state) in new[] { (sessions[1], "pg_cancel_backend", "57014"), (sessions[2], "pg_terminate_backend", "57P01") })
         {
             var reading = EndsAsync(() => RunAsync(session, "SELECT count(*) FROM t"), state);
             await using (var reads = new NpgsqlCommand($"SELECT count(*) FROM pg_stat_activity WHERE pid = {session.ProcessID} AND state = 'active' AND wait_event IS NOT NULL", other))
             {
-                await Eventually(async () => await reads.ExecuteScalarAsync() is 1L);
+                await Wait.UntilAsync("the read to wait", async () => await reads.ExecuteScalarAsync() is 1L);
             }
 
-            clock.Restart();
+            began = FairClock.Now;
             await RunAsync(other, $"SELECT {call}({session.ProcessID})");
-            await reading.WaitAsync(TimeSpan.FromSeconds(5));
-            waits.Add(clock.Elapsed.TotalMilliseconds);
+            await Wait.ForAsync("the read to end", reading);
+            waits.Add((FairClock.Now - began).TotalMilliseconds);
         }
 
-        Assert.All(waits, wait => Assert.InRange(wait, 0, 200));
+        // 200 ms, and the clock's step of 100 ms.
+        Assert.All(waits, wait => Assert.InRange(wait, 0, 300));
 
         if (setting != "io_method=sync")
         {
@@ -194,14 +196,6 @@ public sealed class ColdPostgresTests
         Assert.Equal(50000L, await cold.QueryAsync("SELECT count(*) FROM t"));
         await cold.StopAsync();
         Assert.DoesNotContain("PANIC", cold.Log, StringComparison.Ordinal);
-
-        static async Task Eventually(Func<Task<bool>> condition)
-        {
-            for (var clock = Stopwatch.StartNew(); !await condition(); await Task.Delay(10))
-            {
-                Assert.True(clock.Elapsed < TimeSpan.FromSeconds(20));
-            }
-        }
 
         // Where PostgreSQL 18 reads within a critical section of its own, the read ends with the error of a read, after which Npgsql gives the session up.
         async Task EndsAsync(Func<Task> query, string state)
@@ -299,9 +293,8 @@ public sealed class ColdPostgresTests
         await second.CommitAsync();
     }
 
-    private static async Task TrafficAsync(TestPostgres postgres, int seconds)
+    private static async Task TrafficAsync(TestPostgres postgres)
     {
-        var end = DateTime.UtcNow.AddSeconds(seconds);
         await Task.WhenAll(Enumerable.Range(0, 4).Select(async client =>
         {
             var random = new Random(client);
@@ -312,7 +305,7 @@ public sealed class ColdPostgresTests
                 connection);
             command.Parameters.Add(new NpgsqlParameter<int>());
             command.Parameters.Add(new NpgsqlParameter<int>());
-            while (DateTime.UtcNow < end)
+            for (int transaction = 0; transaction < 1_000; transaction++)
             {
                 ((NpgsqlParameter<int>)command.Parameters[0]).TypedValue = random.Next(1, 60001);
                 ((NpgsqlParameter<int>)command.Parameters[1]).TypedValue = random.Next(-5000, 5001);

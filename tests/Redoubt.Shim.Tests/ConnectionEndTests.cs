@@ -34,23 +34,23 @@ public sealed class ConnectionEndTests
     /// <returns>The length of what is received then.</returns>
     private static async Task<int> LeaveAsync(int port)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var deadline = Wait.Token();
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await client.ConnectAsync(IPAddress.Loopback, port, deadline.Token);
+        await client.ConnectAsync(IPAddress.Loopback, port, deadline);
         await using var stream = new NetworkStream(client);
         byte[] startup = [0, 0, 0, 0, 0, 3, 0, 0, .. "user\0postgres\0\0"u8];
         BinaryPrimitives.WriteInt32BigEndian(startup, startup.Length);
-        await stream.WriteAsync(startup, deadline.Token);
+        await stream.WriteAsync(startup, deadline);
         byte[] header = new byte[5];
         while (header[0] != 'Z')
         {
-            await stream.ReadExactlyAsync(header, deadline.Token);
-            await stream.ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4], deadline.Token);
+            await stream.ReadExactlyAsync(header, deadline);
+            await stream.ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4], deadline);
         }
 
         // PostgreSQL reads 8 KiB at a time.
         byte[] terminate = [(byte)'X', 0, 0, 0, 4, .. new byte[9000]];
-        await stream.WriteAsync(terminate, deadline.Token);
-        return await client.ReceiveAsync(header, deadline.Token);
+        await stream.WriteAsync(terminate, deadline);
+        return await client.ReceiveAsync(header, deadline);
     }
 }

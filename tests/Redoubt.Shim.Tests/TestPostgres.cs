@@ -39,23 +39,10 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     }
 
     public string ConnectionString(string database = "postgres") =>
-        $"Host=127.0.0.1;Port={Port};Username=postgres;Database={database};Pooling=false;Timeout=60;Command Timeout=120";
+        $"Host=127.0.0.1;Port={Port};Username=postgres;Database={database};Pooling=false;Timeout=600;Command Timeout=600";
 
-    public static async Task<TestPostgres> InitializeAsync(int major)
-    {
-        string bin = await PostgresBinaries.EnsureAsync(major);
-        string folder = Directory.CreateTempSubdirectory("redoubt-shim-").FullName;
-        var postgres = new TestPostgres(bin, folder);
-        await postgres.AsUserAsync("chown");
-        string[] command =
-        [
-            .. postgres._account.Prefix(), Path.Combine(bin, "initdb"), "-D", postgres.Data, "-U", "postgres", "--auth=trust", "--no-sync",
-            "--no-instructions", .. major >= 18 ? ["--no-data-checksums"] : Array.Empty<string>(),
-        ];
-        var made = await Tool.RunAsync(command[0], command[1..], folder);
-        Assert.True(made.ExitCode == 0, made.Error);
-        return postgres;
-    }
+    public static async Task<TestPostgres> InitializeAsync(int major) =>
+        await CopyAsync(await PostgresBinaries.EnsureAsync(major), await InitDbTemplate.GetAsync(major));
 
     public async Task StartAsync(IReadOnlyDictionary<string, string>? environment = null, params string[] settings)
     {
@@ -91,7 +78,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
         _process.BeginErrorReadLine();
         _process.BeginOutputReadLine();
         var exited = _process.WaitForExitAsync();
-        if (await Task.WhenAny(ready.Task, exited, Task.Delay(TimeSpan.FromSeconds(60))) != ready.Task)
+        if (await Wait.ForAsync("PostgreSQL to start", Task.WhenAny(ready.Task, exited), describe: () => Task.FromResult(Log)) != ready.Task)
         {
             Assert.Fail($"PostgreSQL did not start:\n{Log}");
         }
@@ -102,8 +89,8 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     {
         if (_process is { HasExited: false } process)
         {
-            using var _ = Process.Start("kill", ["-INT", $"{process.Id}"]);
-            await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
+            ProcessTree.Signal(process.Id, ProcessTree.Interrupt);
+            await Wait.ForAsync("PostgreSQL to stop", process.WaitForExitAsync(), describe: () => Task.FromResult(Log));
         }
 
         _process?.Dispose();
@@ -113,9 +100,7 @@ internal sealed partial class TestPostgres : IAsyncDisposable
     /// <summary>A copy of this stopped cluster whose relation and SLRU files have their sizes but no data.</summary>
     public async Task<TestPostgres> CopySparseAsync()
     {
-        var copy = new TestPostgres(_bin, Directory.CreateTempSubdirectory("redoubt-shim-").FullName);
-        var copied = await Tool.RunAsync("cp", ["-a", Data, copy.Data]);
-        Assert.True(copied.ExitCode == 0, copied.Error);
+        var copy = await CopyAsync(_bin, Data);
         foreach (string file in Directory.EnumerateFiles(copy.Data, "*", SearchOption.AllDirectories))
         {
             if (Tracked().IsMatch(Path.GetRelativePath(copy.Data, file)))
@@ -127,7 +112,6 @@ internal sealed partial class TestPostgres : IAsyncDisposable
             }
         }
 
-        await copy.AsUserAsync("chown");
         return copy;
     }
 
@@ -149,13 +133,13 @@ internal sealed partial class TestPostgres : IAsyncDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private async Task AsUserAsync(string chown)
+    private static async Task<TestPostgres> CopyAsync(string bin, string data)
     {
-        if (_account.MustChange)
-        {
-            var owned = await Tool.RunAsync(chown, ["-R", _account.Name, Folder]);
-            Assert.True(owned.ExitCode == 0, owned.Error);
-        }
+        var copy = new TestPostgres(bin, Directory.CreateTempSubdirectory("redoubt-shim-").FullName);
+        var copied = await Tool.RunAsync("cp", ["-a", data, copy.Data]);
+        Assert.True(copied.ExitCode == 0, copied.Error);
+        NativeFile.ChangeOwner(copy.Folder, copy._account);
+        return copy;
     }
 
     [GeneratedRegex(@"^(base/\d+/|global/|pg_tblspc/\d+/PG_[^/]+/\d+/)\d+(_fsm|_vm|_init)?(\.\d+)?$|^(pg_xact|pg_multixact/(offsets|members)|pg_commit_ts)/[0-9A-F]+$")]

@@ -32,7 +32,7 @@ public sealed class RouteTests(LoginDatabase shared) : LinkedGatewayTest(shared)
             await link.SendAsync(new Logins([], []), default);
             await link.SendAsync(new ComputeState("other", 99, ProcessStates.Sleeping, 1) { Route = route, Volume = claimed }, default);
             await link.SendAsync(new DrainRequest(1, 0, Force: true), default);
-            Assert.Null(await link.ReceiveAsync(default).WaitAsync(Eventually.Deadline));
+            Assert.Null(await Wait.ForAsync("the link to end", link.ReceiveAsync(default)));
         });
         Assert.True(failure is null or IOException or System.Security.Authentication.AuthenticationException, failure?.ToString());
         Assert.Null(Gateway.Server.Routes.Find("unlisted"));

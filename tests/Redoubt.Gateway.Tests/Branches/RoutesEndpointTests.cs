@@ -108,7 +108,7 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
             using var link = await TestAgent.ConnectAsync(_gateway, credentials: null);
             await link.SendAsync(new ComputeState("branch", 1, ProcessStates.Ready, 1) { Route = "dev", Volume = volume }, default);
             await (volume == Id ? link.SendAsync(new ActivityQuery(1), default) : Task.CompletedTask);
-            Assert.Equal(volume == Id, await link.ReceiveAsync(default).WaitAsync(Eventually.Deadline) is not null);
+            Assert.Equal(volume == Id, await Wait.ForAsync("an answer or the end", link.ReceiveAsync(default)) is not null);
         }
     }
 
@@ -121,7 +121,7 @@ public sealed class RoutesEndpointTests : IAsyncLifetime
         _app = builder.Build();
         _app.MapStatus(_gateway.Server, _gateway.Options, default);
         await _app.StartAsync();
-        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = Eventually.Deadline })
+        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = Timeout.InfiniteTimeSpan })
         {
             BaseAddress = new Uri(_app.Urls.Single()),
         };

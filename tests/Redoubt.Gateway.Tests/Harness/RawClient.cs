@@ -147,7 +147,7 @@ internal sealed class RawClient : IDisposable
         byte[] bytes = new byte[length];
         try
         {
-            await Stream.ReadExactlyAsync(bytes).AsTask().WaitAsync(Eventually.Deadline);
+            await Wait.ForAsync("a message", Stream.ReadExactlyAsync(bytes).AsTask());
             return bytes;
         }
         catch (IOException)

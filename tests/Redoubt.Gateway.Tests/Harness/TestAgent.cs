@@ -89,7 +89,7 @@ internal sealed class TestAgent : IDisposable
         long id = Interlocked.Increment(ref _lastId);
         var answer = _answers[id] = new TaskCompletionSource<LinkMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
         await _link.SendAsync(request(id), default);
-        return await answer.Task.WaitAsync(Eventually.Deadline);
+        return await Wait.ForAsync("the gateway's answer", answer.Task);
     }
 
     private async Task ReceiveAsync()

@@ -36,7 +36,7 @@ internal sealed class TestDatabase : IAsyncDisposable
         string bin = await PostgresBinaries.EnsureAsync(major);
         var server = new StockPostgres((PgVersion)major, bin, ScratchFolder.Create("redoubt-gateway-")) { TcpPort = FreePorts.Take(1)[0] };
         var database = new TestDatabase(server);
-        await server.InitDbAsync(checksums: false, default);
+        DataFolders.Copy(await InitDbTemplate.GetAsync(major), server.DataFolder);
         TestCertificates.WriteServer(server.DataFolder);
         await File.WriteAllTextAsync(
             Path.Combine(server.DataFolder, "pg_hba.conf"), $"host all postgres all trust\n{hba}\nhost all all all scram-sha-256\n");

@@ -28,7 +28,8 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
             HttpListen = anyPort,
             Tls = TlsIdentity.Open(link, TestCertificates.Volume),
             ServerTls = new ServerCertificateFiles(ServerTlsFolder),
-            LoginTimeout = Eventually.Deadline,
+            LoginTimeout = TimeSpan.FromHours(1),
+            WaitTimeout = TimeSpan.FromHours(1),
             StopDelay = TimeSpan.Zero,
         };
         Options = configure?.Invoke(options) ?? options;
@@ -59,8 +60,8 @@ internal sealed class TestGateway : IAsyncDisposable, ILogger
     public async Task<NpgsqlConnection> OpenAsync(string user = "app", string settings = "")
     {
         var connection = new NpgsqlConnection(
-            $"Host=127.0.0.1;Port={Port};Username={user};Password={TestDatabase.Password};Database=postgres;Pooling=false;Timeout=90;"
-            + $"Command Timeout=90;SSL Mode=Disable;GSS Encryption Mode=Disable;{settings}");
+            $"Host=127.0.0.1;Port={Port};Username={user};Password={TestDatabase.Password};Database=postgres;Pooling=false;Timeout=600;"
+            + $"Command Timeout=600;SSL Mode=Disable;GSS Encryption Mode=Disable;{settings}");
         await connection.OpenAsync();
         return connection;
     }

@@ -74,13 +74,13 @@ public sealed class ProgramTests
             using var agent = new TcpClient("127.0.0.1", ports[1]);
             using var link = new GatewayLink(agent.GetStream());
             await link.SendAsync(new ComputeState("compute", 1, ProcessStates.Sleeping, ports[0]), default);
-            Assert.IsType<WakeRequest>(await link.ReceiveAsync(default).WaitAsync(Eventually.Deadline));
+            Assert.IsType<WakeRequest>(await Wait.ForAsync("a wake request", link.ReceiveAsync(default)));
             await Eventually.TrueAsync(async () => (await http.GetAsync("/readyz")).IsSuccessStatusCode);
             Assert.Contains("redoubt_gateway_waiting_clients 1", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);
 
             ProcessTree.Signal(process.Id, ProcessTree.Terminate);
             Assert.Equal("57P03", await login);
-            string log = await process.StandardError.ReadToEndAsync().WaitAsync(Eventually.Deadline);
+            string log = await Wait.ForAsync("the end of the log", process.StandardError.ReadToEndAsync());
             await process.WaitForExitAsync();
             Assert.Equal(0, process.ExitCode);
             Assert.All(log.TrimEnd().Split('\n'), line => Assert.StartsWith("{", line, StringComparison.Ordinal));

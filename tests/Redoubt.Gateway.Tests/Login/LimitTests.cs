@@ -65,7 +65,7 @@ public sealed class LimitTests(LoginDatabase shared) : LinkedGatewayTest(shared)
     {
         using var client = await RawClient.ConnectAsync(Gateway.Port);
         await client.SendAsync([0x16, 3, 1, 0, 8, 2, 0, 0, 4, 3, 3, 0, 0]);
-        await client.Stream.CopyToAsync(Stream.Null).WaitAsync(Eventually.Deadline);
+        await Wait.ForAsync("the connection to end", client.Stream.CopyToAsync(Stream.Null));
         Assert.Null(await TryLogInAsync("app"));
         Assert.DoesNotContain(Gateway.Lines, line => line.Level > Microsoft.Extensions.Logging.LogLevel.Information);
     }
@@ -95,7 +95,7 @@ public sealed class LimitTests(LoginDatabase shared) : LinkedGatewayTest(shared)
             try
             {
                 client.Socket.Shutdown(System.Net.Sockets.SocketShutdown.Send);
-                await client.Stream.CopyToAsync(Stream.Null).WaitAsync(Eventually.Deadline);
+                await Wait.ForAsync("the connection to end", client.Stream.CopyToAsync(Stream.Null));
             }
             catch (Exception e) when (Connections.IsBroken(e))
             {

@@ -54,7 +54,6 @@ public sealed class NegotiationTests(LoginDatabase shared) : LinkedGatewayTest(s
 
         async Task<string> ThumbprintAsync()
         {
-            await Task.Delay(100);
             using var client = await RawClient.ConnectAsync(Gateway.Port);
             await client.StartTlsAsync();
             return client.Certificate!.GetCertHashString();

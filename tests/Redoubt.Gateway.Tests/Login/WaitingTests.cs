@@ -48,7 +48,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         Assert.False(wanted.IsCompleted);
 
         var login = TryLogInAsync("app");
-        await wanted.WaitAsync(Eventually.Deadline);
+        await Wait.ForAsync("the route to be wanted", wanted);
         Assert.Equal([""], Gateway.Server.Report().Wanted!);
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
         Assert.Null(await login);

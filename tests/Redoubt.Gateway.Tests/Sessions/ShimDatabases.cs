@@ -19,13 +19,16 @@ public sealed class ShimDatabases : IAsyncDisposable, ICollectionFixture<ShimDat
         }
     }
 
-    internal async Task<TestDatabase> GetAsync(int major)
+    internal async Task<TestDatabase> GetAsync(int major) =>
+        _databases.GetValueOrDefault(major) ?? (_databases[major] = await SharedSetup.RunAsync(() => CreateAsync(major)));
+
+    private static async Task<TestDatabase> CreateAsync(int major)
     {
         string shim = await PgShim.EnsureAsync(default);
-        return _databases.GetValueOrDefault(major) ?? (_databases[major] = await TestDatabase.CreateAsync(major, database =>
+        return await TestDatabase.CreateAsync(major, database =>
         {
             database.Server.ServerEnvironment["LD_PRELOAD"] = shim;
             database.Settings["max_connections"] = $"{MaxConnections}";
-        }, hba: "host all trusted all trust"));
+        }, hba: "host all trusted all trust");
     }
 }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Wire;
 using static Redoubt.Gateway.Tests.Sessions.Requests;
@@ -14,7 +13,7 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
     public async Task Long_messages_and_copy_pass_in_both_directions(bool tls)
     {
         var client = await LogInAsync("app", tls);
-        string text = RandomNumberGenerator.GetHexString(Tier.IsSoak ? 200 << 20 : 8 << 20);
+        string text = new Random(1).GetHexString(Tier.IsSoak ? 200 << 20 : 8 << 20);
         await client.ScalarAsync("create temp table copied (t text); alter table copied alter t set storage external");
         Assert.Equal("GCZ", (await client.AskAsync(Query("copy copied from stdin"), CopyData(text + "\n"), Sync, CopyDone)).Types());
         var answers = await client.AskAsync(Query("copy copied to stdout"));
