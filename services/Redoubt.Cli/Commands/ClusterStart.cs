@@ -13,7 +13,6 @@ namespace Redoubt.Cli.Commands;
 internal static class ClusterStart
 {
     private static readonly TimeSpan DegradedTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(5);
 
     /// <summary>Counted from the last progress of a restore.</summary>
     private static readonly TimeSpan ReadyDeadline = TimeSpan.FromMinutes(3);
@@ -131,7 +130,7 @@ internal static class ClusterStart
         Func<Task<ClusterStatus?>> read, Func<string?> complaint, string remedy, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
-        var (quiet, pause) = (Stopwatch.StartNew(), TimeSpan.FromSeconds(1));
+        var (lines, started) = (new StartProgress(), Stopwatch.StartNew());
         var restore = new SeedingWatch();
         string? said = null;
         while (clock.Elapsed < ReadyDeadline)
@@ -159,11 +158,11 @@ internal static class ClusterStart
                 throw new CliException(words);
             }
 
-            if (status?.Message is { } message && message != said && quiet.Elapsed > pause)
+            said = status?.Message ?? said;
+            if (status?.Message is { } message
+                && lines.Next(message, status.Processes.Any(p => p.Seeding is not null), started.Elapsed) is { } line)
             {
-                Console.WriteLine($"  {said = message}");
-                quiet.Restart();
-                pause = status.Processes.Any(p => p.Seeding is not null) ? ProgressEvery : TimeSpan.Zero;
+                Console.WriteLine($"  {line}");
             }
 
             if (status is null)
