@@ -44,12 +44,10 @@ public sealed class TestRunnerTests
     }
 
     [Fact]
-    public void The_report_has_the_twenty_slowest_tests_and_ends_with_the_counts()
+    public void The_report_has_the_twenty_costliest_tests_and_ends_with_the_counts()
     {
-        using var output = new StringWriter();
-        var passed = Enumerable.Range(1, 30).Select(i => new TestCaseResult($"t{i}", TestOutcome.Passed, i, ""));
-        TestReport.Write(output, [.. passed, Skip], "logs");
-        string[] lines = output.ToString().TrimEnd().Split('\n');
+        var passed = Enumerable.Range(1, 30).Select(i => new TestCaseResult($"t{i}", TestOutcome.Passed, 30 - i, "") { OwnCpu = i });
+        string[] lines = Report([.. passed, Skip]);
         Assert.Equal(
             Enumerable.Range(11, 20).Reverse().Select(i => $"t{i}"),
             lines.Where(line => line.Contains(" s  ", StringComparison.Ordinal)).Select(line => line.Split(' ')[^1]));
@@ -57,35 +55,42 @@ public sealed class TestRunnerTests
         Assert.Equal("30 passed, 0 failed, 1 skipped", lines[^1]);
     }
 
-    /// <summary>Asks the built suite itself, since a trait that xUnit does not match would drop tests without a word.</summary>
     [Fact]
-    public async Task Each_tier_includes_the_one_before_and_the_last_has_every_test_once()
+    public void Tests_that_are_skipped_for_one_reason_take_one_line() => Assert.Equal(
+        "SKIPPED 3 tests of A: no root: run with sudo",
+        Assert.Single(
+            Report([Skip, Skip with { Name = "A.B.D" }, Skip with { Name = "A.E.C" }]),
+            line => line.StartsWith("SKIPPED", StringComparison.Ordinal)));
+
+    /// <summary>Asks the built suite itself, since a trait that is misread would drop tests without a word.</summary>
+    [Fact]
+    public async Task Each_test_is_in_the_tier_that_its_traits_name()
     {
         var suite = TestSuite.In(RepositoryLayout.Root).Single(s => s.Name == "Redoubt.Cluster.Tests");
-        string[] quick = await ListAsync(suite, TestTier.Quick), full = await ListAsync(suite, TestTier.Full);
-        string[] soak = await ListAsync(suite, TestTier.Soak);
-        Assert.NotEmpty(quick);
-        Assert.ProperSubset(full.ToHashSet(), quick.ToHashSet());
-        Assert.ProperSubset(soak.ToHashSet(), full.ToHashSet());
-        Assert.Equal((await ListAsync(suite, [])).Order(StringComparer.Ordinal), soak.Order(StringComparer.Ordinal));
+        var tests = await suite.ListAsync(TestContext.Current.CancellationToken);
+        IEnumerable<string> Named(Func<TestMethod, bool> which) =>
+            tests.Where(which).Select(test => test.Name).Order(StringComparer.Ordinal);
+
+        Assert.Equal(await ListAsync(suite), Named(_ => true));
+        Assert.Equal(await ListAsync(suite, "-trait", "tier=soak"), Named(test => test.Tier == TestTier.Soak));
+        Assert.Equal(await ListAsync(suite, "-trait", "tier=quick", "-trait-", "tier=soak"), Named(test => test.Tier == TestTier.Quick));
+        Assert.Equal(await ListAsync(suite, "-trait", "exclusive=true"), Named(test => test.IsExclusive));
     }
 
-    private static async Task<string[]> ListAsync(TestSuite suite, TestTier tier) =>
-    [
-        .. await ListAsync(suite, suite.Select(tier, filter: null, exclusive: false)),
-        .. await ListAsync(suite, suite.Select(tier, filter: null, exclusive: true)),
-    ];
-
-    private static async Task<string[]> ListAsync(TestSuite suite, IReadOnlyList<string>? selection)
+    private static string[] Report(IReadOnlyCollection<TestCaseResult> results)
     {
-        if (selection is null)
-        {
-            return [];
-        }
+        using var output = new StringWriter();
+        TestReport.Write(output, results, "logs", notes: []);
+        return output.ToString().TrimEnd().Split('\n');
+    }
 
+    private static async Task<string[]> ListAsync(TestSuite suite, params string[] selection)
+    {
         var listed = await Tool.RunAsync(
             RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection]);
         Assert.True(listed.ExitCode == 0, listed.Output + listed.Error);
-        return listed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        string[] methods = listed.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        Assert.NotEmpty(methods);
+        return [.. methods.Order(StringComparer.Ordinal)];
     }
 }

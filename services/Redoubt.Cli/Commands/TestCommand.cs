@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Diagnostics;
+using System.Globalization;
 using Redoubt.Cli.Testing;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Control.Values;
 
 namespace Redoubt.Cli.Commands;
 
@@ -13,64 +13,63 @@ internal static class TestCommand
         var filter = new Option<string?>("--filter") { Description = "Run only tests whose full name contains this text, from the quick and full tiers." };
         var full = new Option<bool>("--full") { Description = "Run all tests except the soak tests, on the release build." };
         var soak = new Option<bool>("--soak") { Description = "Run the full tier and the soak tests, which take hours." };
-        var command = new Command("test", "Run the quick tier of the test suite.\n\nExample: ./redoubt test --filter Redoubt.Wal") { filter, full, soak };
+        var budget = new Option<string?>("--budget")
+        {
+            HelpName = "time",
+            Description = "End within this time, such as 50m, builds included. Runs the quick tier on the release build, "
+                + "then the tests that the change touches, then the others in rotating order, and prints what was left out.",
+        };
+        var since = new Option<string?>("--since")
+        {
+            HelpName = "commit",
+            Description = "With --budget: the change is what differs from this commit. "
+                + "Default: the upstream branch, or the commits of the last 12 hours if nothing differs from it.",
+        };
+        var record = new Option<bool>("--record-costs") { Description = "With --full: rewrite tests/costs.tsv, by which --budget plans." };
+        var command = new Command("test", "Run the quick tier of the test suite.\n\nExample: ./redoubt test --filter Redoubt.Wal")
+        {
+            filter, full, soak, budget, since, record,
+        };
         command.SetAction((parsed, cancellation) =>
         {
-            string? name = parsed.GetValue(filter);
-            var tier = parsed.GetValue(soak) ? TestTier.Soak : parsed.GetValue(full) || name is not null ? TestTier.Full : TestTier.Quick;
-            return RunAsync(tier, name, cancellation);
+            var (name, time) = (parsed.GetValue(filter), parsed.GetValue(budget));
+            var (isFull, isSoak) = (parsed.GetValue(full), parsed.GetValue(soak));
+            Refuse(name.AsSpan().ContainsAny('*', '?'), "--filter takes a part of a test's name, without wildcards.");
+            Refuse(time is not null && (isFull || isSoak), "--budget leaves tests out, and --full and --soak run them all; choose one.");
+            Refuse(time is null && parsed.GetValue(since) is not null, "--since needs --budget, such as --budget 50m.");
+            Refuse(parsed.GetValue(record) && (!isFull || isSoak || name is not null), "--record-costs needs --full, and no other option.");
+            var tier = isSoak ? TestTier.Soak : isFull || name is not null || time is not null ? TestTier.Full : TestTier.Quick;
+            var end = time is null ? (DateTimeOffset?)null : Started() + ParseBudget(time);
+            return new TestSession(tier, name, end, parsed.GetValue(since), parsed.GetValue(record)).RunAsync(cancellation);
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(TestTier tier, string? filter, CancellationToken cancellation)
+    private static void Refuse(bool isWrong, string message)
     {
-        if (filter is not null && filter.AsSpan().ContainsAny('*', '?'))
+        if (isWrong)
         {
-            throw new CliException("--filter takes a part of a test's name, without wildcards.", CliException.WrongUsage);
+            throw new CliException(message, CliException.WrongUsage);
         }
-
-        var suites = TestSuite.In(RepositoryLayout.Root);
-        var allowedSkips = Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("0" or "false")
-            ? new AllowedSkips(File.ReadLines(Path.Combine(RepositoryLayout.Root, AllowedSkips.File)))
-            : null;
-        foreach (int major in PostgresBinaries.SupportedMajors)
-        {
-            await PostgresBinaries.EnsureAsync(major, Console.WriteLine, cancellation);
-        }
-
-        if (filter is null)
-        {
-            _ = PostgresBinaries.RequireClient("psql");
-        }
-
-        using var clients = new ClientLinks();
-        await PgShim.EnsureAsync(cancellation);
-        await BuildAsync(cancellation);
-        string logs = Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, "test-logs")).FullName;
-        Array.ForEach(Directory.GetFiles(logs), File.Delete);
-        Console.WriteLine($"running {(filter is null ? $"the {tier.ToString().ToLowerInvariant()} tier" : $"tests named *{filter}*")} on the {ServiceBuild.Describe()}");
-        var results = await new TestRun(tier, filter, allowedSkips, logs).RunAsync(suites, cancellation);
-        if (results.Count == 0)
-        {
-            Console.WriteLine(TestReport.Counts(results));
-            throw new CliException($"No test has '{filter}' in its name{(tier == TestTier.Soak ? "" : "; soaks run only with --soak")}.");
-        }
-
-        TestReport.Write(Console.Out, results, logs);
-        return results.Any(r => r.Outcome == TestOutcome.Failed) ? CliException.Failed : 0;
     }
 
-    private static async Task BuildAsync(CancellationToken cancellation)
+    /// <summary>When the launcher started, since its build counts too.</summary>
+    private static DateTimeOffset Started() =>
+        uint.TryParse(Environment.GetEnvironmentVariable("REDOUBT_STARTED"), CultureInfo.InvariantCulture, out uint seconds)
+            ? DateTimeOffset.FromUnixTimeSeconds(seconds)
+            : DateTimeOffset.UtcNow;
+
+    private static TimeSpan ParseBudget(string text)
     {
-        Console.WriteLine("building the tests");
-        using var build = Process.Start(new ProcessStartInfo(RepositoryLayout.DotnetHost, ["msbuild", "Cluster.sln", "-restore", "-p:Configuration=Release", "-nologo", "-v:q", "-clp:NoSummary"])
+        try
         {
-            WorkingDirectory = RepositoryLayout.Root,
-        })!;
-        if (await Tool.EndAsync(build, cancellation) != 0)
+            var time = Duration.Parse(text).Length;
+            Refuse(time < TimeSpan.FromMinutes(1) || time > TimeSpan.FromDays(1), "--budget takes a time from 1m to 24h, such as 50m.");
+            return time;
+        }
+        catch (FormatException e)
         {
-            throw new CliException("The project does not build; the compiler's messages are above.");
+            throw new CliException($"--budget: {e.Message}", CliException.WrongUsage);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class AllowedSkips
 
     /// <summary>The result as CI counts it: a skip that is not listed, or is listed for another reason, is a failure.</summary>
     public TestCaseResult Judge(TestCaseResult result) =>
-        result.Outcome != TestOutcome.Skipped || _skips.Contains((result.Name.Split('(')[0], result.Detail.Trim()))
+        result.Outcome != TestOutcome.Skipped || _skips.Contains((result.Method, result.Detail.Trim()))
             ? result
             : result with { Outcome = TestOutcome.Failed, Detail = $"Skipped for a reason that {File} does not list: {result.Detail}" };
 }

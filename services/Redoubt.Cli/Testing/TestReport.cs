@@ -3,7 +3,7 @@ namespace Redoubt.Cli.Testing;
 /// <summary>What a test run prints.</summary>
 internal static class TestReport
 {
-    private const int Slowest = 20;
+    private const int Costliest = 20;
     private const int NameColumns = 150;
 
     /// <summary><c>N passed, N failed, N skipped</c>.</summary>
@@ -11,23 +11,29 @@ internal static class TestReport
         $"{results.Count(r => r.Outcome == TestOutcome.Passed)} passed, {results.Count(r => r.Outcome == TestOutcome.Failed)} failed, "
         + $"{results.Count(r => r.Outcome == TestOutcome.Skipped)} skipped";
 
-    /// <summary>Writes the slowest tests, each skip and each failure with its reason, and last the counts.</summary>
+    /// <summary>Writes the costliest tests, each reason to skip, each failure with its reason, and last the counts.</summary>
     /// <param name="output">Where to.</param>
     /// <param name="results">Of all suites.</param>
     /// <param name="logs">The folder of the suites' logs.</param>
-    public static void Write(TextWriter output, IReadOnlyCollection<TestCaseResult> results, string logs)
+    /// <param name="notes">Lines that stand before the skips.</param>
+    public static void Write(TextWriter output, IReadOnlyCollection<TestCaseResult> results, string logs, IEnumerable<string> notes)
     {
-        output.WriteLine("\nSlowest tests:");
-        foreach (var result in results.OrderByDescending(r => r.Seconds).Take(Slowest))
+        output.WriteLine($"\nMost CPU time, of {results.Sum(r => r.Cpu):0} s in all (own, share of fixtures, wall clock):");
+        foreach (var result in results.OrderByDescending(r => r.Cpu).Take(Costliest))
         {
             string name = result.Name.Length > NameColumns ? result.Name[..NameColumns] + "…" : result.Name;
-            output.WriteLine($"{result.Seconds,7:0.0} s  {name}");
+            output.WriteLine($"{result.OwnCpu,6:0.0} {result.SharedCpu,6:0.0} {result.Seconds,6:0.0} s  {name}");
         }
 
         output.WriteLine();
-        foreach (var result in results.Where(r => r.Outcome == TestOutcome.Skipped))
+        foreach (string note in notes)
         {
-            output.WriteLine($"SKIPPED {result.Name}: {result.Detail}");
+            output.WriteLine(note);
+        }
+
+        foreach (var skips in results.Where(r => r.Outcome == TestOutcome.Skipped).GroupBy(r => r.Detail.Trim()))
+        {
+            output.WriteLine($"SKIPPED {Describe([.. skips])}: {skips.Key}");
         }
 
         var failures = results.Where(r => r.Outcome == TestOutcome.Failed).ToList();
@@ -42,5 +48,13 @@ internal static class TestReport
         }
 
         output.WriteLine(Counts(results));
+    }
+
+    /// <summary>One test by its name; several by their number and the part of the name that they have in common.</summary>
+    private static string Describe(IReadOnlyList<TestCaseResult> tests)
+    {
+        var common = tests.Select(test => test.Method.Split('.').AsEnumerable())
+            .Aggregate((a, b) => [.. a.Zip(b).TakeWhile(parts => parts.First == parts.Second).Select(parts => parts.First)]);
+        return tests is [var only] ? only.Name : $"{tests.Count} tests of {string.Join('.', common)}";
     }
 }

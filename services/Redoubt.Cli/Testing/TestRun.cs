@@ -1,136 +1,101 @@
 using System.Diagnostics;
-using System.Xml;
-using System.Xml.Linq;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Cli.Testing.Costs;
 
 namespace Redoubt.Cli.Testing;
 
 /// <summary>
 /// Runs built suites: side by side, since their tests mostly wait, and then one by one the tests that need the machine alone.
 /// </summary>
-/// <param name="tier">Which tests.</param>
-/// <param name="filter">A part of their full names; null: all.</param>
+/// <param name="tier">The tier whose form the tests take.</param>
 /// <param name="allowedSkips">Null: no skip is a failure.</param>
+/// <param name="budgets">What a test may cost.</param>
 /// <param name="logs">The folder for each suite's output and result file.</param>
-internal sealed class TestRun(TestTier tier, string? filter, AllowedSkips? allowedSkips, string logs)
+internal sealed class TestRun(TestTier tier, AllowedSkips? allowedSkips, CpuBudgets budgets, string logs)
 {
     private const int SuitesAtOnce = 2;
-    private const int LinesOfCrash = 40;
 
-    /// <summary>Seconds after which the log names a test that still runs, so that the log of a hung suite says where it hung.</summary>
-    private const string LongTestSeconds = "300";
+    private readonly List<(TestMethod? Test, TestCaseResult Result)> _results = [];
+    private readonly HashSet<TestMethod> _finished = [];
+    private readonly Lock _lock = new();
+    private int _round;
 
-    private TimeSpan SuiteTimeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromHours(1);
+    /// <summary>Of all rounds so far.</summary>
+    public IReadOnlyList<TestCaseResult> Results => [.. _results.Select(r => r.Result)];
+
+    /// <summary>The results that belong to a test, not to a fixture or a whole suite.</summary>
+    public IEnumerable<(TestMethod Test, TestCaseResult Result)> ByTest =>
+        _results.Where(r => r.Test is not null).Select(r => (r.Test!, r.Result));
+
+    private string RoundSuffix => _round == 1 ? "" : $".{_round}";
 
     /// <summary>The end-to-end suite creates it when only its serial tests, which mostly wait, are left.</summary>
-    private string SerialPhaseFile => Path.Combine(logs, "EndToEnd.serial");
+    private string SerialPhaseFile => Path.Combine(logs, $"EndToEnd{RoundSuffix}.serial");
 
-    /// <summary>Runs the suites and prints a line as each ends.</summary>
-    public async Task<IReadOnlyList<TestCaseResult>> RunAsync(IReadOnlyList<TestSuite> suites, CancellationToken cancellation)
+    /// <summary>Whether all cases of the test have run.</summary>
+    public bool HasFinished(TestMethod test) => _finished.Contains(test);
+
+    /// <summary>Runs one round of tests, and prints a line as each suite ends.</summary>
+    /// <param name="tests">In the order in which their suites are to start.</param>
+    /// <param name="cut">Ends the round early.</param>
+    /// <param name="cancellation">Kills it.</param>
+    public async Task RunAsync(IReadOnlyList<TestMethod> tests, CancellationToken cut, CancellationToken cancellation)
     {
-        var shared = new IReadOnlyList<TestCaseResult>[suites.Count];
-        bool endToEndRuns = suites.Any(suite => suite.IsEndToEnd);
-        await Parallel.ForAsync(
-            0,
-            suites.Count,
+        _round++;
+        var shared = tests.Where(test => !test.IsExclusive).GroupBy(test => test.Suite).ToList();
+        bool endToEndRuns = shared.Exists(suite => suite.Key.IsEndToEnd);
+        await Parallel.ForEachAsync(
+            shared,
             new ParallelOptions { MaxDegreeOfParallelism = SuitesAtOnce, CancellationToken = cancellation },
-            async (i, token) =>
+            async (suite, token) =>
             {
-                while (!suites[i].IsUntimed && Volatile.Read(ref endToEndRuns) && !File.Exists(SerialPhaseFile))
+                while (!suite.Key.IsUntimed && Volatile.Read(ref endToEndRuns) && !File.Exists(SerialPhaseFile))
                 {
                     await Task.Delay(TimeSpan.FromMilliseconds(250), token);
                 }
 
-                shared[i] = await RunAsync(suites[i], exclusive: false, token);
-                if (suites[i].IsEndToEnd)
+                await RunSuiteAsync([.. suite], cut, token);
+                if (suite.Key.IsEndToEnd)
                 {
                     Volatile.Write(ref endToEndRuns, false);
                 }
             });
-        var results = shared.SelectMany(r => r).ToList();
-        foreach (var suite in suites)
+        foreach (var suite in tests.Where(test => test.IsExclusive).GroupBy(test => test.Suite))
         {
-            results.AddRange(await RunAsync(suite, exclusive: true, cancellation));
+            await RunSuiteAsync([.. suite], cut, cancellation);
         }
-
-        return results;
     }
 
-    private async Task<IReadOnlyList<TestCaseResult>> RunAsync(TestSuite suite, bool exclusive, CancellationToken cancellation)
+    private async Task RunSuiteAsync(IReadOnlyList<TestMethod> tests, CancellationToken cut, CancellationToken cancellation)
     {
-        if (suite.Select(tier, filter, exclusive) is not { } selection || await IsEmptyAsync(suite, selection, cancellation))
+        if (cut.IsCancellationRequested)
         {
-            return [];
+            return;
         }
 
-        string name = exclusive ? suite.Name + ".exclusive" : suite.Name;
-        string xml = Path.Combine(logs, name + ".xml"), log = Path.Combine(logs, name + ".log");
+        string name = tests[0].Suite.Name + (tests[0].IsExclusive ? ".exclusive" : ""), files = Path.Combine(logs, name + RoundSuffix);
         long started = Stopwatch.GetTimestamp();
-        string? abnormalEnd = await ExecuteAsync(
-            [suite.Assembly, "-result-xml", xml, "-noColor", "-noAutoReporters", "-longRunning", LongTestSeconds, .. selection],
-            log,
-            cancellation);
-        var results = ReadResults(xml).Select(result => allowedSkips?.Judge(result) ?? result).ToList();
-        if (results.Count == 0 || (abnormalEnd is not null && !results.Exists(r => r.Outcome == TestOutcome.Failed)))
+        var reported = await new SuiteProcess(files, tier, SerialPhaseFile).RunAsync(tests, cut, cancellation);
+        var byName = tests.ToDictionary(test => test.Name);
+        var results = reported.Select(result => allowedSkips?.Judge(result) ?? result)
+            .Select(result => byName.TryGetValue(result.Method, out var test) ? (test, budgets.Judge(test, result)) : (null, result))
+            .ToList<(TestMethod? Test, TestCaseResult Result)>();
+        lock (_lock)
         {
-            string tail = string.Join('\n', File.ReadLines(log).TakeLast(LinesOfCrash));
-            results.Add(new(name, TestOutcome.Failed, 0, $"It {abnormalEnd ?? "reported no test"}; its last lines:\n{tail}"));
+            _results.AddRange(results);
+            _finished.UnionWith(cut.IsCancellationRequested ? Finished(results, CostJournal.Read(files + ".journal")) : tests);
         }
 
-        Console.WriteLine($"{name}: {TestReport.Counts(results)} in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
-        return results;
+        Console.WriteLine(
+            $"{name}: {TestReport.Counts([.. results.Select(r => r.Result)])} in {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s, "
+            + $"{reported.Sum(r => r.Cpu):0} s of CPU time{(cut.IsCancellationRequested ? "; the time is up" : "")}");
     }
 
-    /// <summary>
-    /// Asked first, because a suite's fixtures may take a minute to set up. A suite that cannot say is run, and fails there.
-    /// </summary>
-    private static async Task<bool> IsEmptyAsync(TestSuite suite, IReadOnlyList<string> selection, CancellationToken cancellation)
+    /// <summary>The tests of a suite that was cut off of which every case that started has a result.</summary>
+    private static IEnumerable<TestMethod> Finished(IEnumerable<(TestMethod? Test, TestCaseResult Result)> results, CostJournal journal)
     {
-        var listed = await Tool.RunAsync(
-            RepositoryLayout.DotnetHost, [suite.Assembly, "-list", "methods", "-noColor", "-noLogo", .. selection],
-            cancellation: cancellation);
-        return listed.ExitCode == 0 && string.IsNullOrWhiteSpace(listed.Output);
-    }
-
-    private static IReadOnlyList<TestCaseResult> ReadResults(string xml)
-    {
-        try
-        {
-            return TestCaseResult.Read(XDocument.Load(xml));
-        }
-        catch (Exception e) when (e is FileNotFoundException or XmlException)
-        {
-            return [];
-        }
-    }
-
-    /// <returns>How the suite ended, unless it was with status 0.</returns>
-    private async Task<string?> ExecuteAsync(string[] arguments, string log, CancellationToken cancellation)
-    {
-        // A file, not a pipe: a process that a test leaves behind would hold a pipe open, and this run with it.
-        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", log, RepositoryLayout.DotnetHost, .. arguments])
-        {
-            WorkingDirectory = RepositoryLayout.Root,
-        };
-        start.Environment["REDOUBT_ROOT"] = RepositoryLayout.Root;
-        start.Environment["REDOUBT_HOME"] = RepositoryLayout.Home;
-        start.Environment["REDOUBT_QUICK"] = tier == TestTier.Quick ? "1" : "";
-        start.Environment["REDOUBT_SOAK"] = tier == TestTier.Soak ? "1" : "";
-        start.Environment["REDOUBT_E2E_SERIAL_FILE"] = SerialPhaseFile;
-        start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";
-
-        // The launcher's delay suits short commands. A suite meets new methods all the time, and would never get optimized code.
-        start.Environment.Remove("DOTNET_TC_CallCountingDelayMs");
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(SuiteTimeout);
-        using var process = Process.Start(start)!;
-        try
-        {
-            return await Tool.EndAsync(process, timeout.Token) is not 0 and var status ? $"ended with status {status}" : null;
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return $"was stopped after {SuiteTimeout.TotalMinutes} minutes";
-        }
+        var started = journal.Ended.Select(test => test.Method).Concat(journal.Running.Select(test => test.Name.Split('(')[0]))
+            .CountBy(method => method).ToDictionary();
+        return results.Select(r => r.Test).OfType<TestMethod>().CountBy(test => test)
+            .Where(cases => cases.Value >= started.GetValueOrDefault(cases.Key.Name)).Select(cases => cases.Key);
     }
 }

@@ -1,3 +1,6 @@
+using System.Text.Json.Nodes;
+using Redoubt.Cli.Toolchain;
+
 namespace Redoubt.Cli.Testing;
 
 /// <summary>A test project, built as an xUnit executable.</summary>
@@ -32,6 +35,9 @@ internal sealed record TestSuite(string Name, string Folder)
     /// <summary>Whether it may run beside the parallel tests of the end-to-end suite.</summary>
     public bool IsUntimed => Untimed.Contains(Name);
 
+    /// <summary>Whether a folder of <c>tests</c> with this name holds a suite.</summary>
+    public static bool IsFolderOfSuite(string name) => name == "EndToEnd" || name.EndsWith(".Tests", StringComparison.Ordinal);
+
     /// <summary>The suites of a checkout: the untimed ones, and then the others, the longest first.</summary>
     public static IReadOnlyList<TestSuite> In(string root)
     {
@@ -47,22 +53,29 @@ internal sealed record TestSuite(string Name, string Folder)
         ];
     }
 
-    /// <summary>xUnit's arguments that select a tier's tests, by the traits of tests/Shared/Tiers.</summary>
-    /// <param name="tier">The tier.</param>
-    /// <param name="filter">A part of the tests' full names; null: all.</param>
-    /// <param name="exclusive">True: the tests that need the machine for themselves. False: the others.</param>
-    /// <returns>Null when the suite can have no such test.</returns>
-    public IReadOnlyList<string>? Select(TestTier tier, string? filter, bool exclusive)
+    /// <summary>Asks the built suite for its tests, and places them by the traits of tests/Shared/Tiers.</summary>
+    /// <exception cref="CliException">It does not answer with a list.</exception>
+    public async Task<IReadOnlyList<TestMethod>> ListAsync(CancellationToken cancellation)
     {
-        string[]? byTier = tier switch
+        var listed = await Tool.RunAsync(
+            RepositoryLayout.DotnetHost, [Assembly, "-list", "full/json", "-noColor"], cancellation: cancellation);
+        if (listed.ExitCode != 0 || !listed.Output.StartsWith('['))
         {
-            TestTier.Quick when StartsClusters => exclusive ? null : ["-trait", "tier=quick"],
-            TestTier.Quick => ["-trait-", "tier=full", "-trait-", "tier=soak"],
-            TestTier.Full => ["-trait-", "tier=soak"],
-            _ => [],
-        };
-        string[] byCompany = exclusive ? ["-trait", "exclusive=true", "-parallelMode", "none"] : ["-trait-", "exclusive=true"];
-        string[] byName = filter is null ? [] : ["-method", $"*{filter}*"];
-        return byTier is null ? null : [.. byTier, .. byCompany, .. byName];
+            throw new CliException($"{Name} cannot list its tests: {listed.LastLine}");
+        }
+
+        return [.. JsonNode.Parse(listed.Output)!.AsArray().Select(test => MethodOf(test!)).DistinctBy(method => method.Name)];
+    }
+
+    private TestMethod MethodOf(JsonNode test)
+    {
+        bool Has(string trait, string value) => test["Traits"]?[trait]?.AsArray().Any(given => (string?)given == value) == true;
+
+        bool isExclusive = Has("exclusive", "true");
+        var tier = Has("tier", "soak") ? TestTier.Soak
+            : Has("tier", "quick") && StartsClusters ? TestTier.Quick
+            : Has("tier", "full") || StartsClusters ? TestTier.Full
+            : TestTier.Quick;
+        return new TestMethod(this, (string)test["Class"]!, (string)test["Method"]!, tier, isExclusive);
     }
 }
