@@ -27,9 +27,7 @@ public sealed class ArchiveSoakTests : IDisposable
     public ArchiveSoakTests()
     {
         File.SetUnixFileMode(_home, (UnixFileMode)0b111_101_101);
-        int seed = Setting("REDOUBT_SEED") ?? Environment.TickCount;
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        _random = new Random(seed);
+        _random = new Random(Seeds.Choose(1));
     }
 
     private string Dir => Path.Combine(_home, "demo");
@@ -92,6 +90,7 @@ public sealed class ArchiveSoakTests : IDisposable
         await File.WriteAllTextAsync(KeyFile, RightKey);
         try
         {
+            await ClusterTemplate.PlaceAsync(Dir, "demo", copies, Groups);
             await StartAsync(
                 "up", "--copies", $"{copies}", "--groups", $"{Groups}", "--port", FreePort(), "--archive", Url, "--archive-key", KeyFile);
             await ExecuteAsync(_uri, "CREATE TABLE t (k int PRIMARY KEY, v int, pad text)");
@@ -101,10 +100,7 @@ public sealed class ArchiveSoakTests : IDisposable
         }
         finally
         {
-            foreach (string dir in Directory.GetDirectories(_home).Where(d => File.Exists(Path.Combine(d, "cluster.json"))))
-            {
-                await SucceedAsync("down", "--dir", dir, "--destroy", "--force");
-            }
+            await StopAsync(Directory.GetDirectories(_home));
         }
     }
 
@@ -132,6 +128,7 @@ public sealed class ArchiveSoakTests : IDisposable
     /// <returns>Where the window begins.</returns>
     private async Task<Lsn> SettleAsync()
     {
+        await Archives.ReachedAsync(Dir, _points[^1].Lsn);
         Lsn from = default;
         await TestCluster.UntilAsync(
             async () =>

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Npgsql;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Shared;
-using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;
@@ -12,7 +11,6 @@ namespace Redoubt.Cluster.Tests;
 public sealed class ArchiveTests : IDisposable
 {
     private const int Clients = 4;
-    private const int Accounts = 20_000;
     private static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(50);
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-archive-").FullName;
 
@@ -39,9 +37,9 @@ public sealed class ArchiveTests : IDisposable
         {
             await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
             string uri = await UriAsync(old);
-            var bank = new Bank(uri, scale: 1) { ThinkTime = ThinkTime, Accounts = Accounts };
+            var bank = new Bank(uri, scale: 1) { ThinkTime = ThinkTime };
             await bank.CreateAsync();
-            await HasBaseAsync(old);
+            await Archives.BegunAsync(old);
 
             // Clients note what was committed, and when, while the store fails and what writes to it dies.
             using var stop = new CancellationTokenSource();
@@ -52,21 +50,21 @@ public sealed class ArchiveTests : IDisposable
                 await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(old)).Message?.Contains("nothing is archived: ", StringComparison.Ordinal) == true, "the status to say it");
             }
 
-            await SucceedAsync("drill", "kill", "storage-0", "--dir", old);
+            await DrillAsync(old, "kill", "storage-0");
             await GoOnAsync(bank);
             var chosen = DateTime.UtcNow;
             await GoOnAsync(bank);
             await TestCluster.UntilAsync(async () => (await RunAsync("drill", "archive", "none", "--dir", old)).ExitCode == 0, "storage-0 to be back");
-            await SucceedAsync("drill", "kill", "compute", "--dir", old);
+            await DrillAsync(old, "kill", "compute");
             await GoOnAsync(bank);
             var archived = DateTime.UtcNow;
             await GoOnAsync(bank); // the archive's last commit is a later one
-            await ArchivedAsync(old, uri);
+            await Archives.CaughtUpAsync(old);
 
             // Everything dies at once while the store fails again: no process has the time to archive the rest.
             await SucceedAsync("drill", "archive", fault, "--dir", old);
             await GoOnAsync(bank);
-            await Task.WhenAll(new[] { "zone-a", "zone-b", "zone-c", "compute" }.Select(target => SucceedAsync("drill", "stop", target, "--dir", old)));
+            await Task.WhenAll(new[] { "zone-a", "zone-b", "zone-c", "compute" }.Select(target => DrillAsync(old, "stop", target)));
             await stop.CancelAsync();
             await SucceedAsync("down", "--dir", old, "--destroy");
             await clients;
@@ -81,8 +79,7 @@ public sealed class ArchiveTests : IDisposable
         }
         finally
         {
-            await SucceedAsync("down", "--dir", made, "--destroy");
-            await SucceedAsync("down", "--dir", old, "--destroy", "--force");
+            await StopAsync(made, old);
         }
     }
 
@@ -92,12 +89,12 @@ public sealed class ArchiveTests : IDisposable
         string old = Path.Combine(_home, "old"), made = Path.Combine(_home, "made"), archive = $"file://{_home}/archive";
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "1", "--groups", "2", "--port", FreePort(), "--archive", archive, "--detach");
-            var bank = new Bank(await UriAsync(old), scale: 1) { ThinkTime = ThinkTime, Accounts = Accounts };
+            string source = await ClusterTemplate.UpAsync(old, copies: 1, groups: 2, "--archive", archive);
+            var bank = new Bank(source, scale: 1) { ThinkTime = ThinkTime };
             await bank.CreateAsync();
             using var stop = new CancellationTokenSource();
             var clients = bank.RunAsync(Clients, stop.Token);
-            await HasBaseAsync(old);
+            await Archives.BegunAsync(old);
             await SucceedAsync("restore", "--from", archive, "--as", "made", "--as-dir", made, "--port", FreePort(), "--follow", "--detach");
             string uri = await UriAsync(made);
 
@@ -106,7 +103,7 @@ public sealed class ArchiveTests : IDisposable
             {
                 long seen = await CountAsync(uri);
                 await TestCluster.UntilAsync(async () => await CountAsync(uri) > seen, "rows to come");
-                await SucceedAsync("drill", "kill", "compute", "--dir", made);
+                await DrillAsync(made, "kill", "compute");
                 await TestCluster.UntilAsync(async () => await CountAsync(uri) > 0, "the follower to be back");
             }
 
@@ -128,15 +125,14 @@ public sealed class ArchiveTests : IDisposable
             Assert.Equal(2, (await RunAsync("promote", "--dir", made)).ExitCode);
 
             // Started anew it follows nobody.
-            await SucceedAsync("down", "--dir", made);
+            await StopAsync(made);
             await SucceedAsync("up", "--dir", made, "--detach");
             await ExecuteAsync(await UriAsync(made), "INSERT INTO new VALUES (1)");
             await SucceedAsync("verify", "cluster", "--dir", made);
         }
         finally
         {
-            await SucceedAsync("down", "--dir", made, "--destroy");
-            await SucceedAsync("down", "--dir", old, "--destroy", "--force");
+            await StopAsync(made, old);
         }
     }
 
@@ -144,16 +140,15 @@ public sealed class ArchiveTests : IDisposable
     public async Task A_cluster_is_put_back_in_its_place_and_what_it_was_is_kept()
     {
         string dir = Path.Combine(_home, "demo");
-        string? kept = null;
         try
         {
-            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", FreePort(), "--archive", $"file://{_home}/archive", "--detach");
-            string uri = await UriAsync(dir);
-            await HasBaseAsync(dir);
+            string uri = await ClusterTemplate.UpAsync(dir, copies: 1, groups: 1, "--archive", $"file://{_home}/archive");
+            await Archives.BegunAsync(dir);
+            Assert.Contains("can be restored;", await SucceedAsync("archive", "status", "--dir", dir), StringComparison.Ordinal);
             await ExecuteAsync(uri, "CREATE TABLE t AS SELECT 1 i");
             string good = (string)(await ExecuteAsync(uri, "SELECT pg_current_wal_flush_lsn()::text"))!;
             await ExecuteAsync(uri, "INSERT INTO t VALUES (2)");
-            await ArchivedAsync(dir, uri);
+            await Archives.CaughtUpAsync(dir);
 
             // What is wrong is said before anything stops.
             Assert.Equal(2, (await RunAsync("restore", "--in-place", "--dir", dir, "--to-lsn", good, "--port", "0", "--detach")).ExitCode);
@@ -163,17 +158,16 @@ public sealed class ArchiveTests : IDisposable
             string said = await SucceedAsync("restore", "--in-place", "--dir", dir, "--to-lsn", good, "--detach");
             Assert.Equal(uri, await UriAsync(dir));
             Assert.Equal(1L, await ExecuteAsync(uri, "SELECT count(*) FROM t"));
-            await SucceedAsync("down", "--dir", dir);
+            await StopAsync(dir);
 
-            kept = Directory.EnumerateDirectories(_home, "demo-until-*").Single();
+            string kept = Directory.EnumerateDirectories(_home, "demo-until-*").Single();
             Assert.Contains($"./redoubt up --name {Path.GetFileName(kept)} --dir {kept}", said, StringComparison.Ordinal);
             await SucceedAsync("up", "--name", Path.GetFileName(kept), "--dir", kept, "--detach");
             Assert.Equal(2L, await ExecuteAsync(await UriAsync(kept), "SELECT count(*) FROM t"));
         }
         finally
         {
-            await SucceedAsync("down", "--dir", dir, "--destroy");
-            await SucceedAsync("down", "--dir", kept ?? dir, "--destroy");
+            await StopAsync(Directory.GetDirectories(_home));
         }
     }
 
@@ -184,7 +178,7 @@ public sealed class ArchiveTests : IDisposable
         await File.WriteAllTextAsync(file, "no folder");
         try
         {
-            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", FreePort(), "--archive", $"file://{file}/archive", "--detach");
+            await ClusterTemplate.UpAsync(dir, copies: 1, groups: 1, "--archive", $"file://{file}/archive");
             await TestCluster.UntilAsync(
                 async () => await RunAsync("archive", "status", "--dir", dir) is { ExitCode: 1 } run
                     && run.Error.Contains("holds no archive", StringComparison.Ordinal) && run.Error.Contains("cannot be written", StringComparison.Ordinal),
@@ -199,7 +193,7 @@ public sealed class ArchiveTests : IDisposable
         }
         finally
         {
-            await SucceedAsync("down", "--dir", dir, "--destroy");
+            await StopAsync(dir);
         }
     }
 
@@ -215,21 +209,7 @@ public sealed class ArchiveTests : IDisposable
         }
     }
 
-    private static Task HasBaseAsync(string dir) =>
-        TestCluster.UntilAsync(async () => (await RunAsync("archive", "status", "--dir", dir)).Output.Contains("can be restored;", StringComparison.Ordinal), "the first base");
-
-    private static async Task ArchivedAsync(string dir, string uri)
-    {
-        var end = Lsn.Parse((string)(await ExecuteAsync(uri, "SELECT pg_current_wal_flush_lsn()::text"))!);
-        await TestCluster.UntilAsync(
-            async () => (await JsonAsync("archive", "status", "--dir", dir, "-o", "json")).GetProperty("to").GetString() is { } to && Lsn.Parse(to) >= end, "everything to be archived");
-    }
-
-    private static async Task GoOnAsync(Bank bank)
-    {
-        int seen = bank.Committed;
-        await TestCluster.UntilAsync(() => Task.FromResult(bank.Committed > seen + (20 * Clients)), "clients to go on");
-    }
+    private static Task GoOnAsync(Bank bank) => bank.GoOnAsync(20 * Clients);
 
     private static DateTime LastCommit(JsonElement status) => DateTimeOffset.Parse(status.GetProperty("lastCommit").GetString()! + ":00", CultureInfo.InvariantCulture).UtcDateTime;
 
@@ -242,8 +222,7 @@ public sealed class ArchiveTests : IDisposable
 
         // It is a cluster like any other.
         await ExecuteAsync(uri, "UPDATE pgbench_accounts SET abalance = 0; CREATE TABLE more AS SELECT * FROM pgbench_history");
-        await TestCluster.UntilAsync(
-            async () => !JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(made, "cluster.json"))).RootElement.TryGetProperty("restoredFrom", out _), "all to be copied");
+        await HydratedAsync(made);
         await SucceedAsync("verify", "cluster", "--dir", made);
         await SucceedAsync("down", "--dir", made, "--destroy");
     }

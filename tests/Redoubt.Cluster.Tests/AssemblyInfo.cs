@@ -1,2 +1,2 @@
-// A cluster is up to seven processes and PostgreSQL, and its test mostly waits: two at a time.
-[assembly: Xunit.v3.Parallelization(MaxThreads = 2)]
+// A cluster is up to seven processes and PostgreSQL, and its test mostly waits: three at a time.
+[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]

@@ -33,8 +33,8 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
     /// <summary>What a client waits before each transaction.</summary>
     public TimeSpan ThinkTime { get; init; }
 
-    /// <summary>Accounts of each branch: fewer than pgbench's where the size of the data plays no part.</summary>
-    public int Accounts { get; init; } = 100_000;
+    /// <summary>Accounts of each branch. Only a soak needs as many as pgbench has.</summary>
+    public int Accounts { get; init; } = Tier.IsSoak ? 100_000 : 10_000;
 
     public async Task CreateAsync()
     {
@@ -50,22 +50,28 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
             ALTER TABLE pgbench_accounts ADD PRIMARY KEY (aid);
             """, connection);
         await create.ExecuteNonQueryAsync();
-        await using var vacuum = new NpgsqlCommand("VACUUM ANALYZE", connection);
+        await using var vacuum = new NpgsqlCommand("VACUUM ANALYZE pgbench_branches, pgbench_tellers, pgbench_accounts", connection);
         await vacuum.ExecuteNonQueryAsync();
     }
 
     /// <summary>Clients that work until <paramref name="stop"/>, through every kind of breakdown.</summary>
     public Task RunAsync(int clients, CancellationToken stop) => Task.WhenAll(Enumerable.Range(0, clients).Select(client => Task.Run(() => ClientAsync(client, stop), CancellationToken.None)));
 
-    /// <summary>Runs clients for a while, and longer if none has committed by then.</summary>
-    public async Task RunForAsync(int clients, TimeSpan atLeast)
+    /// <summary>Waits for so many further commits.</summary>
+    public Task GoOnAsync(int commits)
     {
-        int before = Committed;
+        int wanted = Committed + commits;
+        return Wait.UntilAsync($"{commits} more commits", () => Committed >= wanted, () => Committed);
+    }
+
+    /// <summary>Runs clients for so many commits, and for at least a time.</summary>
+    public async Task RunForAsync(int clients, int commits, TimeSpan atLeast = default)
+    {
         using var stop = new CancellationTokenSource();
         var running = RunAsync(clients, stop.Token);
         try
         {
-            await Task.WhenAll(Task.Delay(atLeast), TestCluster.UntilAsync(() => Task.FromResult(Committed > before), "a commit"));
+            await Task.WhenAll(Task.Delay(atLeast), GoOnAsync(commits));
         }
         finally
         {

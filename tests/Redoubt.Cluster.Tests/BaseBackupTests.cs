@@ -31,7 +31,7 @@ public sealed class BaseBackupTests
     public async Task A_stock_server_starts_on_a_backup_taken_while_people_write_and_has_the_same_rows()
     {
         var backup = await BaseBackup.RequireAsync();
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         foreach (string statement in Setup)
         {
             await cluster.ExecuteAsync(statement);

@@ -12,7 +12,7 @@ public sealed class CertificateTests
     [Fact]
     public async Task Renewed_certificates_and_a_new_authority_fail_no_commit()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
         await cluster.QueryAsync<int>("CREATE TABLE written (writer int, n int, PRIMARY KEY (writer, n)); SELECT 1");
         using var stop = new CancellationTokenSource();
         var writing = Enumerable.Range(0, Writers).Select(w => Task.Run(() => WriteAsync(cluster, w, stop.Token))).ToArray();
@@ -33,6 +33,8 @@ public sealed class CertificateTests
             }
         }
 
+        const string Busy = "SELECT count(*) FROM (SELECT FROM written GROUP BY writer HAVING count(*) > 10) w";
+        await Wait.UntilAsync("every writer to commit", async () => await cluster.QueryAsync<long>(Busy) == Writers);
         await stop.CancelAsync();
         int[] written = await Task.WhenAll(writing);
         Assert.All(written, n => Assert.True(n > 10, "hardly anything was written"));

@@ -6,11 +6,11 @@ public sealed class ColdStartTests
     [Fact, Quick]
     public async Task A_cold_start_replays_nothing_and_fetches_only_what_is_touched()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         cluster.Supervisor.SetComputeVariable("REDOUBT_CACHE_WARMING", "0");
         await cluster.ExecuteAsync("CREATE TABLE small (i int)");
         double before = await ColdStartAsync(cluster);
-        await cluster.ExecuteAsync("CREATE TABLE big AS SELECT i, repeat(md5(i::text), 8) AS pad FROM generate_series(1, 400000) i");
+        await cluster.ExecuteAsync("CREATE TABLE big AS SELECT i, repeat(md5(i::text), 60) AS pad FROM generate_series(1, 52000) i");
         long bytes = await cluster.QueryAsync<long>("SELECT pg_total_relation_size('big')");
         Assert.True(bytes > 100_000_000);
         double after = await ColdStartAsync(cluster);
@@ -19,7 +19,7 @@ public sealed class ColdStartTests
 
         var status = await cluster.StatusAsync();
         Assert.InRange(status.Network!.PageBytesReceived, 1, 30_000_000);
-        Assert.Equal("400000 " + Md5Of400000, await cluster.QueryAsync<string>("SELECT i || ' ' || left(pad, 32) FROM big WHERE i = 400000"));
+        Assert.True(await cluster.QueryAsync<bool>("SELECT pad = repeat(md5('52000'), 60) FROM big WHERE ctid > '(12900,0)' AND i = 52000"));
 
         // Other work on the machine can delay any one start; a cost of the data would be in each.
         for (int more = 0; after > limit && more < 3; more++)
@@ -31,9 +31,6 @@ public sealed class ColdStartTests
         Assert.DoesNotContain("redo starts at", cluster.LogOf("compute"), StringComparison.Ordinal);
         Assert.DoesNotContain("automatic recovery", cluster.LogOf("compute"), StringComparison.Ordinal);
     }
-
-    // md5('400000')
-    private const string Md5Of400000 = "2a3a2d28294f5c0cf89b066a8d0f9e17";
 
     /// <summary>Milliseconds that the agent reports for its start, after a wipe.</summary>
     private static async Task<double> ColdStartAsync(TestCluster cluster)

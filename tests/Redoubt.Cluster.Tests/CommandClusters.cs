@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Npgsql;
 using Redoubt.Cli.Local;
 using Redoubt.Wal;
@@ -21,16 +20,17 @@ internal sealed class CommandClusters : IAsyncDisposable
     /// <summary>Runs a command on a cluster; the result is its output.</summary>
     public Task<string> OnAsync(string name, params string[] arguments) => SucceedAsync([.. arguments, "--name", name, "--dir", Dir(name)]);
 
+    /// <summary>Makes a stopped cluster from a template, for <c>up</c> to start.</summary>
+    public Task PlaceAsync(string name, int copies = 1, int postgres = 17) =>
+        ClusterTemplate.PlaceAsync(Dir(name), name, copies, postgres: postgres);
+
     /// <summary>Starts the cluster <c>source</c>, or starts it again, with the parameters of a YAML flow mapping.</summary>
     public async Task UpSourceAsync(string parameters, int version = 17)
     {
         var manifest = Path.Combine(_home, "source.yaml");
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
             + $"spec: {{postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");
-        if (Directory.Exists(Dir("source")))
-        {
-            await OnAsync("source", "down");
-        }
+        await (Directory.Exists(Dir("source")) ? StopAsync(Dir("source")) : PlaceAsync("source", postgres: version));
 
         await OnAsync("source", "up", "-f", manifest, "--copies", "1", "--port", FreePort(), "--archive", Archive, "--detach");
     }
@@ -84,15 +84,8 @@ internal sealed class CommandClusters : IAsyncDisposable
         $"{sql} to give {expected} in {name}");
 
     /// <summary>Waits until all that <c>source</c> has written can be restored.</summary>
-    public async Task ArchivedAsync()
-    {
-        var end = Lsn.Parse((await SqlAsync("source", "SELECT pg_current_wal_flush_lsn()::text"))!);
-        await TestCluster.UntilAsync(
-            async () => await RunAsync("archive", "status", "--dir", Dir("source"), "-o", "json") is { ExitCode: 0 } run
-                && JsonDocument.Parse(run.Output).RootElement.TryGetProperty("to", out var to)
-                && Lsn.TryParse(to.GetString(), out var archived) && archived >= end,
-            "everything to be archived");
-    }
+    public async Task ArchivedAsync() =>
+        await Archives.ReachedAsync(Dir("source"), Lsn.Parse((await SqlAsync("source", "SELECT pg_current_wal_flush_lsn()::text"))!));
 
     /// <summary>All that the processes of a cluster have logged.</summary>
     public string Logs(string name) => string.Concat(Directory.GetFiles(new ClusterPaths(Dir(name)).Logs).Select(file =>
@@ -109,7 +102,7 @@ internal sealed class CommandClusters : IAsyncDisposable
             clusters.ForEach(folder => TestContext.Current.SendDiagnosticMessage($"== {folder}\n{Logs(Path.GetFileName(folder))}"));
         }
 
-        await Task.WhenAll(clusters.Select(folder => RunAsync("down", "--dir", folder, "--destroy", "--force")));
+        await StopAsync([.. clusters]);
         Directory.Delete(_home, recursive: true);
     }
 }

@@ -60,12 +60,7 @@ public sealed class CommandLineTests : IDisposable
 
             // The supervisor dies in the worst way: everything dies with it, and nothing is lost.
             ProcessTree.Signal(status.GetProperty("supervisorPid").GetInt32(), ProcessTree.SigKill);
-            var end = DateTime.UtcNow + TestCluster.Patience;
-            while (pids.Any(ProcessTree.IsAlive))
-            {
-                Assert.True(DateTime.UtcNow < end, "processes outlive their supervisor");
-                await Task.Delay(20);
-            }
+            await Wait.UntilAsync("the processes to end with their supervisor", () => !pids.Any(ProcessTree.IsAlive));
 
             Assert.Equal("Stopped", (await StatusAsync(dir)).GetProperty("phase").GetString());
             up = await RunAsync("up", "--dir", dir, "--detach");

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Npgsql;
 using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
+using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -33,6 +34,25 @@ internal static class Commands
     /// <summary>What <c>status</c> would print for the running cluster in a folder, without the cost of a process.</summary>
     public static Task<ClusterStatus> ClusterStatusAsync(string dir) => ControlClient.StatusAsync(new ClusterPaths(dir), CancellationToken.None);
 
+    /// <summary>Asks the supervisor for what <c>drill</c> would, without the cost of a process.</summary>
+    public static Task DrillAsync(string dir, string kind, string target) =>
+        ControlClient.AskAsync(new ClusterPaths(dir), new ControlRequest(kind, target), CancellationToken.None);
+
+    /// <summary>Stops those of the clusters in these folders that run, without the cost of a process.</summary>
+    public static Task StopAsync(params string[] dirs) => Task.WhenAll(dirs.Select(async dir =>
+    {
+        var paths = new ClusterPaths(dir);
+        if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), default) is { Status.SupervisorPid: { } pid })
+        {
+            await ControlClient.TryAskAsync(paths, new ControlRequest("down"), default);
+            await Wait.UntilAsync($"the supervisor of {dir} to end", () => !ProcessTree.IsAlive(pid));
+        }
+    }));
+
+    /// <summary>Waits until the restored cluster in a folder has copied all pages.</summary>
+    public static Task HydratedAsync(string dir) =>
+        Wait.UntilAsync("all pages to be copied", () => ClusterSpec.Load(new ClusterPaths(dir).Spec)!.RestoredFrom is null);
+
     /// <summary>Where the primary of the cluster in a folder answers.</summary>
     public static async Task<string> UriAsync(string dir) => (await ClusterStatusAsync(dir)).Endpoints!.Primary!;
 
@@ -52,8 +72,26 @@ internal static class Commands
         }
     }
 
+    /// <summary>A connection, as soon as the server takes one.</summary>
+    public static async Task<NpgsqlConnection> OpenWhenReadyAsync(string uri)
+    {
+        return (await Wait.ForAsync($"{uri} to take connections", TryAsync, connection => connection is not null))!;
+
+        async Task<NpgsqlConnection?> TryAsync()
+        {
+            try
+            {
+                return await OpenAsync(uri);
+            }
+            catch (NpgsqlException)
+            {
+                return null;
+            }
+        }
+    }
+
     public static string ConnectionString(string uri) =>
-        $"Host={new Uri(uri).Host};Port={new Uri(uri).Port};Username=postgres;Database=postgres;Pooling=false;Timeout=60;Command Timeout=120";
+        $"Host={new Uri(uri).Host};Port={new Uri(uri).Port};Username=postgres;Database=postgres;Pooling=false;Timeout=600;Command Timeout=600";
 
     /// <summary>Runs statements; the result is the first one's value.</summary>
     public static async Task<object?> ExecuteAsync(string uri, string sql)

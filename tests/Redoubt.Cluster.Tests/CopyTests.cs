@@ -57,7 +57,7 @@ public sealed class CopyTests : IAsyncDisposable
 
         await _clusters.SqlAsync("trial", "ALTER SUBSCRIPTION \"it's\" ENABLE", "other db");
         await AssertHeldAsync("trial", Both[1..]);
-        await _clusters.OnAsync("trial", "drill", "wipe", "compute");
+        await DrillAsync(_clusters.Dir("trial"), "wipe", "compute");
         await AssertHeldAsync("trial", Both[1..]);
         await TestCluster.UntilAsync(
             () => Task.FromResult(_clusters.Logs("trial").Contains(WorkerStarted, StringComparison.Ordinal)), "the released worker");
@@ -76,7 +76,7 @@ public sealed class CopyTests : IAsyncDisposable
         AssertSaysHeld(await _clusters.OnAsync("standby", "promote"));
         await AssertHeldAsync("standby", Both);
         Assert.DoesNotContain(WorkerStarted, _clusters.Logs("standby"), StringComparison.Ordinal);
-        await _clusters.OnAsync("standby", "down", "--destroy");
+        await StopAsync(_clusters.Dir("standby"));
     }
 
     /// <summary>A prepared transaction keeps a subscription from being disabled: the copy starts, without workers.</summary>
@@ -90,7 +90,7 @@ public sealed class CopyTests : IAsyncDisposable
         Assert.Equal("0", await _clusters.SqlAsync("locked", "SHOW max_logical_replication_workers"));
         await _clusters.SqlAsync("source", "ROLLBACK PREPARED 'p'");
         await _clusters.SqlAsync("locked", "COMMIT PREPARED 'p'");
-        await _clusters.OnAsync("locked", "drill", "kill", "compute");
+        await DrillAsync(_clusters.Dir("locked"), "kill", "compute");
         await AssertHeldAsync("locked", Both);
         Assert.Equal("4", await _clusters.SqlAsync("locked", "SHOW max_logical_replication_workers"));
         Assert.DoesNotContain(WorkerStarted, _clusters.Logs("locked"), StringComparison.Ordinal);

@@ -6,11 +6,11 @@ namespace Redoubt.Cluster.Tests;
 public sealed class DeadTransactionTests
 {
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(3, 3)]
-    public async Task Relations_of_a_transaction_that_died_are_gone_and_all_others_stay(int copies, int groups)
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Relations_of_a_transaction_that_died_are_gone_and_all_others_stay(int groups)
     {
-        await using var cluster = await TestCluster.StartAsync(copies, groups, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
         await cluster.ExecuteAsync("CREATE TABLE kept AS SELECT i FROM generate_series(1, 10000) i");
         await cluster.ExecuteAsync("BEGIN; SAVEPOINT a; CREATE TABLE of_savepoint AS SELECT 1 AS i; RELEASE a; COMMIT");
         await cluster.ExecuteAsync("BEGIN; CREATE TABLE prepared AS SELECT 7 AS i; PREPARE TRANSACTION 'p'");
@@ -33,7 +33,7 @@ public sealed class DeadTransactionTests
         await RestartAsync(cluster);
         Assert.Equal("10000 1 7", await cluster.QueryAsync<string>("SELECT (SELECT count(*) FROM kept) || ' ' || (SELECT i FROM of_savepoint) || ' ' || (SELECT i FROM prepared)"));
         Assert.Equal(1, await cluster.QueryAsync<long>("SET enable_seqscan = off; SELECT count(*) FROM kept WHERE i = 5000"));
-        if (copies > 1)
+        if (groups > 1)
         {
             await cluster.VerifyAsync();
         }

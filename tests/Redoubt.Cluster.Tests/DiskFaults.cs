@@ -32,8 +32,9 @@ internal sealed class DiskFaults : IDisposable
             environment["LD_PRELOAD"] = library;
             environment["REDOUBT_FAULT_FILE"] = faults._number.Name;
             await cluster.DrillAsync("kill", storage.Name);
-            await cluster.WaitForAsync($"{storage.Name} under the library", s => s.Phase == "Ready");
         }
+
+        await cluster.WaitForAsync("all copies under the library", s => s.Phase == "Ready");
 
         return faults;
     }

@@ -11,6 +11,12 @@ public sealed class DumpTests
     private static readonly string[] Extensions =
         ["btree_gin", "btree_gist", "citext", "hstore", "intarray", "ltree", "pg_stat_statements", "pg_trgm", "pgcrypto", "postgres_fdw", "unaccent", "uuid-ossp"];
 
+    private static readonly (string Database, string Locale)[] Databases =
+    [
+        ("shop_icu", "LOCALE_PROVIDER icu ICU_LOCALE 'de-DE' LOCALE 'C.UTF-8'"),
+        ("shop_libc", "LOCALE_PROVIDER libc LOCALE 'C.UTF-8'"),
+    ];
+
     private const string Shop = """
         CREATE TYPE state AS ENUM ('new', 'paid', 'sent');
         CREATE DOMAIN amount AS numeric(12, 2) CHECK (VALUE >= 0);
@@ -34,10 +40,8 @@ public sealed class DumpTests
 
     private const string Sum = "SELECT md5(string_agg(c::text, '' ORDER BY name, mail)) || (SELECT sum(total) || ' ' || sum(twice) || ' ' || count(*) FROM orders) FROM customers c";
 
-    [Theory]
-    [InlineData("LOCALE_PROVIDER icu ICU_LOCALE 'de-DE' LOCALE 'C.UTF-8'")]
-    [InlineData("LOCALE_PROVIDER libc LOCALE 'C.UTF-8'")]
-    public async Task A_dump_of_a_distributions_server_is_restored_without_an_error(string locale)
+    [Fact]
+    public async Task A_dump_of_a_distributions_server_is_restored_without_an_error()
     {
         string? bin = Directory.Exists("/usr/lib/postgresql") ? Directory.GetDirectories("/usr/lib/postgresql").Select(d => Path.Combine(d, "bin")).FirstOrDefault(d => File.Exists(Path.Combine(d, "postgres"))) : null;
         Assert.SkipWhen(bin is null, "no PostgreSQL of a Debian package is installed");
@@ -49,24 +53,24 @@ public sealed class DumpTests
             await stock.InitDbAsync(checksums: false, default);
             await stock.StartAsync(new Dictionary<string, string>(), default, waitForConnections: false);
             await TestCluster.UntilAsync(async () => await AnswersAsync(stock), "the distribution's server");
-            await ExecuteAsync(stock, "postgres", $"CREATE DATABASE shop TEMPLATE template0 {locale}");
-            foreach (string extension in Extensions)
-            {
-                await ExecuteAsync(stock, "shop", $"CREATE EXTENSION \"{extension}\"");
-            }
-
-            await ExecuteAsync(stock, "shop", Shop);
-            string before = (string)(await ExecuteAsync(stock, "shop", Sum))!;
-            await using var cluster = await TestCluster.StartAsync(copies: 1);
+            await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
 
             // A server that is built without lz4 keeps such columns in PostgreSQL's own way.
             bool hasLz4 = await cluster.QueryAsync<bool>("SELECT 'lz4' = ANY (enumvals) FROM pg_settings WHERE name = 'default_toast_compression'");
-            await RunAsync("pg_dump", ["-Fc", "-C", .. hasLz4 ? Array.Empty<string>() : ["--no-toast-compression"], "-f", file, "-h", stock.Host, "-p", $"{stock.Port}", "-U", "postgres", "shop"]);
-            var target = new NpgsqlConnectionStringBuilder(cluster.ConnectionString());
-            await RunAsync("pg_restore", ["-C", "--exit-on-error", "-h", target.Host!, "-p", $"{target.Port}", "-U", "postgres", "-d", "postgres", file]);
-            Assert.Equal(before, await cluster.QueryAsync<string>(Sum, "shop"));
-            await cluster.DrillAsync("wipe", "compute");
-            Assert.Equal(before, await cluster.QueryAsync<string>(Sum, "shop"));
+            foreach (var (database, locale) in Databases)
+            {
+                await ExecuteAsync(stock, "postgres", $"CREATE DATABASE {database} TEMPLATE template0 {locale}");
+                await ExecuteAsync(stock, database, string.Concat(Extensions.Select(extension => $"CREATE EXTENSION \"{extension}\";")));
+                await ExecuteAsync(stock, database, Shop);
+                string before = (string)(await ExecuteAsync(stock, database, Sum))!;
+
+                await RunAsync("pg_dump", ["-Fc", "-C", .. hasLz4 ? Array.Empty<string>() : ["--no-toast-compression"], "-f", file, "-h", stock.Host, "-p", $"{stock.Port}", "-U", "postgres", database]);
+                var target = new NpgsqlConnectionStringBuilder(cluster.ConnectionString());
+                await RunAsync("pg_restore", ["-C", "--exit-on-error", "-h", target.Host!, "-p", $"{target.Port}", "-U", "postgres", "-d", "postgres", file]);
+                Assert.Equal(before, await cluster.QueryAsync<string>(Sum, database));
+                await cluster.DrillAsync("wipe", "compute");
+                Assert.Equal(before, await cluster.QueryAsync<string>(Sum, database));
+            }
         }
         finally
         {

@@ -1,5 +1,4 @@
 using Npgsql;
-using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;
@@ -20,10 +19,7 @@ public sealed class ExactRestoreTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (string file in Directory.GetDirectories(_home).Where(folder => File.Exists(Path.Combine(folder, "cluster.json"))))
-        {
-            await SucceedAsync("down", "--dir", file, "--destroy", "--force");
-        }
+        await StopAsync(Directory.GetDirectories(_home));
 
         Directory.Delete(_home, recursive: true);
     }
@@ -31,12 +27,7 @@ public sealed class ExactRestoreTests : IAsyncDisposable
     [Fact]
     public async Task A_time_before_DROP_DATABASE_and_one_after_the_last_commit_are_restored_with_a_manifest()
     {
-        string uri = await UpAsync();
-        await ExecuteAsync(uri, "CREATE DATABASE orders");
-        string before = await NowAsync(uri);
-        await ExecuteAsync(uri, "DROP DATABASE orders");
-        string after = await NowAsync(uri);
-        await SucceedAsync("down", "--dir", Source);
+        var source = await ArchivedSource.CopyToAsync(_home);
 
         string manifest = Path.Combine(_home, "made.yaml");
         await File.WriteAllTextAsync(manifest, $$"""
@@ -49,7 +40,7 @@ public sealed class ExactRestoreTests : IAsyncDisposable
         const string Seen = """
             SELECT current_setting('work_mem') || coalesce((SELECT ' ' || datconnlimit FROM pg_database WHERE datname = 'orders'), '')
             """;
-        foreach (var (time, seen) in ((string, string)[])[(before, "9MB -1"), (after, "9MB")])
+        foreach (var (time, seen) in ((string, string)[])[(source.BeforeDrop, "9MB -1"), (source.AfterDrop, "9MB")])
         {
             await SucceedAsync(
                 "restore", "-f", manifest, "--from", Archive, "--to-time", time, "--as-dir", Made, "--port", FreePort(), "--detach");
@@ -65,7 +56,8 @@ public sealed class ExactRestoreTests : IAsyncDisposable
     [Fact]
     public async Task Restores_go_across_an_in_place_restore_and_a_follower_says_that_it_does_not()
     {
-        string uri = await UpAsync();
+        string uri = await ClusterTemplate.UpAsync(Source, copies: 1, groups: 1, "--archive", Archive);
+        await Archives.BegunAsync(Source);
         await ExecuteAsync(uri, "CREATE TABLE t AS SELECT 1 i");
         string first = await NowAsync(uri);
         await ExecuteAsync(uri, "INSERT INTO t VALUES (2)");
@@ -82,10 +74,7 @@ public sealed class ExactRestoreTests : IAsyncDisposable
         await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(Made)).Phase == "Degraded", "the follower to say it");
         await SucceedAsync("promote", "--dir", Made, "--force");
 
-        await TestCluster.UntilAsync(
-            async () => !(await File.ReadAllTextAsync(Path.Combine(Source, "cluster.json")))
-                .Contains("restoredFrom", StringComparison.Ordinal),
-            "all pages to be copied");
+        await HydratedAsync(Source);
         string current = (await JsonAsync("archive", "status", "--dir", Source, "-o", "json")).GetProperty("volume").GetString()!;
         Assert.Equal(current, (await JsonAsync("archive", "status", "--to", Archive, "-o", "json")).GetProperty("volume").GetString());
         await SucceedAsync("restore", "--in-place", "--dir", Source, "--to-time", first, "--detach");
@@ -95,9 +84,7 @@ public sealed class ExactRestoreTests : IAsyncDisposable
     [Fact]
     public async Task A_follower_of_an_archive_without_a_checkpoint_answers_goes_on_and_can_be_promoted()
     {
-        await ExecuteAsync(await UpAsync(), "CREATE TABLE t AS SELECT 1 i");
-        await ExecuteAsync(await UriAsync(Source), "CHECKPOINT");
-        await SucceedAsync("down", "--dir", Source);
+        await ArchivedSource.CopyToAsync(_home);
 
         // Without its log the archive is its first base backup.
         string log = Path.Combine(Directory.GetDirectories(Path.Combine(_home, "archive")).Single(), "log");
@@ -127,17 +114,4 @@ public sealed class ExactRestoreTests : IAsyncDisposable
     }
 
     private static async Task<string> NowAsync(string uri) => (string)(await ExecuteAsync(uri, "SELECT clock_timestamp()::text"))!;
-
-    /// <summary>Starts the source, and waits until its archive has begun.</summary>
-    private async Task<string> UpAsync()
-    {
-        await SucceedAsync(
-            "up", "--name", "shop", "--dir", Source, "--copies", "1", "--port", FreePort(), "--archive", Archive, "--detach");
-        await TestCluster.UntilAsync(
-            async () => await RunAsync("archive", "status", "--dir", Source, "-o", "json") is { ExitCode: 0 } run
-                && System.Text.Json.JsonDocument.Parse(run.Output).RootElement.TryGetProperty("to", out var to)
-                && Lsn.TryParse(to.GetString(), out _),
-            "the first base backup");
-        return await UriAsync(Source);
-    }
 }

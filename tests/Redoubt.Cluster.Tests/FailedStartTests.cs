@@ -17,7 +17,7 @@ public sealed class FailedStartTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(RunAsync("down", "--dir", Source), RunAsync("down", "--dir", Restored));
+        await StopAsync(Source, Restored);
         Directory.Delete(_home, recursive: true);
     }
 
@@ -65,14 +65,9 @@ public sealed class FailedStartTests : IAsyncDisposable
     [Fact]
     public async Task Restore_ends_with_the_reason_why_the_archive_cannot_be_read()
     {
-        string archive = Path.Combine(_home, "archive");
-        var up = AssertPlain(await UpAsync("--copies", "1", "--archive", $"file://{archive}"), 0);
-        Assert.Contains(", 1 copy, ", up.Output, StringComparison.Ordinal);
-        await TestCluster.UntilAsync(
-            async () => (await RunAsync("archive", "status", "--dir", Source)).Output.Contains("from ", StringComparison.Ordinal),
-            "a base backup");
-        await ExecuteAsync(await UriAsync(Source), "create table t as select generate_series(1, 1000)");
-        await SucceedAsync("down", "--dir", Source);
+        var source = await ArchivedSource.CopyToAsync(_home);
+        Assert.Contains(", 1 copy, ", AssertPlain(source.Up, 0).Output, StringComparison.Ordinal);
+        string archive = source.Archive;
         foreach (string file in Directory.EnumerateFiles(archive, "*", SearchOption.AllDirectories).Where(IsPages))
         {
             File.WriteAllBytes(file, new byte[new FileInfo(file).Length]);
@@ -92,6 +87,5 @@ public sealed class FailedStartTests : IAsyncDisposable
         return run;
     }
 
-    private Task<ToolResult> UpAsync(params string[] options) =>
-        RunAsync(["up", "--dir", Source, "--port", FreePort(), "--detach", .. options]);
+    private Task<ToolResult> UpAsync() => RunAsync("up", "--dir", Source, "--port", FreePort(), "--detach");
 }

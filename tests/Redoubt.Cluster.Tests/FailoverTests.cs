@@ -7,22 +7,22 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>Another process becomes the primary, at the same port, and nothing that was acknowledged is lost.</summary>
 public sealed class FailoverTests
 {
-    private const int Rounds = 10;
+    /// <summary>Six rounds have each kind of victim with a failover and with a switchover.</summary>
+    private static readonly int Rounds = Tier.IsSoak ? 10 : 6;
+
     private const int Keys = 100_000;
 
     /// <summary>Before a failover begins, and before something else is killed: either may be first.</summary>
     private const int MostDelayMs = 400;
 
-    /// <summary>Ten, or a hundred in the long suite.</summary>
+    /// <summary>Six, or a hundred in a soak.</summary>
     [Fact]
     public async Task Failovers_and_switchovers_under_load_lose_nothing_and_keep_the_replicas()
     {
-        bool soak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
-        int turns = soak ? 10 : 1, copies = soak ? 6 : 3, seed = Environment.TickCount;
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
-        await using var cluster = await TestCluster.StartAsync(copies, replicas: 2, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
-        var bank = new Bank(cluster, scale: 1) { Accounts = soak ? 100_000 : 20_000 };
+        int turns = Tier.IsSoak ? 10 : 1, copies = Tier.IsSoak ? 6 : 3;
+        var random = new Random(Seeds.Choose(1));
+        await using var cluster = await ClusterTemplate.StartAsync(copies, replicas: 2, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
+        var bank = new Bank(cluster, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(Tier.IsSoak ? 0 : 20) };
         await bank.CreateAsync();
         await cluster.ExecuteAsync("CREATE UNLOGGED TABLE scratch (i int PRIMARY KEY); INSERT INTO scratch VALUES (1); CREATE TABLE t (i int)");
         await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')");
@@ -35,12 +35,11 @@ public sealed class FailoverTests
             var work = Task.WhenAll(bank.RunAsync(clients: 4, stop.Token), lists.RunAsync(writers: 3, readers: 2, stop.Token));
             for (int round = turn * Rounds; round < (turn + 1) * Rounds; round++)
             {
-                int before = bank.Committed;
-                await TestCluster.UntilAsync(() => Task.FromResult(bank.Committed > before + 20), "transactions");
+                await bank.GoOnAsync(21);
                 string[] replicas = [.. (await cluster.StatusAsync()).Processes.Where(p => p.Role == "replica").Select(p => p.Name)];
                 string? to = random.Next(2) == 0 ? replicas[random.Next(replicas.Length)] : null;
-                bool isPlanned = random.Next(2) == 0;
-                var kills = Victims(random, copies, replicas).Select(name => KillAsync(cluster, name, random.Next(MostDelayMs))).ToArray();
+                bool isPlanned = round % 2 == 0;
+                var kills = Victims(round, random, copies, replicas).Select(name => KillAsync(cluster, name, random.Next(MostDelayMs))).ToArray();
                 await Task.Delay(random.Next(MostDelayMs));
                 TestContext.Current.SendDiagnosticMessage($"{round}: {await cluster.Supervisor.FailoverAsync(to, isPlanned)}{(isPlanned ? ", planned" : "")}, {kills.Length} kills");
                 await Task.WhenAll(kills);
@@ -52,6 +51,7 @@ public sealed class FailoverTests
                 await cluster.ExecuteAsync($"DELETE FROM scratch");
             }
 
+            await lists.EnoughAsync();
             await stop.CancelAsync();
             await work;
             await bank.AssertNothingLostAsync();
@@ -77,7 +77,7 @@ public sealed class FailoverTests
     public async Task Who_takes_over_has_the_pages_that_were_used_and_the_others_and_consumers_go_on()
     {
         const string Inserts = "SELECT coalesce(string_agg(substring(data FROM '\\d+'), ','), '') FROM pg_logical_slot_get_changes('consumer', NULL, NULL) WHERE data LIKE 'table public.news: INSERT%'";
-        await using var cluster = await TestCluster.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         await using var subscriber = await StockServer.StartAsync();
         await cluster.ExecuteAsync($"CREATE TABLE t AS SELECT i, repeat('x', 200) AS pad FROM generate_series(1, {Keys}) i; ALTER TABLE t ADD PRIMARY KEY (i)");
         await cluster.ExecuteAsync("CREATE TABLE news (i int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE news");
@@ -124,7 +124,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task The_primary_is_not_given_up_for_a_replica_that_is_stopped()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
         int postgres = await PostgresOfAsync(cluster, "compute");
         await cluster.DrillAsync("stop", "replica-0");
         foreach (var (to, isPlanned) in ((string?, bool)[])[("replica-0", true), ("replica-0", false), (null, true)])
@@ -140,7 +140,7 @@ public sealed class FailoverTests
     [Fact, Soak]
     public async Task On_a_busy_machine_a_failover_does_not_wait_until_that_is_idle()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, replicas: 1);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i, repeat(md5(i::text), 3) AS pad FROM generate_series(1, 150000) i");
         await Task.WhenAll(Enumerable.Range(0, 3).Select(i => cluster.DrillAsync("kill", $"storage-{i}")));
         await cluster.WaitForAsync("the copies to be back", s => s.Processes.Where(p => p.Role == "storage").All(p => p.Segments is { Count: > 0 }));
@@ -199,7 +199,7 @@ public sealed class FailoverTests
     }
 
     /// <summary>As many storage processes as the write quorum can do without, or a replica, or nobody.</summary>
-    private static string[] Victims(Random random, int copies, string[] replicas) => random.Next(3) switch
+    private static string[] Victims(int round, Random random, int copies, string[] replicas) => (round % 3) switch
     {
         0 => [.. Enumerable.Range(0, copies).OrderBy(_ => random.Next()).Take(copies / 3).Select(i => $"storage-{i}")],
         1 => [replicas[random.Next(replicas.Length)]],

@@ -9,7 +9,7 @@ public sealed class FencingTests
     [Fact, Quick]
     public async Task The_older_of_two_writers_gets_no_acknowledgement_any_more()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
         await cluster.ExecuteAsync("CREATE TABLE t (i int PRIMARY KEY)");
         await cluster.ExecuteAsync("INSERT INTO t VALUES (1)");
         await using var old = await cluster.ConnectAsync();
@@ -28,13 +28,12 @@ public sealed class FencingTests
         await second.StartAsync();
         try
         {
-            await using var newer = await ConnectAsync(ports[0]);
+            await using var newer = await Commands.OpenWhenReadyAsync(LocalDatabase.Uri($"{ports[0]}"));
             await new NpgsqlCommand("INSERT INTO t VALUES (2)", newer).ExecuteNonQueryAsync();
 
-            // The old writer either hears that it is fenced and drops its clients, or the commit waits for ever: it is never acknowledged.
+            // The old writer hears that it is fenced and drops its clients. Until then the commit waits.
             var late = new NpgsqlCommand("INSERT INTO t VALUES (3)", old).ExecuteNonQueryAsync();
-            await Assert.ThrowsAnyAsync<Exception>(() => late.WaitAsync(TimeSpan.FromSeconds(10)));
-            Assert.False(late.IsCompletedSuccessfully);
+            await Assert.ThrowsAnyAsync<NpgsqlException>(() => Wait.ForAsync("the old writer to drop its client", late));
             await cluster.WaitForAsync("the old writer to be fenced", s => s.Processes[0].State == "fenced");
 
             await using var read = new NpgsqlCommand("SELECT string_agg(i::text, ',' ORDER BY i) FROM t", newer);
@@ -43,25 +42,6 @@ public sealed class FencingTests
         finally
         {
             await second.StopAsync(TimeSpan.FromSeconds(30));
-        }
-    }
-
-    private static async Task<NpgsqlConnection> ConnectAsync(int port)
-    {
-        var end = DateTime.UtcNow + TestCluster.Patience;
-        while (true)
-        {
-            var connection = new NpgsqlConnection($"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;Pooling=false;Timeout=5;Command Timeout=0");
-            try
-            {
-                await connection.OpenAsync();
-                return connection;
-            }
-            catch (NpgsqlException) when (DateTime.UtcNow < end)
-            {
-                await connection.DisposeAsync();
-                await Task.Delay(50);
-            }
         }
     }
 }

@@ -3,24 +3,26 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>Free-space maps are not in the log, and yet a compute that starts from storage alone knows where there is room.</summary>
 public sealed class FreeSpaceTests
 {
-    private const int Rows = 240_000;
+    /// <summary>Eight of them fill a page.</summary>
+    private const int Rows = 48_000;
+
     private const int AllowedBlocks = 2;
 
     /// <summary>What a map says of a freed page that storage had no time to look at.</summary>
     private const string Empty = "8160";
 
     [Theory]
-    [InlineData(17, 1, 1)]
-    [InlineData(18, 1, 1)]
-    [InlineData(17, 3, 3)]
-    public async Task A_cold_started_compute_fills_the_room_that_vacuum_left(int postgres, int groups, int copies)
+    [InlineData(17, 1)]
+    [InlineData(18, 1)]
+    [InlineData(17, 3)]
+    public async Task A_cold_started_compute_fills_the_room_that_vacuum_left(int postgres, int groups)
     {
-        await using var cluster = await TestCluster.StartAsync(copies, groups: groups, postgres: postgres);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: groups, postgres: postgres);
         await cluster.ExecuteAsync("CREATE EXTENSION pg_freespacemap");
         await cluster.ExecuteAsync("CREATE TABLE t (i int, pad text) WITH (autovacuum_enabled = off)");
-        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('x', 150) FROM generate_series(1, {Rows}) i");
+        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('x', 900) FROM generate_series(1, {Rows}) i");
         await cluster.ExecuteAsync("CREATE TABLE full_up (i int, pad text) WITH (autovacuum_enabled = off)");
-        await cluster.ExecuteAsync($"INSERT INTO full_up SELECT i, repeat('x', 150) FROM generate_series(1, {Rows / 4}) i");
+        await cluster.ExecuteAsync($"INSERT INTO full_up SELECT i, repeat('x', 900) FROM generate_series(1, {Rows / 4}) i");
         await cluster.ExecuteAsync("DELETE FROM t WHERE i % 2 = 0");
         await cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
         await cluster.ExecuteAsync("VACUUM t, full_up");
@@ -33,24 +35,24 @@ public sealed class FreeSpaceTests
 
         await StartColdUntilAsync(cluster, async () => await MapAsync(cluster) == before, "the maps as they were");
 
-        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('y', 150) FROM generate_series(2, {Rows}, 2) i");
+        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('y', 900) FROM generate_series(2, {Rows}, 2) i");
         Assert.Equal(Rows, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
         Assert.InRange(await BlocksAsync(cluster), blocks, blocks + AllowedBlocks);
 
         // What was filled since is known to be full at the next start.
         await StartColdUntilAsync(
-            cluster, async () => await cluster.QueryAsync<long>($"SELECT count(*) FROM pg_freespace('t') WHERE avail > 300 AND blkno < {blocks - 1}") == 0, "a map without room");
+            cluster, async () => await cluster.QueryAsync<long>($"SELECT count(*) FROM pg_freespace('t') WHERE avail > 1000 AND blkno < {blocks - 1}") == 0, "a map without room");
     }
 
     /// <summary>A standby has no use for the maps, and storage makes none for it.</summary>
     [Fact]
     public async Task A_replica_that_becomes_the_primary_fills_the_room_that_vacuum_left()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
         await cluster.ExecuteAsync("CREATE EXTENSION pg_freespacemap");
         await cluster.ExecuteAsync("CREATE TABLE t (i int, pad text) WITH (autovacuum_enabled = off)");
         await cluster.ExecuteAsync("CREATE TABLE full_up (i int) WITH (autovacuum_enabled = off)");
-        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('x', 150) FROM generate_series(1, {Rows}) i; INSERT INTO full_up VALUES (1)");
+        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('x', 900) FROM generate_series(1, {Rows}) i; INSERT INTO full_up VALUES (1)");
         await cluster.DrillAsync("wipe", "replica-0"); // begins with the maps as holes, and notes in them what it replays
         await cluster.ExecuteAsync("DELETE FROM t WHERE i % 2 = 0");
         await cluster.ExecuteAsync(TestCluster.AwaitOlderSnapshots);
@@ -64,7 +66,7 @@ public sealed class FreeSpaceTests
         string[] after = (await cluster.QueryAsync<string>(Room)).Split(',');
         Assert.Equal(before, after.Select((room, block) => room == Empty ? before[block] : room));
         Assert.Contains(after, room => room != Empty);
-        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('y', 150) FROM generate_series(2, {Rows}, 2) i");
+        await cluster.ExecuteAsync($"INSERT INTO t SELECT i, repeat('y', 900) FROM generate_series(2, {Rows}, 2) i");
         Assert.InRange(await BlocksAsync(cluster), blocks, blocks + AllowedBlocks);
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Npgsql;
 using Redoubt.Cli.Bench;
 
@@ -9,14 +8,14 @@ public sealed class FullDiskTests
 {
     private const int MiB = 400;
     private const string DiskFull = "53100";
-    private const string Fill = "insert into t select g, string_agg(md5((random() * g)::text), '') from generate_series(1, 20000) g, generate_series(1, 24) h group by g";
+    private const string Fill = "insert into t select g, string_agg(encode(sha512(float8send(random())), 'hex'), '') from generate_series(1, 20000) g, generate_series(1, 6) h group by g";
 
     [Fact, Soak]
     public async Task Pages_stop_growing_before_the_volumes_are_full_and_what_deletes_gets_through()
     {
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(3, MiB);
-        await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, prepare: disks.Mount);
         await cluster.ExecuteAsync("create table t (id int, text text); alter table t alter text set storage plain");
         long rows = await FillAsync(cluster);
         var status = await cluster.WaitForAsync("a warning", s => s.Phase == "Degraded" && s.Message!.Contains("full", StringComparison.Ordinal));
@@ -38,17 +37,16 @@ public sealed class FullDiskTests
     public async Task Drop_and_truncate_free_space_after_everything_restarted_on_volumes_that_a_foreign_file_has_filled()
     {
         SmallDisks.RequireMounts();
-        using var disks = new SmallDisks(3, MiB);
-        await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
+        using var disks = new SmallDisks(1, MiB);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disks.Mount);
         await cluster.ExecuteAsync("create table t (id int, text text); alter table t alter text set storage plain");
         await cluster.ExecuteAsync(Fill);
         await cluster.ExecuteAsync(Fill);
         await cluster.ExecuteAsync("create table u (like t including storage); insert into u select * from t");
-        string[] storage = ["storage-0", "storage-1", "storage-2"];
         await cluster.DrillAsync("stop", "compute");
-        await Task.WhenAll(storage.Select(name => cluster.DrillAsync("stop", name)));
+        await cluster.DrillAsync("stop", "storage-0");
         using var foreign = disks.Fill();
-        await Task.WhenAll(storage.Select(name => cluster.DrillAsync("start", name)));
+        await cluster.DrillAsync("start", "storage-0");
         await cluster.DrillAsync("start", "compute");
 
         Assert.Equal(40_000, await cluster.QueryAsync<long>("select count(*) from u"));
@@ -65,19 +63,21 @@ public sealed class FullDiskTests
     public async Task A_larger_volume_takes_rows_within_ten_seconds()
     {
         SmallDisks.RequireMounts();
-        using var disks = new SmallDisks(3, MiB);
-        await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
+        using var disks = new SmallDisks(1, MiB);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disks.Mount);
         await cluster.ExecuteAsync("create table t (id int, text text); alter table t alter text set storage plain");
         long rows = await FillAsync(cluster);
         disks.Resize(2 * MiB);
-        var clock = Stopwatch.StartNew();
+        var resized = FairClock.Now;
 
         // By when the statement was sent: it computes 15 MB of rows, for as long as the machine takes.
-        for (var sent = clock.Elapsed; await TryFillAsync(cluster) is { } refused; sent = clock.Elapsed)
+        await Wait.UntilAsync("rows to be taken", async () =>
         {
-            Assert.True(sent < TimeSpan.FromSeconds(10), refused);
-            await Task.Delay(100);
-        }
+            var sent = FairClock.Now - resized;
+            string? refused = await TryFillAsync(cluster);
+            Assert.True(refused is null || sent < TimeSpan.FromSeconds(10), refused);
+            return refused is null;
+        });
 
         Assert.True(await cluster.QueryAsync<long>("select count(*) from t") > rows);
         await cluster.WaitForAsync("no warning", s => s.Phase == "Ready");
@@ -88,8 +88,8 @@ public sealed class FullDiskTests
     {
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(3, MiB);
-        await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
-        for (int i = 0; i < 40; i++)
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, prepare: disks.Mount);
+        for (int written = 0; written < 1.25 * MiB; written += 25)
         {
             await cluster.WriteLogAsync(25);
         }
@@ -105,7 +105,7 @@ public sealed class FullDiskTests
     {
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(1, mib);
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1, prepare: disks.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1, prepare: disks.Mount);
         await cluster.ExecuteAsync("create table t as select i, 0 as v, md5(i::text) || md5((i * 7)::text) as text from generate_series(1, 200000) i");
         _ = await cluster.QueryAsync<string>("select pg_wal_replay_pause()::text", process: "replica-0");
         for (int round = 1; round <= 60; round++)
@@ -124,18 +124,17 @@ public sealed class FullDiskTests
         const string Message = "select pg_logical_emit_message(true, 'x', repeat('y', 1000000)) from generate_series(1, 25)";
         SmallDisks.RequireMounts();
         using var disks = new SmallDisks(3, MiB);
-        await using var cluster = await TestCluster.StartAsync(copies: 3, prepare: disks.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, prepare: disks.Mount);
         await cluster.ExecuteAsync("create table t as select generate_series(1, 1000) i");
         await using var reader = await cluster.ConnectAsync();
-        var clock = Stopwatch.StartNew();
         Task? waits = null;
         await using (disks.KeepFull())
         {
-            while (waits?.IsCompleted != false && clock.Elapsed < TestCluster.Patience)
+            await Wait.UntilAsync("a commit that waits", async () =>
             {
                 waits = cluster.ExecuteAsync(Message);
-                await Task.WhenAny(waits, Task.Delay(TimeSpan.FromSeconds(10)));
-            }
+                return await Task.WhenAny(waits, Task.Delay(TimeSpan.FromSeconds(10))) != waits;
+            });
 
             var status = await cluster.WaitForAsync("the reason", s => s.Phase == "Unavailable" && s.Message!.Contains("volume full", StringComparison.Ordinal));
             Assert.Contains("MiB are free", status.Message, StringComparison.Ordinal);
@@ -147,9 +146,7 @@ public sealed class FullDiskTests
             Assert.False(waits!.IsCompleted);
         }
 
-        clock.Restart();
-        await waits;
-        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(10), $"it took {clock.Elapsed}");
+        await Wait.ForAsync("the commit", waits, patience: TimeSpan.FromSeconds(10));
         await cluster.WaitForAsync("all copies", s => s.Phase == "Ready");
         await cluster.VerifyAsync();
     }

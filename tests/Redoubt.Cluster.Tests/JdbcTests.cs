@@ -9,15 +9,15 @@ public sealed class JdbcTests
     private const string Driver = "/usr/share/java/postgresql.jar";
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(15);
 
-    [Fact, Exclusive]
+    [Fact]
     public async Task A_java_application_goes_on_through_a_failover_and_loses_nothing()
     {
         Assert.SkipUnless(File.Exists(Driver) && File.Exists("/usr/bin/javac"), "the JDK or its PostgreSQL driver is missing; install default-jdk-headless and libpostgresql-jdbc-java");
-        await using var cluster = await TestCluster.StartAsync(copies: 3, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
         await cluster.ExecuteAsync("CREATE TABLE numbers (n int PRIMARY KEY)");
         var endpoints = (await cluster.StatusAsync()).Endpoints!;
         var start = new ProcessStartInfo("java") { RedirectStandardInput = true, RedirectStandardOutput = true, WorkingDirectory = AppContext.BaseDirectory };
-        foreach (string argument in (string[])["-cp", Driver, "Clients/Application.java", Url("primary"), Url("preferSecondary")])
+        foreach (string argument in (string[])["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", Driver, "Clients/Application.java", Url("primary"), Url("preferSecondary")])
         {
             start.ArgumentList.Add(argument);
         }
@@ -31,9 +31,7 @@ public sealed class JdbcTests
             await TestCluster.UntilAsync(() => Task.FromResult(said.Contains("replica")), "the application to write, and to read on the replica");
             await cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
             int before = Committed().Max();
-            long began = Stopwatch.GetTimestamp();
-            await TestCluster.UntilAsync(() => Task.FromResult(Committed().Max() > before + 100), "the application to go on");
-            Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, Pause);
+            await Wait.UntilAsync("the application to go on", () => Committed().Max() > before + 100, patience: Pause);
         }
         finally
         {

@@ -19,16 +19,15 @@ public sealed class LostDiskTests : IDisposable
         string[] copies = ["storage-0", "storage-1", "storage-2"];
         try
         {
-            await SucceedAsync("up", "--dir", dir, "--copies", "3", "--port", FreePort(), "--detach");
-            await ExecuteAsync(await UriAsync(dir), "CREATE TABLE t AS SELECT 7 AS i");
-            await SucceedAsync("down", "--dir", dir);
+            await ExecuteAsync(await ClusterTemplate.UpAsync(dir, copies: 3), "CREATE TABLE t AS SELECT 7 AS i");
+            await StopAsync(dir);
             Array.ForEach(copies, copy => Directory.Move(Path.Combine(dir, copy), Path.Combine(_home, copy)));
 
             var refused = await RunAsync("up", "--dir", dir, "--detach");
             Assert.Equal(1, refused.ExitCode);
             Assert.Contains("its storage copies are empty now", refused.Error, StringComparison.Ordinal);
 
-            await SucceedAsync("down", "--dir", dir);
+            await StopAsync(dir);
             foreach (string copy in copies)
             {
                 Folders.Delete(Path.Combine(dir, copy));
@@ -49,7 +48,8 @@ public sealed class LostDiskTests : IDisposable
     [Fact]
     public async Task A_slot_outlives_the_rebuilding_of_every_copy_in_turn()
     {
-        await using var cluster = await TestCluster.StartAsync(parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
+        await using var cluster = await ClusterTemplate.StartAsync(
+            parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         foreach (var storage in cluster.Supervisor.Definitions.Where(d => d.Role == "storage"))
         {
             var environment = (Dictionary<string, string>)storage.Environment;

@@ -15,10 +15,7 @@ public sealed class ManifestEffectTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (string dir in Directory.GetDirectories(_home))
-        {
-            _ = await RunAsync("down", "--dir", dir, "--destroy", "--force");
-        }
+        await StopAsync(Directory.GetDirectories(_home));
 
         Directory.Delete(_home, recursive: true);
     }
@@ -63,22 +60,22 @@ public sealed class ManifestEffectTests : IAsyncDisposable
         Assert.Contains("line 6", missing.Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(_home, "none")));
 
-        _ = await RunAsync("down", "--dir", Path.Combine(_home, "trial"), "--destroy");
+        await StopAsync(Path.Combine(_home, "trial"));
         string tuned = Path.Combine(_home, "tuned");
         _ = await RunWithManifestAsync(
             "tuned",
             "postgres: {parameters: {work_mem: 6MB}}",
             ["snapshot", "restore", "one-row", "--dir", dir, "--as", "tuned", "--as-dir", tuned]);
         Assert.Equal("1 6MB", await ExecuteAsync(await UriAsync(tuned), RowsAndWorkMem));
-        _ = await SucceedAsync("down", "--dir", tuned, "--destroy");
-        _ = await SucceedAsync("down", "--dir", dir);
+        await StopAsync(tuned);
+        await StopAsync(dir);
         string restore =
             $"storage: {{copies: 3}}\npostgres: {{parameters: {{work_mem: 7MB}}}}\nbootstrap: {{restore: {{objectStore: {store}}}}}";
         _ = await UpAsync("rescued", restore);
         Assert.Contains("running already", (await UpAsync("rescued", restore)).Output, StringComparison.Ordinal);
         string rescued = await UriAsync(Path.Combine(_home, "rescued"));
         Assert.Equal("2 7MB", await ExecuteAsync(rescued, RowsAndWorkMem));
-        _ = await SucceedAsync("down", "--dir", Path.Combine(_home, "rescued"), "--destroy");
+        await StopAsync(Path.Combine(_home, "rescued"));
 
         string again = Path.Combine(_home, "again");
         _ = await RunWithManifestAsync("again", restore.Replace("copies: 3", "copies: 1"), ["restore", "--as-dir", again]);

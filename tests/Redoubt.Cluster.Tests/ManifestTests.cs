@@ -20,6 +20,7 @@ public sealed class ManifestTests : IDisposable
         string dir = Path.Combine(_home, "demo");
         try
         {
+            await ClusterTemplate.PlaceAsync(dir, "demo");
             var up = await UpAsync(dir, "{work_mem: 5MB}");
             Assert.True(up.ExitCode == 0, up.Error + up.Output);
             var before = await StatusAsync(dir);

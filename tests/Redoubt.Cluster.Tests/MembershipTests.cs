@@ -8,8 +8,8 @@ public class MembershipTests
     [Fact]
     public async Task A_storage_process_is_replaced_at_another_address_while_clients_write_and_the_new_one_counts()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
-        var bank = new Bank(cluster, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10) };
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
+        var bank = new Bank(cluster, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(20) };
         await bank.CreateAsync();
         using (var stop = new CancellationTokenSource())
         {
@@ -19,7 +19,7 @@ public class MembershipTests
             for (int time = 0; time < 2; time++)
             {
                 int before = bank.Committed;
-                await cluster.Supervisor.ReplaceAsync("storage-1").WaitAsync(TestCluster.Patience);
+                await Wait.ForAsync("the replacement", cluster.Supervisor.ReplaceAsync("storage-1"));
                 Assert.True(bank.Committed > before, "nobody could commit meanwhile");
             }
 
@@ -28,8 +28,7 @@ public class MembershipTests
 
             // Without one of the others every commit needs the new process.
             await cluster.DrillAsync("stop", "storage-0");
-            int alone = bank.Committed;
-            await TestCluster.UntilAsync(() => Task.FromResult(bank.Committed > alone + 50), "commits on the new process and one other");
+            await bank.GoOnAsync(51);
             await cluster.DrillAsync("start", "storage-0");
             await stop.CancelAsync();
             await clients;
@@ -46,7 +45,7 @@ public class MembershipTests
     [Fact]
     public async Task A_replacement_that_a_stop_of_the_cluster_ends_leaves_one_process_and_one_disk_with_the_copy()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT g FROM generate_series(1, 10000) g");
         var replacement = cluster.Supervisor.ReplaceAsync("storage-1");
         string folder = cluster.Supervisor.Definitions[1].DataDir;

@@ -6,7 +6,7 @@ public class PartitionTests
     [Fact]
     public async Task A_copy_that_is_cut_off_shows_until_it_is_healed()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
         await cluster.DrillAsync("partition", "storage-1");
         var status = await cluster.WaitForAsync("the copy to be missed", s => s.Phase == "Degraded");
         Assert.Contains("storage-1", status.Message, StringComparison.Ordinal);
@@ -20,11 +20,11 @@ public class PartitionTests
     [Fact]
     public async Task A_link_that_flaps_costs_no_commit_and_heals()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
-        var bank = new Bank(cluster, scale: 1) { Accounts = 20_000 };
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3);
+        var bank = new Bank(cluster, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(20) };
         await bank.CreateAsync();
         await cluster.DrillAsync("flap", "storage-1", 200);
-        await bank.RunForAsync(2, TimeSpan.FromSeconds(4));
+        await bank.RunForAsync(clients: 2, commits: 100, atLeast: TimeSpan.FromSeconds(4));
         await cluster.DrillAsync("heal", "storage-1");
         await cluster.WaitForAsync("all copies", s => s.Phase == "Ready");
         await bank.AssertNothingLostAsync();
@@ -35,14 +35,14 @@ public class PartitionTests
     public async Task Commits_wait_while_compute_is_cut_off_and_go_on_when_it_is_healed()
     {
         // A partition that outlasts the lease ends the sessions: QuorumFlushTests has that.
-        await using var cluster = await TestCluster.StartAsync(copies: 3, change: spec => spec with { LeaseMs = 120_000 });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, change: spec => spec with { LeaseMs = 120_000 });
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         await cluster.DrillAsync("partition", "compute");
         await cluster.WaitForAsync("compute to be cut off", s => s.Phase == "Unavailable");
         var insert = cluster.ExecuteAsync("INSERT INTO t VALUES (1)");
         Assert.NotSame(insert, await Task.WhenAny(insert, Task.Delay(TimeSpan.FromSeconds(2))));
         await cluster.DrillAsync("heal", "compute");
-        await insert.WaitAsync(TestCluster.Patience);
+        await Wait.ForAsync("the commit", insert);
         Assert.Equal(1L, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
         await cluster.WaitForAsync("all copies", s => s.Phase == "Ready");
     }

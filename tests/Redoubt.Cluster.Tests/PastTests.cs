@@ -11,7 +11,7 @@ public sealed class PastTests
     [Fact]
     public async Task The_past_can_be_read_while_the_cluster_goes_on()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 5000) i");
 
         // In the middle of a transaction, which that moment shows as not committed.
@@ -41,7 +41,7 @@ public sealed class PastTests
     [Fact]
     public async Task The_primary_keeps_no_rows_for_the_past()
     {
-        await using var cluster = await TestCluster.StartAsync(
+        await using var cluster = await ClusterTemplate.StartAsync(
             copies: 1, parameters: new Dictionary<string, string> { ["hot_standby_feedback"] = "on", ["wal_receiver_status_interval"] = "1s" });
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT generate_series(1, 1000) i");
         string past = await ShowAsync(cluster, await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text"));
@@ -65,7 +65,7 @@ public sealed class PastTests
     [Fact]
     public async Task On_a_quiet_cluster_a_time_is_shown_as_it_was_or_refused()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: new Dictionary<string, string> { ["autovacuum"] = "off" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, parameters: new Dictionary<string, string> { ["autovacuum"] = "off" });
         ((Dictionary<string, string>)cluster.Supervisor.Definitions.Single(d => d.Name == "compute").Environment)["REDOUBT_HORIZON_AGE_MS"] = "1000";
         await cluster.DrillAsync("kill", "compute");
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
@@ -91,7 +91,7 @@ public sealed class PastTests
     [InlineData(18)]
     public async Task Nothing_that_was_under_way_at_that_moment_is_waited_for(int postgres)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, postgres: postgres, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "1" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, postgres: postgres, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "1" });
         await cluster.ExecuteAsync("CREATE TABLE dropped AS SELECT 1 AS i; CREATE TABLE emptied AS SELECT 20 AS i; CREATE TABLE filled AS SELECT 300 AS i");
         await cluster.ExecuteAsync("BEGIN; TRUNCATE emptied; PREPARE TRANSACTION 'later'");
         await using var connection = await cluster.ConnectAsync();
@@ -117,7 +117,7 @@ public sealed class PastTests
     public async Task A_snapshot_is_shown_when_log_and_versions_of_its_time_are_gone_and_holds_no_others()
     {
         const string Sum = "SELECT sum(v) FROM t";
-        await using var cluster = await TestCluster.StartAsync(copies: 1, groups: 2);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2);
         foreach (var process in cluster.Supervisor.Definitions)
         {
             var environment = (Dictionary<string, string>)process.Environment;

@@ -14,6 +14,9 @@ namespace Redoubt.Cluster.Tests;
 /// sessions that wait; and what was, is there after the compute is killed.</summary>
 public sealed class QuorumFlushTests
 {
+    /// <summary>It must not end a statement before its flush, also on a busy machine.</summary>
+    private const int StatementTimeoutMs = 4000;
+
     private static readonly string[] Statements =
     [
         "INSERT INTO t VALUES ({0})",
@@ -26,7 +29,7 @@ public sealed class QuorumFlushTests
     [Fact]
     public async Task What_waits_for_a_quorum_is_neither_told_nor_shown_nor_sent_whatever_is_done_to_it()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 6, parameters: new Dictionary<string, string>
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, change: TestCluster.WithLongLease, parameters: new Dictionary<string, string>
         {
             ["wal_level"] = "logical", ["max_prepared_transactions"] = "20", ["autovacuum"] = "off",
         });
@@ -42,7 +45,7 @@ public sealed class QuorumFlushTests
     [Fact]
     public async Task A_fresh_cluster_has_no_standby_slot_or_reserved_name_and_ending_all_others_ends_nobody_else()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         Assert.Equal(0L, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication"));
         Assert.Equal(0L, await cluster.QueryAsync<long>("SELECT count(*) FROM pg_replication_slots"));
         Assert.Equal(string.Empty, await cluster.QueryAsync<string>("SHOW synchronous_standby_names"));
@@ -59,7 +62,7 @@ public sealed class QuorumFlushTests
     [Fact]
     public async Task A_record_that_any_role_can_write_disturbs_nobody_however_long_it_is()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         await cluster.ExecuteAsync("CREATE ROLE anybody LOGIN; CREATE TABLE t (i int)");
         ulong epoch = (await cluster.StatusAsync()).Epoch;
         await using (var anybody = new NpgsqlConnection(new NpgsqlConnectionStringBuilder(cluster.ConnectionString()) { Username = "anybody" }.ConnectionString))
@@ -68,7 +71,7 @@ public sealed class QuorumFlushTests
             await using var large = new NpgsqlCommand("SELECT pg_logical_emit_message(true, 'x', repeat('x', 100 * 1024 * 1024))", anybody);
             var message = large.ExecuteNonQueryAsync();
             await cluster.ExecuteAsync("INSERT INTO t VALUES (1)");
-            await message.WaitAsync(TestCluster.Patience);
+            await Wait.ForAsync("the long record", message);
         }
 
         Assert.Equal(epoch, (await cluster.StatusAsync()).Epoch);
@@ -81,7 +84,7 @@ public sealed class QuorumFlushTests
     [InlineData("for f in pg_wal/0*; do cp $f pg_wal/copy && mv pg_wal/copy $f; done")]
     public async Task Who_removes_or_replaces_the_log_loses_nothing_that_was_acknowledged(string command)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         await cluster.ExecuteAsync($"COPY (SELECT 1) TO PROGRAM '{command}'");
         var acknowledged = new List<int>();
@@ -106,7 +109,7 @@ public sealed class QuorumFlushTests
     [Fact]
     public async Task Nobody_turns_the_flush_off()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         const string LoadedAt = "SELECT pg_conf_load_time()::text";
         string before = await cluster.QueryAsync<string>(LoadedAt);
         await cluster.ExecuteAsync("COPY (SELECT 'fsync = off' UNION ALL SELECT 'wal_sync_method = open_datasync') TO PROGRAM 'cat >> postgresql.conf'");
@@ -118,7 +121,7 @@ public sealed class QuorumFlushTests
     [Fact]
     public async Task Nobody_else_starts_the_server_again()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
         var compute = (await cluster.StatusAsync()).Processes.Single(p => p.Role == "primary");
         await cluster.DrillAsync("stop", "compute");
         string[] command = [.. OsAccount.ForPostgres().Prefix(), Path.Combine(await PostgresBinaries.EnsureAsync(17), "postgres"), "-D", Path.Combine(compute.DataDir!, "pgdata")];
@@ -134,28 +137,28 @@ public sealed class QuorumFlushTests
     [Fact, Quick]
     public async Task An_isolated_primary_stops_answering_and_says_why()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3);
+        const int leaseSeconds = 6;
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, change: spec => spec with { LeaseMs = leaseSeconds * 1000 });
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
-        await using var reader = await cluster.ConnectAsync();
+        await using var reader = await Commands.OpenAsync((await cluster.StatusAsync()).Endpoints!.Primary!);
         await using var read = new NpgsqlCommand("SELECT count(*) FROM t", reader);
         Assert.Equal(1L, await read.ExecuteScalarAsync());
 
         var clock = Stopwatch.StartNew();
         await cluster.DrillAsync("partition", "compute");
         TimeSpan cut = clock.Elapsed, lastAnswered = cut;
-        await Assert.ThrowsAnyAsync<NpgsqlException>(async () =>
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => Wait.UntilAsync("the session to be cut", async () =>
         {
-            while (clock.Elapsed < TestCluster.Patience)
-            {
-                var sent = clock.Elapsed;
-                await read.ExecuteScalarAsync();
-                lastAnswered = sent;
-                await Task.Delay(50);
-            }
-        });
-        // Ten seconds after the last confirmation; it may be a moment old when the cut comes.
-        Assert.InRange(clock.Elapsed.TotalSeconds, 5, double.MaxValue);
-        Assert.InRange((lastAnswered - cut).TotalSeconds, 0, 20);
+            var sent = clock.Elapsed;
+            await read.ExecuteScalarAsync();
+            lastAnswered = sent;
+            return false;
+        }));
+
+        // The lease counts from the last confirmation, which may be a moment old when the cut comes. Load only delays the first figure,
+        // and only shortens the second.
+        Assert.InRange(clock.Elapsed.TotalSeconds, leaseSeconds / 2.0, double.MaxValue);
+        Assert.InRange((lastAnswered - cut).TotalSeconds, 0, 2 * leaseSeconds);
         // pgshim may cut the session a moment before the agent sees the same.
         await TestCluster.UntilAsync(() => Task.FromResult(cluster.LogOf("compute").Contains("have confirmed epoch", StringComparison.Ordinal)), "the agent to say why");
 
@@ -193,13 +196,13 @@ public sealed class QuorumFlushTests
             await new NpgsqlCommand($"INSERT INTO t VALUES ({20_000 + number + i}); CREATE TABLE warm_{number + i} ()", session).ExecuteNonQueryAsync();
             if (how == "statement_timeout")
             {
-                await new NpgsqlCommand("SET statement_timeout = 700", session).ExecuteNonQueryAsync();
+                await new NpgsqlCommand($"SET statement_timeout = {StatementTimeoutMs}", session).ExecuteNonQueryAsync();
             }
         }
 
         await TestCluster.UntilAsync(
             () => Task.FromResult(Volatile.Read(ref sent) != 0 && decoded.Contains(20_000 + number + Statements.Length - 1)), $"{how}: both consumers to get what is durable");
-        string[] copies = ["storage-1", "storage-3", "storage-5"];
+        string[] copies = ["storage-0", "storage-2"];
         foreach (string copy in copies)
         {
             await cluster.DrillAsync("stop", copy);
@@ -243,7 +246,7 @@ public sealed class QuorumFlushTests
         }
 
         // Long enough for a wait that can be ended to have ended.
-        await Task.Delay(1500);
+        await Task.Delay(1000 + (how == "statement_timeout" ? StatementTimeoutMs : 0));
         Assert.All(waiters, w => Assert.False(w.IsCompletedSuccessfully, $"{how}: a commit was acknowledged without a quorum"));
         if (how != "immediate stop")
         {
@@ -292,7 +295,7 @@ public sealed class QuorumFlushTests
     {
         try
         {
-            await using var connection = new PhysicalReplicationConnection($"{cluster.ConnectionString()};Timeout=60");
+            await using var connection = new PhysicalReplicationConnection(cluster.ConnectionString());
             await connection.Open(stop);
             var system = await connection.IdentifySystem(stop);
             await foreach (var message in connection.StartReplication(system.XLogPos, stop))
@@ -311,7 +314,7 @@ public sealed class QuorumFlushTests
     {
         try
         {
-            await using var connection = new LogicalReplicationConnection($"{cluster.ConnectionString()};Timeout=60");
+            await using var connection = new LogicalReplicationConnection(cluster.ConnectionString());
             await connection.Open(stop);
             var slot = await connection.CreatePgOutputReplicationSlot(slotName, temporarySlot: true, cancellationToken: stop);
             await foreach (var message in connection.StartReplication(slot, new PgOutputReplicationOptions("everything", PgOutputProtocolVersion.V1), stop))

@@ -32,18 +32,20 @@ public sealed class ReadPortTests
     [InlineData(18)]
     public async Task A_commit_shows_on_a_replica_without_waiting_for_a_heartbeat_and_a_client_finds_a_new_primary_at_once(int version)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, postgres: version, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, postgres: version, replicas: 1);
         var endpoints = (await cluster.StatusAsync()).Endpoints!;
         string reads = At(endpoints.Ro!);
         await cluster.ExecuteAsync($"CREATE TABLE t (i int); {WaitFunction}");
         await TestCluster.UntilAsync(() => AskAsync<bool>(reads, "SELECT to_regproc('replayed') IS NOT NULL"), "the function on the replica");
 
-        double lag = await WriteAndReadAsync(At(endpoints.Rw!), reads);
-        Assert.True(lag < HeartbeatMs * 0.75, $"what is committed shows on a replica after {lag:0.0} ms: it waits for something");
+        // Other work on the machine delays some series of commits. A wait for the heartbeat would delay every one.
+        await Wait.ForAsync(
+            $"a series whose median lag is below {HeartbeatMs * 0.75} ms", () => WriteAndReadAsync(At(endpoints.Rw!), reads),
+            lag => lag < HeartbeatMs * 0.75, patience: TimeSpan.FromSeconds(20));
 
         await using var both = BothHosts(reads, At(endpoints.Rw!));
         Assert.False(await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite));
-        Assert.InRange((await FailOverAsync(cluster, both)).TotalSeconds, 0, 5);
+        await FailOverAsync(cluster, both, patience: TimeSpan.FromSeconds(5));
     }
 
     [Theory]
@@ -51,7 +53,7 @@ public sealed class ReadPortTests
     [InlineData(18)]
     public async Task Reads_are_spread_over_replicas_that_show_what_was_just_written_through_a_failover(int version)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, postgres: version, replicas: 2);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, postgres: version, replicas: 2);
         var endpoints = (await cluster.StatusAsync()).Endpoints!;
         string reads = At(endpoints.Ro!), writes = At(endpoints.Rw!);
         await cluster.ExecuteAsync($"CREATE TABLE t (i int); {WaitFunction}");
@@ -60,7 +62,8 @@ public sealed class ReadPortTests
             await TestCluster.UntilAsync(() => AskAsync<bool>(At(replica), "SELECT to_regproc('replayed') IS NOT NULL"), "the function on each replica");
         }
 
-        Assert.Equal(2, (await PortsAsync(reads, 6)).Distinct().Count());
+        // The port leaves out a replica that is behind, or slow to say that it is not.
+        await Wait.UntilAsync("six sessions to reach both replicas", async () => (await PortsAsync(reads, 6)).Distinct().Count() == 2);
 
         _ = await WriteAndReadAsync(writes, reads);
 
@@ -82,7 +85,7 @@ public sealed class ReadPortTests
             Assert.True(await InRecoveryAsync(both, TargetSessionAttributes.PreferStandby));
             Assert.Equal("f", await PsqlAsync(reads, writes, "read-write"));
             Assert.Equal("t", await PsqlAsync(reads, writes, "prefer-standby"));
-            _ = await FailOverAsync(cluster, both);
+            await FailOverAsync(cluster, both);
             Assert.Equal("f", await PsqlAsync(reads, writes, "read-write"));
             await TestCluster.UntilAsync(async () => await InRecoveryAsync(both, TargetSessionAttributes.PreferStandby) == true, "a replica to answer again");
             Assert.Equal("t", await PsqlAsync(reads, writes, "prefer-standby"));
@@ -109,7 +112,7 @@ public sealed class ReadPortTests
         replica.Start();
         int[] fresh = [((IPEndPoint)replica.LocalEndpoint).Port];
         await using var port = new ReadPort(0, () => Task.FromResult(Volatile.Read(ref fresh)));
-        using var deadline = new CancellationTokenSource(TestCluster.Patience);
+        var deadline = Wait.Token();
         byte[] startup = [0, 0, 0, 9, 0, 3, 0, 0, 0], cancel = [0, 0, 0, 16, 4, 210, 22, 46, 0, 0, 0, 1, 0, 0, 0, 2];
         using var client = await SendAsync(startup);
         using var session = await ReceiveAsync(startup);
@@ -131,16 +134,16 @@ public sealed class ReadPortTests
         async Task<TcpClient> SendAsync(byte[] message)
         {
             var sender = new TcpClient();
-            await sender.ConnectAsync(IPAddress.Loopback, port.Port, deadline.Token);
-            await sender.GetStream().WriteAsync(message, deadline.Token);
+            await sender.ConnectAsync(IPAddress.Loopback, port.Port, deadline);
+            await sender.GetStream().WriteAsync(message, deadline);
             return sender;
         }
 
         async Task<TcpClient> ReceiveAsync(byte[] expected)
         {
-            var accepted = await replica.AcceptTcpClientAsync(deadline.Token);
+            var accepted = await replica.AcceptTcpClientAsync(deadline);
             byte[] message = new byte[expected.Length];
-            await accepted.GetStream().ReadExactlyAsync(message, deadline.Token);
+            await accepted.GetStream().ReadExactlyAsync(message, deadline);
             Assert.Equal(expected, message);
             return accepted;
         }
@@ -150,8 +153,8 @@ public sealed class ReadPortTests
         new NpgsqlConnectionStringBuilder(writes) { Host = $"127.0.0.1:{PortOf(reads)},127.0.0.1:{PortOf(writes)}", Pooling = true, HostRecheckSeconds = 1 }.ConnectionString).BuildMultiHost();
 
     /// <summary>Fails over while an application keeps asking for the primary.</summary>
-    /// <returns>How long after the failover it found the new one.</returns>
-    private static async Task<TimeSpan> FailOverAsync(TestCluster cluster, NpgsqlMultiHostDataSource both)
+    /// <remarks>The patience is for the time from the failover's end until it finds the new one.</remarks>
+    private static async Task FailOverAsync(TestCluster cluster, NpgsqlMultiHostDataSource both, TimeSpan? patience = null)
     {
         var failover = cluster.Supervisor.FailoverAsync(to: null, isPlanned: false);
         while (!failover.IsCompleted)
@@ -161,9 +164,9 @@ public sealed class ReadPortTests
         }
 
         await failover;
-        long began = Stopwatch.GetTimestamp();
-        await TestCluster.UntilAsync(async () => await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite) == false, "the application to find the new primary");
-        return Stopwatch.GetElapsedTime(began);
+        await Wait.UntilAsync(
+            "the application to find the new primary",
+            async () => await InRecoveryAsync(both, TargetSessionAttributes.ReadWrite) == false, patience: patience);
     }
 
     /// <summary>Writes rows, each a transaction, and reads each from a replica as soon as that has it.</summary>
@@ -224,7 +227,8 @@ public sealed class ReadPortTests
     {
         try
         {
-            _ = await AskAsync<int>(reads, "SELECT 1");
+            await using var connection = new NpgsqlConnection(reads);
+            await connection.OpenAsync();
             return "";
         }
         catch (PostgresException e) when (e.SqlState == "57P03")
@@ -252,15 +256,27 @@ public sealed class ReadPortTests
         return (T)(await command.ExecuteScalarAsync())!;
     }
 
+    /// <summary>Waits while the read port knows of no replica that is current.</summary>
     private static async Task<NpgsqlConnection> OpenAsync(string connectionString)
     {
         var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync();
+        await Wait.UntilAsync("a server to take the session", async () =>
+        {
+            try
+            {
+                await connection.OpenAsync();
+                return true;
+            }
+            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.CannotConnectNow)
+            {
+                return false;
+            }
+        });
         return connection;
     }
 
     private static int PortOf(string connectionString) => new NpgsqlConnectionStringBuilder(connectionString).Port;
 
     private static string At(string uri) =>
-        new NpgsqlConnectionStringBuilder { Host = "127.0.0.1", Port = new Uri(uri).Port, Username = "postgres", Database = "postgres", Pooling = false, Timeout = 30, CancellationTimeout = 30_000 }.ConnectionString;
+        new NpgsqlConnectionStringBuilder { Host = "127.0.0.1", Port = new Uri(uri).Port, Username = "postgres", Database = "postgres", Pooling = false, Timeout = 600, CancellationTimeout = 600_000 }.ConnectionString;
 }

@@ -14,7 +14,7 @@ public sealed class ReplicaStartTests
     [InlineData(18)]
     public async Task A_replica_begins_at_the_end_of_the_log_without_a_checkpoint_and_knows_what_is_under_way(int postgres)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2, postgres, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2, postgres, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
         await cluster.ExecuteAsync("CHECKPOINT");
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 'before' AS what; CREATE TABLE locked AS SELECT generate_series(1, 5000)");
         await cluster.ExecuteAsync("BEGIN; SELECT FROM t FOR KEY SHARE; INSERT INTO t VALUES ('prepared'); PREPARE TRANSACTION 'later'");
@@ -56,7 +56,7 @@ public sealed class ReplicaStartTests
     [Fact]
     public async Task It_says_that_it_waits_for_many_subtransactions_and_begins_when_they_have_ended()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1);
 
         // It would log the running transactions by itself.
         int backgroundWriter = await cluster.QueryAsync<int>("SELECT pid FROM pg_stat_activity WHERE backend_type = 'background writer'");

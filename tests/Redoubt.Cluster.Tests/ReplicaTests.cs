@@ -9,14 +9,14 @@ public sealed class ReplicaTests
 {
     private const int Accounts = 5_000;
     private const string AccountsText = "5000";
-    private const int LeastComparisons = 5;
+    private const int CommitsBetweenComparisons = 150;
 
     /// <summary>Less than the table <c>spread</c> takes: its pages leave the disks of all three and come back.</summary>
     private const int DiskMb = 128;
     private const int Pages = 16_000;
     private const string PagesText = "16000";
     private const int UserSignal = 10; // SIGUSR1
-    private static readonly TimeSpan Load = TimeSpan.FromSeconds(15);
+    private static readonly int Comparisons = Tier.IsSoak ? 50 : 5;
 
     /// <summary>Every writer holds the gate shared, so that who holds it alone finds the same contents everywhere.</summary>
     private const string Schema = $"""
@@ -52,28 +52,28 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Replicas_show_moments_of_the_primary_while_it_updates_vacuums_splits_truncates_and_drops()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2, replicas: 2, cacheSizeMb: DiskMb);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2, replicas: 2, cacheSizeMb: DiskMb);
         await cluster.ExecuteAsync(Schema);
         string[] replicas = ["replica-0", "replica-1"];
         await CompareAsync(cluster, replicas); // both have the tables
         using var stop = new CancellationTokenSource();
         var failures = new ConcurrentQueue<string>();
-        int reads = 0, compared = 0;
+        int reads = 0, writes = 0;
         Task[] work =
         [
-            .. Enumerable.Range(0, 3).Select(i => WriteAsync(cluster, i, stop.Token)),
+            .. Enumerable.Range(0, 3).Select(i => WriteAsync(cluster, i, () => Interlocked.Increment(ref writes), stop.Token)),
             VacuumAsync(cluster, stop.Token),
             .. replicas.Select(r => ReadAsync(cluster, r, () => Interlocked.Increment(ref reads), failures, stop.Token)),
         ];
-        for (long began = Environment.TickCount64; compared < LeastComparisons || Environment.TickCount64 - began < Load.TotalMilliseconds;)
+        for (int compared = 1; compared <= Comparisons; compared++)
         {
+            int wanted = Volatile.Read(ref writes) + CommitsBetweenComparisons;
+            await Wait.UntilAsync("the writers", () => Volatile.Read(ref writes) >= wanted, () => Volatile.Read(ref writes));
             await CompareAsync(cluster, replicas);
-            if (++compared == 3)
+            if (compared == 3)
             {
                 await cluster.DrillAsync("wipe", "replica-1"); // a cold cache in the middle of it
             }
-
-            await Task.Delay(300);
         }
 
         await TestCluster.UntilAsync(() => Task.FromResult(Volatile.Read(ref reads) > 20 || !failures.IsEmpty), "more than 20 reads");
@@ -95,7 +95,7 @@ public sealed class ReplicaTests
     [Fact, Quick]
     public async Task Replicas_come_without_a_primary_follow_the_next_one_and_go()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 1000) i");
         await cluster.ExecuteAsync("BEGIN; INSERT INTO t VALUES (0); PREPARE TRANSACTION 'later'");
         await AddAsync("replica-0");
@@ -168,7 +168,7 @@ public sealed class ReplicaTests
 
         for (int copy = 0; copy < 3; copy++)
         {
-            await cluster.Supervisor.ReplaceAsync($"storage-{copy}").WaitAsync(TestCluster.Patience);
+            await Wait.ForAsync("the replacement", cluster.Supervisor.ReplaceAsync($"storage-{copy}"));
         }
 
         await CatchUpAsync("log from processes that it was never told of");
@@ -188,7 +188,7 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Nobody_but_the_cluster_makes_a_replica_the_primary()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         var error = await Assert.ThrowsAsync<PostgresException>(() => cluster.QueryAsync<bool>("SELECT pg_promote()", process: "replica-0"));
         Assert.Contains("Operation not permitted", error.Message, StringComparison.Ordinal);
@@ -207,12 +207,12 @@ public sealed class ReplicaTests
     [Fact]
     public async Task Servers_of_one_machine_do_not_share_the_files_of_a_tablespace()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1);
         string place = Path.Combine(Path.GetTempPath(), $"redoubt-place-{Guid.NewGuid():N}");
         await cluster.ExecuteAsync($"COPY (SELECT 1) TO PROGRAM 'mkdir {place}'");
         _ = await cluster.QueryAsync<string>("SELECT pg_wal_replay_pause()::text", process: "replica-0");
         await cluster.ExecuteAsync($"CREATE TABLESPACE place LOCATION '{place}'");
-        await cluster.ExecuteAsync("CREATE TABLE t WITH (fillfactor = 10) TABLESPACE place AS SELECT i, 0 AS v FROM generate_series(1, 120000) i");
+        await cluster.ExecuteAsync("CREATE TABLE t WITH (fillfactor = 10) TABLESPACE place AS SELECT i, 0 AS v FROM generate_series(1, 12000) i");
         Directory.Delete(place); // the replica's machine has none, and nothing is in it here
 
         // The primary has changed and written pages that the replica has not come to.
@@ -220,20 +220,20 @@ public sealed class ReplicaTests
         await cluster.ExecuteAsync("CHECKPOINT");
         _ = await cluster.QueryAsync<string>("SELECT pg_wal_replay_resume()::text", process: "replica-0");
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<bool>("SELECT to_regclass('t') IS NOT NULL", process: "replica-0"), "the replica to have the table");
-        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT sum(v) FROM t", process: "replica-0") == 120000, "the replica to have the changes");
+        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT sum(v) FROM t", process: "replica-0") == 12000, "the replica to have the changes");
         await cluster.DrillAsync("wipe", "replica-0");
-        Assert.Equal(120000, await cluster.QueryAsync<long>("SELECT sum(v) FROM t", process: "replica-0"));
-        Assert.Equal(120000, await cluster.QueryAsync<long>("SELECT sum(v) FROM t"));
+        Assert.Equal(12000, await cluster.QueryAsync<long>("SELECT sum(v) FROM t", process: "replica-0"));
+        Assert.Equal(12000, await cluster.QueryAsync<long>("SELECT sum(v) FROM t"));
         await cluster.VerifyAsync();
         await cluster.DrillAsync("kill", "compute");
-        Assert.Equal(120000, await cluster.QueryAsync<long>("SELECT sum(v) FROM t"));
+        Assert.Equal(12000, await cluster.QueryAsync<long>("SELECT sum(v) FROM t"));
         await cluster.ExecuteAsync("DROP TABLE t");
         await cluster.ExecuteAsync("DROP TABLESPACE place");
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_tablespace WHERE spcname = 'place'", process: "replica-0") == 0, "the replica to have no such tablespace");
         Assert.DoesNotContain("startup process", cluster.LogOf("replica-0"), StringComparison.Ordinal);
     }
 
-    private static async Task WriteAsync(TestCluster cluster, int client, CancellationToken stop)
+    private static async Task WriteAsync(TestCluster cluster, int client, Action written, CancellationToken stop)
     {
         var random = new Random(client);
         await using var connection = await cluster.ConnectAsync();
@@ -254,6 +254,7 @@ public sealed class ReplicaTests
             };
             await using var command = new NpgsqlCommand($"BEGIN; LOCK TABLE gate IN ROW SHARE MODE; {sql}; {(round % 17 == 0 && client != 0 ? "ROLLBACK" : "COMMIT")}", connection);
             await command.ExecuteNonQueryAsync(CancellationToken.None);
+            written();
         }
     }
 

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Npgsql;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;
 
 /// <summary>Clients that insert rows through every breakdown, and note what was acknowledged, and when.</summary>
-internal sealed class RowWriters
+internal sealed class RowWriters : IAsyncDisposable
 {
     private readonly ConcurrentBag<(int Client, int N, DateTime Sent, DateTime Acked)> _rows = [];
     private readonly CancellationTokenSource _stop = new();
@@ -30,6 +29,8 @@ internal sealed class RowWriters
         await Task.WhenAll(_clients);
     }
 
+    public async ValueTask DisposeAsync() => await StopAsync();
+
     /// <summary>A cluster has everything that was acknowledged before one moment, and nothing that was sent after another.</summary>
     public async Task AssertAsync(string uri, DateTime before, DateTime after)
     {
@@ -52,8 +53,7 @@ internal sealed class RowWriters
 
     private async Task InsertAsync(string uri, int client)
     {
-        var patience = Stopwatch.StartNew();
-        for (int n = 0; !_stop.IsCancellationRequested && patience.Elapsed < TestCluster.Patience;)
+        for (int n = 0; !_stop.IsCancellationRequested;)
         {
             try
             {
@@ -66,7 +66,6 @@ internal sealed class RowWriters
                     var sent = DateTime.UtcNow;
                     await command.ExecuteNonQueryAsync(CancellationToken.None);
                     _rows.Add((client, n, sent, DateTime.UtcNow));
-                    patience.Restart();
                 }
             }
             catch (Exception e) when (e is NpgsqlException or OperationCanceledException or TimeoutException)

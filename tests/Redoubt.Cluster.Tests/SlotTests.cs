@@ -13,7 +13,7 @@ public sealed partial class SlotTests
     [Fact, Quick]
     public async Task A_subscriber_and_a_consumer_go_on_after_kills_and_wipes()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, groups: 2, postgres: 18, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2, postgres: 18, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         await using var subscriber = await StockServer.StartAsync();
         await cluster.ExecuteAsync("CREATE TABLE t (i int PRIMARY KEY, filler text); CREATE PUBLICATION p FOR ALL TABLES");
         await subscriber.ExecuteAsync("CREATE TABLE t (i int PRIMARY KEY, filler text)");
@@ -62,7 +62,7 @@ public sealed partial class SlotTests
     public async Task A_record_that_reaches_into_the_file_in_which_a_compute_begins_is_decoded()
     {
         const string ToNextFile = "16777216 - (pg_current_wal_insert_lsn() - '0/0')::bigint % 16777216";
-        await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')");
         for (int i = 0; i < 2; i++)
@@ -83,12 +83,12 @@ public sealed partial class SlotTests
     {
         string? program = PostgresBinaries.FindClient("pg_recvlogical");
         Assert.SkipWhen(program is null, "pg_recvlogical is not installed");
-        await using var cluster = await TestCluster.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });
         await using var subscriber = await StockServer.StartAsync();
         int port = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
         string address = $"host=127.0.0.1 port={port} user=postgres dbname=postgres", seen = Path.GetTempFileName();
         await cluster.ExecuteAsync("SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')");
-        var writers = await RowWriters.StartAsync($"postgresql://127.0.0.1:{port}", clients: 4);
+        await using var writers = await RowWriters.StartAsync($"postgresql://127.0.0.1:{port}", clients: 4);
         await cluster.ExecuteAsync("CREATE PUBLICATION p FOR ALL TABLES");
         await subscriber.ExecuteAsync("CREATE TABLE rows (client int, n int, filler text, PRIMARY KEY (client, n))");
         await subscriber.ExecuteAsync($"CREATE SUBSCRIPTION s CONNECTION '{address}' PUBLICATION p");

@@ -24,7 +24,7 @@ public sealed class SmallCacheTests
         SmallDisks.RequireMounts();
         Assert.SkipWhen(PostgresBinaries.FindClient("pgbench") is null, "pgbench is not installed");
         using var disk = new SmallDisks(128, "replica-0");
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1, prepare: disk.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1, prepare: disk.Mount);
         const int scale = 2, rows = scale * 100_000;
         await new PgBench(cluster.ConnectionString()).InitializeAsync(scale, TestContext.Current.CancellationToken, fillFactor: 10);
         int server = (await cluster.StatusAsync()).Processes.Single(p => p.Role == "replica").PostgresPid!.Value;
@@ -57,7 +57,7 @@ public sealed class SmallCacheTests
     {
         SmallDisks.RequireMounts();
         using var disk = new SmallDisks(128, "compute");
-        await using var cluster = await TestCluster.StartAsync(copies: 1, prepare: disk.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disk.Mount);
         await cluster.ExecuteAsync("CREATE DATABASE shop");
         await cluster.ExecuteAsync("CREATE TABLE sales AS SELECT i, repeat('s', 1000) AS filler FROM generate_series(1, 170000) i", "shop");
         string sum = await cluster.QueryAsync<string>("SELECT count(*) || ' ' || sum(i) || ' ' || sum(length(filler)) FROM sales", "shop");
@@ -73,7 +73,7 @@ public sealed class SmallCacheTests
     {
         SmallDisks.RequireMounts();
         using var disk = new SmallDisks(128, process);
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 1, prepare: disk.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1, prepare: disk.Mount);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i, repeat('t', 1000) AS filler FROM generate_series(1, 50000) i");
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => cluster.WriteLogAsync(100)));
         await cluster.ExecuteAsync("INSERT INTO t VALUES (0, 'the last')");
@@ -87,7 +87,7 @@ public sealed class SmallCacheTests
     {
         SmallDisks.RequireMounts();
         using var disk = new SmallDisks(128, "compute");
-        await using var cluster = await TestCluster.StartAsync(copies: 1, prepare: disk.Mount, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disk.Mount, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         string begin = await cluster.QueryAsync<string>("SELECT pg_current_wal_flush_lsn()::text");
         if (hasSlot)
@@ -126,7 +126,7 @@ public sealed class SmallCacheTests
     {
         SmallDisks.RequireMounts();
         using var disk = new SmallDisks(128, "compute");
-        await using var cluster = await TestCluster.StartAsync(copies: 1, prepare: disk.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disk.Mount);
         await cluster.ExecuteAsync("CREATE UNLOGGED TABLE u (t text)");
         for (string? state = null; state != PostgresErrorCodes.DiskFull;)
         {
@@ -167,7 +167,7 @@ public sealed class SmallCacheTests
         SmallDisks.RequireMounts();
         Assert.SkipWhen(PostgresBinaries.FindClient("pgbench") is null, "pgbench is not installed");
         using var disk = new SmallDisks(mib, "compute");
-        await using var cluster = await TestCluster.StartAsync(copies: 1, prepare: disk.Mount);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, prepare: disk.Mount);
         await new PgBench(cluster.ConnectionString()).InitializeAsync(scale, TestContext.Current.CancellationToken, fillFactor);
         long rows = scale * 100_000L;
         foreach (string work in new[]

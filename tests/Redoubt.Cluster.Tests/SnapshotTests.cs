@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Npgsql;
 using Redoubt.Cli.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -9,7 +8,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>Snapshots and clusters made from them, by the commands, with real processes.</summary>
 public sealed class SnapshotTests : IDisposable
 {
-    private const int DroppedRows = 20_000;
+    private static readonly int DroppedRows = Tier.IsSoak ? 20_000 : 4_000;
     private readonly string _home = Directory.CreateTempSubdirectory("redoubt-snapshots-").FullName;
 
     public SnapshotTests() => File.SetUnixFileMode(_home, (UnixFileMode)0b111_101_101);
@@ -20,12 +19,11 @@ public sealed class SnapshotTests : IDisposable
     [Fact]
     public async Task Each_snapshot_made_under_load_comes_back_as_its_clients_know_it_and_gives_its_space_back()
     {
-        bool isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
+        bool isSoak = Tier.IsSoak;
         string old = Folder("old"), made = Folder("made");
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", FreePort(), "--detach");
-            string uri = await UriAsync(old);
+            string uri = await ClusterTemplate.UpAsync(old);
             var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(isSoak ? 0 : 25) };
             await bank.CreateAsync();
             using var stop = new CancellationTokenSource();
@@ -33,8 +31,7 @@ public sealed class SnapshotTests : IDisposable
             var snapshots = new List<(string Name, DateTime Asked, DateTime Made)>();
             for (int i = 0; i < (isSoak ? 20 : 3); i++)
             {
-                int seen = bank.Committed;
-                await TestCluster.UntilAsync(() => Task.FromResult(bank.Committed > seen + (isSoak ? 2000 : 200)), "clients to go on");
+                await bank.GoOnAsync(isSoak ? 2000 : 200);
 
                 // The snapshot alone has it from then on.
                 await ExecuteAsync(uri, $"CREATE TABLE dropped AS SELECT {i} AS number, (SELECT string_agg(md5(random()::text || i || part), '') FROM generate_series(1, 8) part) FROM generate_series(1, {DroppedRows}) i");
@@ -69,8 +66,7 @@ public sealed class SnapshotTests : IDisposable
         }
         finally
         {
-            await SucceedAsync("down", "--dir", made, "--destroy");
-            await SucceedAsync("down", "--dir", old, "--destroy", "--force");
+            await StopAsync(made, old);
         }
     }
 
@@ -82,8 +78,7 @@ public sealed class SnapshotTests : IDisposable
         string old = Folder("old"), made = Folder("made");
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "3", "--groups", $"{groups}", "--port", FreePort(), "--detach");
-            string source = await UriAsync(old);
+            string source = await ClusterTemplate.UpAsync(old, copies: 3, groups);
             await ExecuteAsync(source, """
                 CREATE TABLE rows (id int PRIMARY KEY, round int, filler text);
                 CREATE INDEX ON rows (round);
@@ -100,9 +95,9 @@ public sealed class SnapshotTests : IDisposable
             var snapshot = await JsonAsync("snapshot", "create", "before", "--dir", old, "-o", "json");
             await ExecuteAsync(source, "DROP TABLE dropped; UPDATE rows SET filler = 'changed', round = -1; INSERT INTO rows SELECT i, 9, 'new' FROM generate_series(50001, 60000) i");
             string after = await SumAsync(source);
-            await SucceedAsync("drill", "stop", "compute", "--dir", old);
+            await DrillAsync(old, "stop", "compute");
             await SucceedAsync("snapshot", "create", "after", "--dir", old);
-            await SucceedAsync("drill", "start", "compute", "--dir", old);
+            await DrillAsync(old, "start", "compute");
             List<JsonElement> listed = [];
             await TestCluster.UntilAsync(
                 async () =>
@@ -131,17 +126,17 @@ public sealed class SnapshotTests : IDisposable
                 transaction = (long)(await ExecuteAsync(restored, "SELECT txid_current() FROM pg_logical_emit_message(true, 'no', 'page')"))!;
             }
 
-            await SucceedAsync("drill", "kill", "storage-1", "--dir", made);
-            await SucceedAsync("drill", "kill", "compute", "--dir", made);
+            await DrillAsync(made, "kill", "storage-1");
+            await DrillAsync(made, "kill", "compute");
             restored = await ReadyUriAsync(made);
             Assert.InRange((long)(await ExecuteAsync(restored, "SELECT txid_current()"))!, transaction + 1, long.MaxValue);
             Assert.Equal(changed, await SumAsync(restored));
 
             // Until all is copied the old one says what needs it; then it may go.
-            await TestCluster.UntilAsync(async () => JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(made, "cluster.json"))).RootElement.TryGetProperty("restoredFrom", out _) == false, "all to be copied");
+            await HydratedAsync(made);
             Assert.DoesNotContain("restore-", await SucceedAsync("snapshot", "list", "--dir", old), StringComparison.Ordinal);
             await SucceedAsync("down", "--dir", old, "--destroy");
-            await SucceedAsync("down", "--dir", made);
+            await StopAsync(made);
             await SucceedAsync("up", "--dir", made, "--detach");
             restored = await UriAsync(made);
             Assert.Equal(changed, await SumAsync(restored));
@@ -151,8 +146,7 @@ public sealed class SnapshotTests : IDisposable
         }
         finally
         {
-            await SucceedAsync("down", "--dir", made, "--destroy");
-            await SucceedAsync("down", "--dir", old, "--destroy", "--force");
+            await StopAsync(made, old);
         }
     }
 
@@ -162,7 +156,7 @@ public sealed class SnapshotTests : IDisposable
         string old = Folder("old"), made = Folder("made");
         try
         {
-            await SucceedAsync("up", "--dir", old, "--copies", "1", "--port", FreePort(), "--detach");
+            await ClusterTemplate.UpAsync(old);
             await SucceedAsync("snapshot", "create", "one", "--dir", old);
             var twice = await RunAsync("snapshot", "create", "one", "--dir", old);
             Assert.Equal((1, true), (twice.ExitCode, twice.Error.Contains("already", StringComparison.Ordinal)));
@@ -171,7 +165,7 @@ public sealed class SnapshotTests : IDisposable
 
             // The new one is made, and stays down: it copies nothing.
             await SucceedAsync("snapshot", "restore", "one", "--as", "made", "--as-dir", made, "--dir", old, "--port", FreePort(), "--detach");
-            await SucceedAsync("down", "--dir", made);
+            await StopAsync(made);
             if (JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(made, "cluster.json"))).RootElement.TryGetProperty("restoredFrom", out _))
             {
                 var refused = await RunAsync("down", "--dir", old, "--destroy");
@@ -185,17 +179,16 @@ public sealed class SnapshotTests : IDisposable
         }
         finally
         {
-            await SucceedAsync("down", "--dir", made, "--destroy");
-            await SucceedAsync("down", "--dir", old, "--destroy", "--force");
+            await StopAsync(made, old);
         }
     }
 
     /// <summary>Size of the page stores.</summary>
     private static async Task<long> PageBytesAsync(string dir)
     {
-        var storage = (await JsonAsync("status", "--dir", dir, "-o", "json")).GetProperty("processes").EnumerateArray().Where(p => p.GetProperty("role").GetString() == "storage");
+        var storage = (await ClusterStatusAsync(dir)).Processes.Where(p => p.Role == "storage");
         using var http = new HttpClient();
-        var metrics = await Task.WhenAll(storage.Select(p => http.GetStringAsync(p.GetProperty("metrics").GetString())));
+        var metrics = await Task.WhenAll(storage.Select(p => http.GetStringAsync(p.Metrics)));
         return (long)metrics.SelectMany(m => m.Split('\n')).Where(l => l.StartsWith("redoubt_storage_page_store_bytes{", StringComparison.Ordinal))
             .Sum(l => double.Parse(l.Split(' ')[1], CultureInfo.InvariantCulture));
     }
@@ -212,20 +205,7 @@ public sealed class SnapshotTests : IDisposable
     {
         await TestCluster.UntilAsync(async () => (await ClusterStatusAsync(dir)).Phase is "Ready" or "Degraded", "the cluster to be ready");
         string uri = await UriAsync(dir);
-        await TestCluster.UntilAsync(
-            async () =>
-            {
-                try
-                {
-                    await ExecuteAsync(uri, "SELECT 1");
-                    return true;
-                }
-                catch (NpgsqlException)
-                {
-                    return false;
-                }
-            },
-            "PostgreSQL to answer");
+        await using var connection = await OpenWhenReadyAsync(uri);
         return uri;
     }
 }

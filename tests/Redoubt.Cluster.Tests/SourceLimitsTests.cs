@@ -36,7 +36,7 @@ public sealed class SourceLimitsTests : IAsyncDisposable
         await _clusters.UpSourceAsync(Low, version);
         await SourceAsync("INSERT INTO t VALUES (2)");
         await _clusters.UntilAsync("standby", Holdings, "0 2 0");
-        await _clusters.OnAsync("standby", "drill", "wipe", "compute");
+        await DrillAsync(_clusters.Dir("standby"), "wipe", "compute");
         await _clusters.UntilAsync("standby", Holdings, "0 2 0");
 
         await _clusters.UpSourceAsync(high, version);
@@ -76,7 +76,7 @@ public sealed class SourceLimitsTests : IAsyncDisposable
         // What a copy subscribes to by itself is not held back.
         await _clusters.SqlAsync("standby", "CREATE SUBSCRIPTION own CONNECTION 'host=/nonexistent' PUBLICATION p WITH (connect = false)");
         await _clusters.SqlAsync("standby", "ALTER SUBSCRIPTION own ENABLE");
-        await _clusters.OnAsync("standby", "down");
+        await StopAsync(_clusters.Dir("standby"));
         await _clusters.OnAsync("standby", "up", "--detach");
         Assert.Equal("True", await _clusters.SqlAsync("standby", "SELECT subenabled FROM pg_subscription"));
     }

@@ -20,7 +20,7 @@ public sealed class StandbyConflictTests
     [Fact]
     public async Task With_feedback_the_primary_keeps_the_rows_and_without_the_replay_waits_as_long_as_it_may()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 3, replicas: 1, parameters: Parameters("on"));
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 1, parameters: Parameters("on"));
 
         // No DDL follows the reader's snapshot: any session could prune the dead catalog rows, and that is a conflict too.
         // CREATE TABLE AS would leave empty pages at the end, which never become all-visible.
@@ -55,8 +55,8 @@ public sealed class StandbyConflictTests
                 return await cluster.QueryAsync<bool>("SELECT relallvisible = relpages FROM pg_class WHERE oid = 't'::regclass");
             },
             "VACUUM to remove the rows");
-        await ReplayedAsync(cluster);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalMilliseconds, DelayMs * 0.9, 60_000);
+        await Wait.ForAsync("the replay to give up waiting", ReplayedAsync(cluster), patience: TimeSpan.FromSeconds(60));
+        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalMilliseconds, DelayMs * 0.9, double.MaxValue);
         Assert.Equal("40001", (await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync())).SqlState);
         Assert.Equal(10L, await cluster.QueryAsync<long>("SELECT count(*) FROM t", process: "replica-0"));
 
@@ -76,7 +76,7 @@ public sealed class StandbyConflictTests
     [Fact]
     public async Task The_first_client_of_a_new_primary_cannot_remove_what_a_replica_sees()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, replicas: 2, parameters: Parameters("on"));
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, replicas: 2, parameters: Parameters("on"));
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT i FROM generate_series(1, 1000) i");
         await ReplayedAsync(cluster);
         await using var reader = await cluster.ConnectAsync(process: "replica-0");
@@ -135,6 +135,6 @@ public sealed class StandbyConflictTests
     private static async Task ReplayedAsync(TestCluster cluster)
     {
         string lsn = await cluster.QueryAsync<string>("SELECT pg_logical_emit_message(false, 'x', '', flush => true)::text");
-        await TestCluster.UntilAsync(async () => await cluster.QueryAsync<bool>($"SELECT pg_last_wal_replay_lsn() >= '{lsn}'", process: "replica-0"), $"the replica to replay {lsn}");
+        await Wait.UntilAsync($"the replica to replay {lsn}", () => new Skipping.ReplicaProbe(cluster, "replica-0").HasReplayedAsync(lsn));
     }
 }

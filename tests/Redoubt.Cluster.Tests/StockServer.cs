@@ -9,6 +9,8 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>A stock PostgreSQL beside the cluster, on TCP, in a folder of its own that goes with it.</summary>
 internal sealed class StockServer : IAsyncDisposable
 {
+    private static readonly Lazy<Task<string>> Template = new(() => SharedSetup.RunAsync(MakeTemplateAsync));
+
     private readonly string _folder;
 
     private StockServer(string folder, StockPostgres postgres)
@@ -35,7 +37,7 @@ internal sealed class StockServer : IAsyncDisposable
     public static async Task<StockServer> StartAsync()
     {
         var server = await MakeAsync();
-        await server.Postgres.InitDbAsync(checksums: true, default);
+        SharedFolders.Copy(await Template.Value, server.Postgres.DataFolder);
         await server.Postgres.StartAsync(
             new Dictionary<string, string>
             {
@@ -53,5 +55,15 @@ internal sealed class StockServer : IAsyncDisposable
     {
         await Postgres.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>A data directory as initdb leaves it.</summary>
+    private static async Task<string> MakeTemplateAsync()
+    {
+        await using var server = await MakeAsync();
+        await server.Postgres.InitDbAsync(checksums: true, default);
+        string template = Path.Combine(SharedFolders.Create(), "data");
+        Directory.Move(server.Postgres.DataFolder, template);
+        return template;
     }
 }

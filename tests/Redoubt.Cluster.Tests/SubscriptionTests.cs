@@ -7,7 +7,7 @@ public sealed class SubscriptionTests
 {
     private const string Sums = "SELECT count(*) * 1000000007 + coalesce(sum(i), 0) * 31 + (SELECT count(*) FROM twice) FROM t";
     private const string Tables = "CREATE TABLE t (i int PRIMARY KEY, filler text); CREATE TABLE twice (i int)";
-    private static readonly string[] HalfOfTheCopies = ["storage-1", "storage-3", "storage-5"];
+    private static readonly string[] MostCopies = ["storage-0", "storage-2"];
 
     private static readonly Dictionary<string, string> Parameters = new()
     {
@@ -19,7 +19,7 @@ public sealed class SubscriptionTests
     [InlineData("parallel", "true")]
     public async Task What_the_cluster_confirms_to_a_publisher_is_there_after_a_lost_quorum_and_kills_and_nothing_twice(string streaming, string twoPhase)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 6, parameters: Parameters);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, change: TestCluster.WithLongLease, parameters: Parameters);
         await using var publisher = await StockServer.StartAsync();
         await publisher.ExecuteAsync($"{Tables}; INSERT INTO t SELECT g, repeat('x', 100) FROM generate_series(1, 100) g; CREATE PUBLICATION p FOR ALL TABLES");
         await cluster.ExecuteAsync(Tables);
@@ -30,7 +30,7 @@ public sealed class SubscriptionTests
         await TestCluster.UntilAsync(async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'r'") == 2, "both tables to be synchronised");
 
         // Without a quorum nothing is confirmed.
-        foreach (string copy in HalfOfTheCopies)
+        foreach (string copy in MostCopies)
         {
             await cluster.DrillAsync("stop", copy);
         }
@@ -44,7 +44,7 @@ public sealed class SubscriptionTests
         await Task.Delay(3000);
         Assert.Equal(0, await publisher.CountAsync($"SELECT count(*) FROM pg_replication_slots WHERE confirmed_flush_lsn >= '{first}'"));
         await cluster.DrillAsync("kill", "compute");
-        foreach (string copy in HalfOfTheCopies)
+        foreach (string copy in MostCopies)
         {
             await cluster.DrillAsync("start", copy);
         }
@@ -69,7 +69,7 @@ public sealed class SubscriptionTests
     [Fact]
     public async Task A_subscriber_never_has_what_the_cluster_has_not()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 6, parameters: Parameters);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, change: TestCluster.WithLongLease, parameters: Parameters);
         await using var subscriber = await StockServer.StartAsync();
         await cluster.ExecuteAsync($"{Tables}; INSERT INTO t SELECT g, repeat('x', 100) FROM generate_series(1, 100) g; CREATE PUBLICATION p FOR ALL TABLES");
         await subscriber.ExecuteAsync(Tables);
@@ -86,7 +86,7 @@ public sealed class SubscriptionTests
                 await warm.ExecuteNonQueryAsync();
             }
 
-            foreach (string copy in HalfOfTheCopies)
+            foreach (string copy in MostCopies)
             {
                 await cluster.DrillAsync("stop", copy);
             }
@@ -100,7 +100,7 @@ public sealed class SubscriptionTests
                 await cluster.DrillAsync("kill", "compute");
             }
 
-            foreach (string copy in HalfOfTheCopies)
+            foreach (string copy in MostCopies)
             {
                 await cluster.DrillAsync("start", copy);
             }
@@ -115,7 +115,7 @@ public sealed class SubscriptionTests
             }
             else
             {
-                await inserting.WaitAsync(TestCluster.Patience);
+                await Wait.ForAsync("the commit", inserting);
                 await SameAsync(cluster, subscriber);
             }
         }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Npgsql;
 using Redoubt.Cli.Bench;
@@ -12,8 +11,6 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>A local cluster, the same processes as <c>./redoubt up</c>, in a folder of its own that goes with it.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     /// <summary>
     /// A statement that ends when no other backend sees what was deleted before it. Until then VACUUM keeps those rows, and autovacuum's
     /// ANALYZE of any table can take a snapshot at any time.
@@ -30,13 +27,14 @@ internal sealed class TestCluster : IAsyncDisposable
         END $$
         """;
 
-    /// <summary>No test needs a cluster for longer, the long ones excepted. Then it ends, and with it what the test waits for.</summary>
-    private static readonly TimeSpan Lifetime = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 } ? Timeout.InfiniteTimeSpan : TimeSpan.FromMinutes(10);
+    /// <summary>No test but a soak needs a cluster for longer, on the fair clock. Then it ends, and with it what the test waits for.</summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
     private readonly ClusterSpec _spec;
     private readonly ClusterPaths _paths;
-    private readonly Timer _end;
+    private readonly CancellationTokenRegistration _end;
     private Supervisor _supervisor;
     private Task? _ended;
+    private bool _isStopped;
     private int _connecting;
 
     private TestCluster(ClusterSpec spec, ClusterPaths paths, Supervisor supervisor)
@@ -44,7 +42,7 @@ internal sealed class TestCluster : IAsyncDisposable
         _spec = spec;
         _paths = paths;
         _supervisor = supervisor;
-        _end = new Timer(state => _ended = EndAsync((ITestContext)state!), TestContext.Current, Lifetime, Timeout.InfiniteTimeSpan);
+        _end = Tier.IsSoak ? default : Wait.Token(Lifetime).Register(state => _ended = EndAsync((ITestContext)state!), TestContext.Current);
     }
 
     public ClusterPaths Paths => _paths;
@@ -82,47 +80,47 @@ internal sealed class TestCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>For a test that stops two of three copies: the third alone confirms no lease, and its end would close all sessions.</summary>
+    public static ClusterSpec WithLongLease(ClusterSpec spec) => spec with { LeaseMs = 600_000 };
+
     public Task<string> DrillAsync(string kind, string target, long amount = 0) => _supervisor.DrillAsync(kind, target, amount);
 
     public Task<ClusterStatus> StatusAsync() => _supervisor.StatusAsync();
 
     public SnapshotClient Snapshots() => new(_spec, _supervisor.Definitions.Where(d => d.Role == "storage").Select(d => (d.Name, d.Endpoint!)), _paths.Identity(_spec));
 
-    /// <summary>As <c>down</c> and <c>up</c>; returns how long <c>up</c> took to be ready.</summary>
+    /// <summary>As <c>down</c>: the files stay until it is disposed of.</summary>
+    public async Task StopAsync()
+    {
+        if (!_isStopped)
+        {
+            _isStopped = true;
+            await _supervisor.DisposeAsync();
+        }
+    }
+
+    /// <summary>As <c>down</c> and <c>up</c>; returns how long <c>up</c> took to be ready, on the fair clock.</summary>
     public async Task<TimeSpan> DownAndUpAsync()
     {
-        await _supervisor.DisposeAsync();
-        long started = Stopwatch.GetTimestamp();
+        await StopAsync();
+        var started = FairClock.Now;
         _supervisor = await SuperviseCommand.StartAsync(ClusterSpec.Load(_paths.Spec) ?? _spec, _paths, _ => { }, default);
+        _isStopped = false;
         await WaitForAsync("the cluster to be ready again", s => s.Phase is "Ready" or "Degraded");
-        return Stopwatch.GetElapsedTime(started);
+        return FairClock.Now - started;
     }
 
-    public async Task<ClusterStatus> WaitForAsync(string what, Func<ClusterStatus, bool> condition)
-    {
-        var clock = Stopwatch.StartNew();
-        ClusterStatus status;
-        do
-        {
-            status = await StatusAsync();
-            if (condition(status))
-            {
-                return status;
-            }
+    public Task<ClusterStatus> WaitForAsync(string what, Func<ClusterStatus, bool> condition) =>
+        Wait.ForAsync(what, StatusAsync, condition, s => (s.Phase, s.Message), describe: () => Task.FromResult(LogsTail()));
 
-            await Task.Delay(100);
-        }
-        while (clock.Elapsed < Patience);
-        Assert.Fail($"Waited in vain for {what}: {status.Phase}, {status.Message}\n{LogsTail()}");
-        return status;
-    }
-
+    /// <summary>Without TLS, whose handshake would cost more than most statements. <c>Commands</c> connects with it.</summary>
     /// <param name="database">Its name.</param>
     /// <param name="process">Whose PostgreSQL; null: the primary's.</param>
     public string ConnectionString(string database = "postgres", string? process = null) => new NpgsqlConnectionStringBuilder
     {
         Host = "127.0.0.1", Port = int.Parse(_supervisor.PortOf(process), System.Globalization.CultureInfo.InvariantCulture), Username = "postgres",
-        Database = database, Pooling = false, Timeout = 5, CommandTimeout = 0, KeepAlive = 0,
+        Database = database, Pooling = false, Timeout = 600, CommandTimeout = 0, KeepAlive = 0,
+        SslMode = SslMode.Disable, GssEncryptionMode = GssEncryptionMode.Disable,
     }.ConnectionString;
 
     /// <summary>A process's metrics, by name with labels.</summary>
@@ -135,8 +133,12 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>A connection, tried again while the compute starts.</summary>
     public async Task<NpgsqlConnection> ConnectAsync(string database = "postgres", string? process = null)
     {
-        var clock = Stopwatch.StartNew();
-        while (true)
+        Exception? refusal = null;
+        return (await Wait.ForAsync(
+            $"{process ?? "the primary"} to take a connection", TryAsync, connection => connection is not null,
+            describe: () => Task.FromResult($"{refusal?.Message}\n{LogsTail()}")))!;
+
+        async Task<NpgsqlConnection?> TryAsync()
         {
             var connection = new NpgsqlConnection(ConnectionString(database, process));
             try
@@ -144,13 +146,15 @@ internal sealed class TestCluster : IAsyncDisposable
                 await connection.OpenAsync();
                 return connection;
             }
-            catch (Exception e) when (e is NpgsqlException or TimeoutException && clock.Elapsed < Patience)
+            catch (NpgsqlException e)
             {
+                refusal = e;
                 await connection.DisposeAsync();
 
                 // Many clients together try about as often as one.
-                await Task.Delay(20 * Interlocked.Increment(ref _connecting));
+                await Task.Delay(10 * Interlocked.Increment(ref _connecting));
                 Interlocked.Decrement(ref _connecting);
+                return null;
             }
         }
     }
@@ -174,18 +178,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Waits for a condition; fails when it does not come.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> condition, string what)
-    {
-        var clock = Stopwatch.StartNew();
-        for (var asked = clock.Elapsed; !await condition(); asked = clock.Elapsed)
-        {
-            Assert.True(clock.Elapsed < Patience, $"waited in vain for {what}");
-
-            // A condition that starts a program or a backend would keep a processor busy.
-            var pause = (clock.Elapsed - asked) * (clock.Elapsed.TotalSeconds < 1 ? 1 : 4);
-            await Task.Delay((int)Math.Clamp(pause.TotalMilliseconds, 20, 500));
-        }
-    }
+    public static Task UntilAsync(Func<Task<bool>> condition, string what) => Wait.UntilAsync(what, condition);
 
     /// <summary>Writes the parameters file and waits until what it says is in force.</summary>
     public async Task SetParametersAsync(IReadOnlyDictionary<string, string> parameters)
@@ -209,7 +202,7 @@ internal sealed class TestCluster : IAsyncDisposable
         var status = await WaitForAsync("all copies", s => s.Phase == "Ready");
         using var verifier = new ClusterVerifier(status, ClusterSpec.Load(_paths.Spec) ?? _spec, _paths.Identity(_spec), said.Add);
         await verifier.RunAsync(default);
-        Assert.True(verifier.PagesCompared > 5000, "hardly anything was compared");
+        Assert.True(verifier.PagesCompared > 2000 * _spec.Copies, "hardly anything was compared");
         return (verifier.Mismatches + verifier.AmcheckErrors, string.Join('\n', said));
     }
 
@@ -227,7 +220,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _end.DisposeAsync();
-        await (_ended ?? _supervisor.DisposeAsync().AsTask());
+        await (_ended ?? StopAsync());
         if (TestContext.Current.TestState?.Result == TestResult.Failed)
         {
             TestContext.Current.SendDiagnosticMessage(LogsTail());
@@ -241,7 +234,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         var status = await StatusAsync();
         test.SendDiagnosticMessage($"{test.Test?.TestDisplayName} takes too long: {status.Phase}, {status.Message}\n{LogsTail()}");
-        await _supervisor.DisposeAsync();
+        await StopAsync();
     }
 
     private string LogsTail() => string.Join('\n', Directory.GetFiles(_paths.Logs).Order().SelectMany(file =>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text.Json;
 using Redoubt.Cli.Toolchain;
 using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;
@@ -19,24 +18,8 @@ public sealed class TestRestoreTests : IDisposable
     [Fact]
     public async Task It_restores_the_end_of_the_archive_changes_nothing_and_leaves_nothing()
     {
-        string dir = Path.Combine(_home, "source"), archive = Path.Combine(_home, "archive");
-        Lsn written;
-        try
-        {
-            await SucceedAsync("up", "--dir", dir, "--copies", "1", "--port", FreePort(), "--archive", $"file://{archive}", "--detach");
-            string uri = await UriAsync(dir);
-            await ExecuteAsync(uri, "CREATE TABLE t AS SELECT generate_series(1, 10000) AS i");
-            written = Lsn.Parse((string)(await ExecuteAsync(uri, "SELECT pg_current_wal_flush_lsn()::text"))!);
-            await TestCluster.UntilAsync(
-                async () => await RunAsync("archive", "status", "--dir", dir, "-o", "json") is { ExitCode: 0 } run
-                    && JsonDocument.Parse(run.Output).RootElement.TryGetProperty("to", out var to)
-                    && Lsn.TryParse(to.GetString(), out var archived) && archived >= written,
-                "everything to be archived");
-        }
-        finally
-        {
-            await SucceedAsync("down", "--dir", dir);
-        }
+        var source = await ArchivedSource.CopyToAsync(_home);
+        var (dir, archive, written) = (source.Dir, source.Archive, source.Written);
 
         var before = Objects(archive);
         await KillOneAsync(dir);

@@ -5,12 +5,12 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>A synchronous standby of the user's own: a stock server, beside storage and apart from it.</summary>
 public sealed class UserStandbyTests
 {
-    private static readonly string[] HalfOfTheCopies = ["storage-1", "storage-3", "storage-5"];
+    private static readonly string[] MostCopies = ["storage-0", "storage-2"];
 
     [Fact]
     public async Task A_commit_waits_for_the_quorum_and_for_the_standby_and_the_standby_never_has_more_than_the_quorum()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 6);
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, change: TestCluster.WithLongLease);
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
         int port = new NpgsqlConnectionStringBuilder(cluster.ConnectionString()).Port;
         await using var standby = await StockServer.MakeAsync();
@@ -40,12 +40,12 @@ public sealed class UserStandbyTests
         Assert.False(waiting.IsCompleted);
         Assert.Equal(1L, await look.ExecuteScalarAsync());
         await standby.Postgres.StartAsync(settings, default);
-        await waiting.WaitAsync(TestCluster.Patience);
+        await Wait.ForAsync("the commit", waiting);
         Assert.Equal(2L, await look.ExecuteScalarAsync());
         await TestCluster.UntilAsync(async () => await standby.CountAsync("SELECT count(*) FROM t") == 2, "the standby to show the row");
 
         // Without the quorum it waits, and the standby hears nothing.
-        foreach (string copy in HalfOfTheCopies)
+        foreach (string copy in MostCopies)
         {
             await cluster.DrillAsync("stop", copy);
         }
@@ -57,12 +57,12 @@ public sealed class UserStandbyTests
         await Task.Delay(2000);
         Assert.False(waiting.IsCompleted);
         Assert.InRange(await standby.CountAsync($"SELECT pg_last_wal_receive_lsn() - '{end}'"), long.MinValue, 0);
-        foreach (string copy in HalfOfTheCopies)
+        foreach (string copy in MostCopies)
         {
             await cluster.DrillAsync("start", copy);
         }
 
-        await waiting.WaitAsync(TestCluster.Patience);
+        await Wait.ForAsync("the commit", waiting);
         Assert.Equal(3L, await look.ExecuteScalarAsync());
         await TestCluster.UntilAsync(async () => await standby.CountAsync("SELECT count(*) FROM t") == 3, "the standby to show the row");
 
@@ -72,7 +72,7 @@ public sealed class UserStandbyTests
             await cluster.DrillAsync("kill", "compute");
             await using var next = await cluster.ConnectAsync();
             await using var more = new NpgsqlCommand("INSERT INTO t VALUES (2)", next);
-            await more.ExecuteNonQueryAsync().WaitAsync(TestCluster.Patience);
+            await Wait.ForAsync("the commit", more.ExecuteNonQueryAsync());
             await TestCluster.UntilAsync(async () => await standby.CountAsync("SELECT count(*) FROM t") == 4 + life, "the standby to show the row");
 
             // It has its log from the file's start, whole: it comes up from what is on its own disk.
@@ -82,7 +82,7 @@ public sealed class UserStandbyTests
             await using var filler = new NpgsqlCommand("CREATE TABLE filler AS SELECT repeat('x', 1000) FROM generate_series(1, 500)", next);
             if (life == 0)
             {
-                await filler.ExecuteNonQueryAsync().WaitAsync(TestCluster.Patience);
+                await Wait.ForAsync("the commit", filler.ExecuteNonQueryAsync());
             }
         }
     }

@@ -61,12 +61,8 @@ public sealed class BranchCluster : IAsyncLifetime
     public Task<ClusterStatus> StatusAsync() => Clusters.StatusAsync(Name);
 
     /// <summary>The first status that meets a condition. A process that answers late is shown as starting, without its report.</summary>
-    public async Task<ClusterStatus> WaitForAsync(string what, Func<ClusterStatus, bool> condition)
-    {
-        ClusterStatus? status = null;
-        await TestCluster.UntilAsync(async () => condition(status = await StatusAsync()), what);
-        return status!;
-    }
+    public Task<ClusterStatus> WaitForAsync(string what, Func<ClusterStatus, bool> condition) =>
+        Wait.ForAsync(what, StatusAsync, condition, status => (status.Phase, status.Message));
 
     public Task DrillAsync(string kind, string target) => ControlClient.AskAsync(Paths, new ControlRequest(kind, target), default);
 

@@ -116,8 +116,8 @@ internal sealed class BranchTree(TestCluster cluster, Random random, int mostBra
         foreach (string sql in statements)
         {
             Steps.Add($"{node}: {sql.Split(" ON CONFLICT")[0]}");
-            await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = (int)TestCluster.Patience.TotalSeconds };
-            await command.ExecuteNonQueryAsync();
+            await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0 };
+            await Wait.ForAsync(Steps[^1], command.ExecuteNonQueryAsync());
         }
 
         node.Model = after;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Redoubt.Cli.Branches;
 using Redoubt.Control.Status;
 
@@ -13,9 +12,9 @@ public sealed class BranchTreeTests
     [Fact]
     public async Task Branches_equal_their_models_under_writes_kills_wipes_resets_and_deletions_and_their_space_comes_back()
     {
-        int seed = Environment.GetEnvironmentVariable("REDOUBT_SEED") is [_, ..] given ? int.Parse(given, CultureInfo.InvariantCulture)
-            : Tier.IsSoak ? Environment.TickCount : ShortSeed;
-        await using var cluster = await TestCluster.StartAsync(copies: Tier.IsSoak ? 6 : 3, groups: Tier.IsSoak ? 1 + (seed & 1) : 1);
+        int seed = Seeds.Choose(ShortSeed);
+        await using var cluster = await ClusterTemplate.StartAsync(
+            copies: Tier.IsSoak ? 6 : 3, groups: Tier.IsSoak ? 1 + (seed & 1) : 1);
         await AddGatewayAsync(cluster);
         var tree = new BranchTree(cluster, new Random(seed), mostBranches: Tier.IsSoak ? 10 : 3);
         try

@@ -15,6 +15,7 @@ public final class Application {
                     statement.execute("INSERT INTO numbers VALUES (" + next + ") ON CONFLICT DO NOTHING");
                 }
                 System.out.println("committed " + next++);
+                Thread.sleep(2);
                 if (next % 50 == 0) {
                     try (var reads = DriverManager.getConnection(urls[1]); var statement = reads.createStatement();
                          var rows = statement.executeQuery("SELECT pg_is_in_recovery()")) {

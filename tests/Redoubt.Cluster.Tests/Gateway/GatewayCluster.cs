@@ -11,7 +11,7 @@ internal static class GatewayCluster
     public static async Task<(TestCluster Cluster, int Port)> StartAsync(int copies = 1, int replicas = 0)
     {
         var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
-        var cluster = await TestCluster.StartAsync(
+        var cluster = await ClusterTemplate.StartAsync(
             copies, replicas: replicas, change: spec => spec with { Gateway = gateway, Hba = TenantClient.Hba });
         await cluster.ExecuteAsync(TenantClient.Schema);
         return (cluster, gateway.Port);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
 using static Redoubt.Cluster.Tests.Commands;
@@ -15,6 +14,7 @@ public sealed class GatewayCommandTests
     public async Task A_session_of_the_gateway_outlives_a_sleep()
     {
         await using var clusters = new CommandClusters();
+        await clusters.PlaceAsync(Name);
         string printed = await clusters.OnAsync(Name, "up", "--sleep-after", "1h", "--copies", "1", "--port", FreePort(), "--detach");
         string uri = (await clusters.StatusAsync(Name)).Endpoints!.Gateway!;
         Assert.Contains(uri, printed.Split('\n'));
@@ -23,11 +23,9 @@ public sealed class GatewayCommandTests
 
         Assert.StartsWith("source is sleeping;", await clusters.OnAsync(Name, "sleep"), StringComparison.Ordinal);
 
-        JsonElement status = default;
-        await TestCluster.UntilAsync(
-            async () => (status = await JsonAsync("status", "--dir", clusters.Dir(Name), "-o", "json"))
-                .GetProperty("phase").ValueEquals(ClusterPhases.Sleeping),
-            "the phase Sleeping");
+        await Wait.UntilAsync("the phase Sleeping", async () => (await clusters.StatusAsync(Name)).Phase == ClusterPhases.Sleeping);
+        var status = await JsonAsync("status", "--dir", clusters.Dir(Name), "-o", "json");
+        Assert.Equal(ClusterPhases.Sleeping, status.GetProperty("phase").GetString());
         Assert.Equal(uri, status.GetProperty("endpoints").GetProperty("gateway").GetString());
         Assert.Single(status.GetProperty("processes").EnumerateArray(), p => p.GetProperty("role").GetString() == "gateway");
         Assert.Equal("a", await session.ScalarAsync("SHOW app.tenant"));
@@ -40,6 +38,7 @@ public sealed class GatewayCommandTests
     public async Task Up_adds_changes_and_removes_the_gateway_of_a_running_cluster()
     {
         await using var clusters = new CommandClusters();
+        await clusters.PlaceAsync(Name);
         await clusters.OnAsync(Name, "up", "--copies", "1", "--port", FreePort(), "--detach");
         var refused = await RunAsync("sleep", "--dir", clusters.Dir(Name));
         Assert.True(refused.ExitCode == 1 && refused.Error.Contains("has no gateway", StringComparison.Ordinal), refused.Error);

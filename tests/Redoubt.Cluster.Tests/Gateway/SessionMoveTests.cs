@@ -28,7 +28,7 @@ public sealed class SessionMoveTests
         {
             var before = await cluster.WaitForAsync("the replica", s => s.Phase == ClusterPhases.Ready);
             var switchover = cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
-            await Task.WhenAll([switchover, .. clients.Select(client => OrderThroughAsync(client, switchover))]);
+            await Task.WhenAll([switchover, .. clients.Select((client, seed) => OrderThroughAsync(client, switchover, seed))]);
 
             var asleep = await cluster.SleepAsync();
             Assert.NotEqual(before.Processes[0].Name, asleep.Processes[0].Name);
@@ -41,12 +41,13 @@ public sealed class SessionMoveTests
         await (Tier.IsSoak ? cluster.VerifyAsync() : Task.CompletedTask);
     }
 
-    private static async Task OrderThroughAsync(TenantClient client, Task switchover)
+    private static async Task OrderThroughAsync(TenantClient client, Task switchover, int seed)
     {
+        var pauses = new Random(seed);
         while (!switchover.IsCompleted)
         {
             await client.OrderAsync();
-            await Task.WhenAny(switchover, Task.Delay(Random.Shared.Next(20)));
+            await Task.WhenAny(switchover, Task.Delay(pauses.Next(20)));
         }
 
         await client.OrderAsync();

@@ -145,7 +145,7 @@ public sealed class SleepTests
         {
             socket.Shutdown(SocketShutdown.Send);
             await using var stream = new NetworkStream(socket);
-            await stream.CopyToAsync(Stream.Null).WaitAsync(TestCluster.Patience);
+            await Wait.ForAsync("the port to close the connection", stream.CopyToAsync(Stream.Null));
         }
         catch (Exception e) when (e is IOException or SocketException)
         {

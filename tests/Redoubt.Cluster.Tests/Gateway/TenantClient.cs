@@ -37,7 +37,7 @@ internal sealed class TenantClient(string tenant, Func<int, Task<string?>> step,
     /// <summary>Commits one order. It must then see all of its own and no others, in a session that is as it was set up.</summary>
     public async Task OrderAsync()
     {
-        string? seen = await step(++_orders).WaitAsync(Limit);
+        string? seen = await Wait.ForAsync($"an order of {tenant}", step(++_orders), Limit);
         Assert.Equal($"{_orders} {tenant} clerk shop 7MB t", seen);
     }
 

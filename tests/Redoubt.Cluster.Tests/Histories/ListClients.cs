@@ -29,6 +29,10 @@ internal sealed class ListClients(TestCluster cluster, string table)
             .Concat(Enumerable.Range(0, readers).Select(reader => Task.Run(() => ReaderAsync(replicas, reader, stop), CancellationToken.None))));
     }
 
+    /// <summary>Waits until the history is long enough for <see cref="AssertAsync"/>.</summary>
+    public Task EnoughAsync() => Wait.UntilAsync(
+        "enough transactions", () => !_reads.IsEmpty && _history.Count(t => t.Outcome == Outcome.Committed) > 100);
+
     /// <summary>What all saw can have been.</summary>
     public async Task AssertAsync()
     {

@@ -35,7 +35,7 @@ public sealed class FirstStepsTests
         Assert.Equal(1, await Commands.ExecuteAsync(uri, "TABLE visits"));
 
         await Tool.RunAsync("sh", ["-c", $"kill -INT {up.Id}"]);
-        await up.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        await Wait.ForAsync("up to end", up.WaitForExitAsync());
         Assert.True(up.ExitCode == 0, await rest);
         Assert.Contains("\"Stopped\"", await checkout.Shell.RunAsync("./redoubt status -o json"), StringComparison.Ordinal);
     }

@@ -53,7 +53,7 @@ public sealed class PackTests(PackedRelease release) : IClassFixture<PackedRelea
             $"redoubt snapshot restore before --as clone --port {Commands.FreePort()} --detach",
             "redoubt drill kill storage-0",
             "redoubt drill wipe compute");
-        Assert.Equal("42\n", await user.RunAsync($"until {Read}; do sleep 0.2; done"));
+        Assert.Equal("42\n", await user.RunAsync($"until {Read}; do sleep 1; done"));
         Assert.Equal("42\n", await user.RunAsync("redoubt psql --name clone -- -Atc 'TABLE visits'"));
         await user.RunAsync(
             "redoubt psql --name clone -- -c 'ALTER TABLE visits ADD PRIMARY KEY (id)'",

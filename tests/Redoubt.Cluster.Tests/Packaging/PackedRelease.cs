@@ -25,7 +25,9 @@ public sealed class PackedRelease : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _checkout = await Checkout.CreateAsync();
-        Output = await Shell.RunAsync(ReadmeLines.Pack);
+
+        // No test depends on the size of the archives, and gzip's default level takes three times as long.
+        Output = await Shell.With("GZIP", "-1").RunAsync(ReadmeLines.Pack);
 
         // The PATH of a machine that has no build tools.
         Directory.CreateDirectory(Programs);

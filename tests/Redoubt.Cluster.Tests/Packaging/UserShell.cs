@@ -20,7 +20,11 @@ internal sealed partial record UserShell(string Folder, IReadOnlyDictionary<stri
     };
 
     /// <summary>Runs commands up to the first that fails.</summary>
-    public Task<ToolResult> TryAsync(string commands) => Tool.RunAsync("timeout", ["15m", .. Words(commands)], Folder);
+    public Task<ToolResult> TryAsync(string commands)
+    {
+        string[] words = Words(commands);
+        return Tool.RunAsync(words[0], words[1..], Folder, cancellation: Wait.Token(TimeSpan.FromMinutes(15)));
+    }
 
     /// <summary>Runs commands, all of which must succeed.</summary>
     /// <returns>Their output.</returns>

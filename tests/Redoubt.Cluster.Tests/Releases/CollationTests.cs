@@ -54,7 +54,7 @@ public sealed class CollationTests : IAsyncDisposable
         await SqlAsync(AgeImported, "template1");
         await SqlAsync("CREATE TABLE t (a text COLLATE unicode); " + AgeImported);
         await SqlAsync($"DO $$ BEGIN FOR i IN 0..{CollationMismatch.MostIndexes} LOOP CREATE INDEX ON t (a); END LOOP; END $$");
-        await _clusters.OnAsync("source", "drill", "wipe", "compute");
+        await Commands.DrillAsync(_clusters.Dir("source"), "wipe", "compute");
 
         // template1 uses none of its outdated collations.
         var found = await UntilAsync("postgres", Shop);

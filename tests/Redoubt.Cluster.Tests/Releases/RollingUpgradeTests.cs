@@ -79,11 +79,7 @@ public sealed class RollingUpgradeTests : IDisposable
         return run.Output.Trim();
     }
 
-    private static Task WorksAsync(Bank bank)
-    {
-        int target = bank.Committed + 300;
-        return TestCluster.UntilAsync(() => Task.FromResult(bank.Committed >= target), "commits");
-    }
+    private static Task WorksAsync(Bank bank) => bank.GoOnAsync(300);
 
     private async Task InstallReleaseAsync()
     {
@@ -145,7 +141,7 @@ public sealed class RollingUpgradeTests : IDisposable
         async Task SettleAsync()
         {
             issuer.Wake();
-            await issuer.Settled.WaitAsync(TestCluster.Patience);
+            await Wait.ForAsync("the issuer to settle", issuer.Settled);
             await WorksAsync(bank);
         }
     }

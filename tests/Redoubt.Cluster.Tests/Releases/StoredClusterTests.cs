@@ -15,10 +15,7 @@ public sealed class StoredClusterTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        foreach (string folder in _started)
-        {
-            await RunAsync("down", "--dir", folder);
-        }
+        await StopAsync([.. _started]);
 
         _fixture?.Dispose();
     }
@@ -116,18 +113,10 @@ public sealed class StoredClusterTests : IAsyncLifetime
     /// <summary>Runs a command that starts a cluster in a folder; returns its URI once every copy is complete.</summary>
     private async Task<string> StartAsync(string folder, params string[] command)
     {
-        _started.Insert(0, folder);
+        _started.Add(folder);
         await SucceedAsync([.. command, "--port", FreePort(), "--detach"]);
-        string? uri = null;
-        await TestCluster.UntilAsync(
-            async () =>
-            {
-                var status = await JsonAsync("status", "--dir", folder, "-o", "json");
-                uri = status.GetProperty("endpoints").GetProperty("primary").GetString();
-                return status.GetProperty("phase").GetString() == "Ready";
-            },
-            "all copies");
-        return uri!;
+        await Wait.UntilAsync("all copies", async () => (await ClusterStatusAsync(folder)).Phase == "Ready");
+        return await UriAsync(folder);
     }
 
     private async Task HasEverythingAsync(string uri, string digest)

@@ -86,8 +86,7 @@ public sealed class S3StoreTests : IDisposable
         await TestCluster.UntilAsync(
             async () =>
             {
-                var failure = await Assert.ThrowsAsync<ObjectStoreException>(() => store.GetAsync("a", null, None)
-                    .WaitAsync(TimeSpan.FromMinutes(1)));
+                var failure = await Assert.ThrowsAsync<ObjectStoreException>(() => store.GetAsync("a", null, None));
                 Assert.Equal("s3://bucket/a: the store stopped answering", failure.Message);
                 return !server.Requests.IsEmpty;
             },

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Npgsql;
 
 namespace Redoubt.Cluster.Tests.Skipping;
@@ -42,7 +41,7 @@ public sealed class SkippingLoadTests
             ["max_parallel_workers_per_gather"] = "0",
             ["jit"] = "off",
         };
-        await using var cluster = await TestCluster.StartAsync(copies, groups, postgres, parameters: parameters, cacheSizeMb: DiskMb);
+        await using var cluster = await ClusterTemplate.StartAsync(copies, groups, postgres, parameters: parameters, cacheSizeMb: DiskMb);
         await cluster.ExecuteAsync(Schema);
         await cluster.ExecuteAsync("VACUUM account");
         await cluster.Supervisor.AddReplicaAsync();
@@ -56,14 +55,9 @@ public sealed class SkippingLoadTests
             RepeatAsync(cluster, replica.Name, _ => Check(Interlocked.Increment(ref reads)), stop.Token),
             RepeatAsync(cluster, replica.Name, Push, stop.Token),
         ];
-        var clock = Stopwatch.StartNew();
         try
         {
-            while (clock.Elapsed.TotalSeconds < seconds && !work.Any(w => w.IsCompleted))
-            {
-                await Task.WhenAny([.. work, Task.Delay(100)]);
-            }
-
+            await Task.WhenAny([.. work, Task.Delay(TimeSpan.FromSeconds(seconds))]);
             await TestCluster.UntilAsync(
                 async () => work.Any(w => w.IsCompleted) || (Volatile.Read(ref reads) > 40 && await replica.SkippedAsync() > 1000
                     && (await cluster.MetricsAsync(replica.Name))["redoubt_cache_evicted"] > 1000),
@@ -84,10 +78,11 @@ public sealed class SkippingLoadTests
     /// <summary>Between the two accounts of a pair. Notes of changing length move rows to other pages.</summary>
     private static string Transfer(int round)
     {
-        int first = Random.Shared.Next(Accounts / 2) * 2;
+        var random = new Random(round);
+        int first = random.Next(Accounts / 2) * 2;
         return $"""
             BEGIN; SET LOCAL synchronous_commit = off;
-            UPDATE account SET balance = balance + {round % 3} * (1 - id % 2 * 2), note = repeat('y', {Random.Shared.Next(400)})
+            UPDATE account SET balance = balance + {round % 3} * (1 - id % 2 * 2), note = repeat('y', {random.Next(400)})
             WHERE id BETWEEN {first} AND {first + 9};
             INSERT INTO queue (pad) SELECT repeat(md5(random()::text), 4) FROM generate_series(1, 5);
             {(round % 13 == 0 ? "ROLLBACK" : "COMMIT")}
@@ -108,7 +103,7 @@ public sealed class SkippingLoadTests
     /// <summary>Raises an error unless, in one snapshot, the heap and the indexes agree and every pair sums to zero.</summary>
     private static string Check(int round)
     {
-        int first = Random.Shared.Next((Accounts - Range) / 2) * 2;
+        int first = new Random(round).Next((Accounts - Range) / 2) * 2;
         string some = $"FROM account WHERE id BETWEEN {first} AND {first + Range - 1}";
         string all = round % 40 != 0 ? "" : $"""
             ASSERT (SELECT count(*) = {Accounts} AND sum(balance) = 0 FROM account), 'index-only scan';

@@ -24,7 +24,7 @@ public sealed class SkippingTests
     [InlineData(18, 1)]
     public async Task Ordinary_changes_fetch_nothing_and_queries_behave_as_on_any_standby(int postgres, int groups)
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, groups, postgres, parameters: Parameters(delayMs: 0));
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups, postgres, parameters: Parameters(delayMs: 0));
         await cluster.ExecuteAsync(Schema);
         await cluster.ExecuteAsync("VACUUM (FREEZE) unread, partly, paused, held, pruned, emptied, shown");
         var replica = await ReplicaProbe.AddAsync(cluster, "replica-0");
@@ -45,7 +45,7 @@ public sealed class SkippingTests
     [Fact]
     public async Task With_skipping_off_every_record_is_replayed()
     {
-        await using var cluster = await TestCluster.StartAsync(copies: 1, parameters: Parameters(delayMs: 0));
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 1, parameters: Parameters(delayMs: 0));
         await cluster.ExecuteAsync($"{ReplicaProbe.Extensions} CREATE TABLE t (id int, kind int, pad text); INSERT INTO t {Rows}");
         var replica = await ReplicaProbe.AddAsync(cluster, "replica-0", skips: false);
         await cluster.ExecuteAsync("DELETE FROM t WHERE id % 10 = 0");

@@ -245,17 +245,17 @@ public abstract partial class ReaderCases(ReaderCluster shared)
     {
         await using var connection = new LogicalReplicationConnection(decoder.ConnectionString);
         await connection.Open();
-        using var patience = new CancellationTokenSource(TestCluster.Patience);
+        var patience = Wait.Token();
         var options = new PgOutputReplicationOptions(slot, PgOutputProtocolVersion.V1);
         bool counts = false;
-        await foreach (var message in connection.StartReplication(new PgOutputReplicationSlot(slot), options, patience.Token))
+        await foreach (var message in connection.StartReplication(new PgOutputReplicationSlot(slot), options, patience))
         {
             counts = message is BeginMessage begin ? begin.TransactionFinalLsn >= from : counts;
             if (message is InsertMessage insert && counts)
             {
-                await using var values = insert.NewRow.GetAsyncEnumerator(patience.Token);
+                await using var values = insert.NewRow.GetAsyncEnumerator(patience);
                 await values.MoveNextAsync();
-                yield return int.Parse(await values.Current.Get<string>(patience.Token), System.Globalization.CultureInfo.InvariantCulture);
+                yield return int.Parse(await values.Current.Get<string>(patience), System.Globalization.CultureInfo.InvariantCulture);
             }
         }
     }

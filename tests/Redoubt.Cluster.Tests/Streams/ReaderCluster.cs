@@ -27,7 +27,7 @@ public abstract class ReaderCluster(int postgres, int copies, int groups) : IAsy
     public async ValueTask InitializeAsync()
     {
         var gateway = new LocalGatewaySpec(FreePorts.Take(1)[0]);
-        Cluster = await TestCluster.StartAsync(
+        Cluster = await ClusterTemplate.StartAsync(
             copies, groups, postgres, parameters: Parameters, change: spec => spec with { Gateway = gateway });
         Reader = new ReaderProcess(Cluster, postgres == 17 ? "reader" : "a-reader-whose-folder-is-much-too-long-for-the-path-of-a-socket");
     }

@@ -69,10 +69,9 @@ internal sealed class ReaderProcess : IAsyncDisposable
             "the reader to listen");
         await socket!.SendAsync(Encoding.UTF8.GetBytes(line + "\n"));
         var lines = new StreamReader(new NetworkStream(socket, ownsSocket: true));
-        var answer = lines.ReadLineAsync();
-        await Task.WhenAny(answer, Task.Delay(TestCluster.Patience));
-        Assert.True(answer is { IsCompleted: true, Result: not null }, $"no answer to {line}\n{Log}");
-        return new ReaderReply(JsonSerializer.Deserialize((await answer)!, StreamJson.Default.ReaderAnswer)!, lines);
+        string? answer = await Wait.ForAsync($"an answer to {line}", lines.ReadLineAsync(), describe: () => Task.FromResult(Log));
+        Assert.True(answer is not null, $"no answer to {line}\n{Log}");
+        return new ReaderReply(JsonSerializer.Deserialize(answer, StreamJson.Default.ReaderAnswer)!, lines);
     }
 
     /// <summary>Gives an order that may fail, and closes its connection.</summary>
@@ -128,7 +127,7 @@ internal sealed class ReaderProcess : IAsyncDisposable
     {
         using var process = _process;
         ProcessTree.Signal(process.Id, ProcessTree.Terminate);
-        await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(TestCluster.Patience));
+        await process.WaitForExitAsync(Wait.Token()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         bool hasEnded = process.HasExited;
         process.Kill();
         Assert.True(hasEnded && process.ExitCode == 0, Log);

@@ -27,7 +27,7 @@ internal sealed class ReaderReply(ReaderAnswer answer, StreamReader connection) 
         TestCluster.UntilAsync(() => QueryAsync<bool>($"SELECT pg_last_wal_replay_lsn() >= '{lsn}'"), $"the reader to replay {lsn}");
 
     /// <summary>Waits until the reader closes the connection.</summary>
-    public async Task EndedAsync() => Assert.Null(await connection.ReadLineAsync().WaitAsync(TestCluster.Patience));
+    public async Task EndedAsync() => Assert.Null(await Wait.ForAsync("the reader to close the connection", connection.ReadLineAsync()));
 
     public void Dispose() => connection.Dispose();
 }

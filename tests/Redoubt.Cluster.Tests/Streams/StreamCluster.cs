@@ -16,11 +16,12 @@ public sealed class StreamCluster : IAsyncLifetime
 
     public ClusterPaths Paths => new(Clusters.Dir(Name));
 
-    public async ValueTask InitializeAsync() => await UpAsync(version: 18, "wal_level: logical", "--copies", "1");
+    public async ValueTask InitializeAsync() => await UpAsync(version: 18, "wal_level: logical", copies: 1);
 
     /// <summary>Starts it with the parameters of a YAML flow mapping.</summary>
-    public async Task UpAsync(int version, string parameters, params string[] options)
+    public async Task UpAsync(int version, string parameters, int copies, params string[] options)
     {
+        await Clusters.PlaceAsync(Name, copies, version);
         string manifest = Clusters.Dir("source.yaml");
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
             + $"spec: {{postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");

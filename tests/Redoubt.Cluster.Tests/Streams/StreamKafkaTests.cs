@@ -35,7 +35,7 @@ public sealed class StreamKafkaTests(StreamCluster cluster)
     {
         await using var kafka = await MockKafka.StartAsync();
         await using var own = new StreamCluster();
-        await own.UpAsync(version: 17, "max_slot_wal_keep_size: 128MB", "--copies", "1");
+        await own.UpAsync(version: 17, "max_slot_wal_keep_size: 128MB", copies: 1);
         var stream = await own.PrepareAsync("away");
         var workload = new Workload(stream, seed: 1);
         await workload.AddTableAsync("plain", 200);

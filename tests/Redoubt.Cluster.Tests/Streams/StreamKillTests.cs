@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Redoubt.Control.Streams;
 
 namespace Redoubt.Cluster.Tests.Streams;
@@ -13,9 +12,7 @@ public sealed class StreamKillTests
     /// <summary>The short form always takes the same steps.</summary>
     private const int ShortSeed = 2;
 
-    private readonly int _seed = Environment.GetEnvironmentVariable("REDOUBT_SEED") is [_, ..] given
-        ? int.Parse(given, CultureInfo.InvariantCulture)
-        : Tier.IsSoak ? Environment.TickCount : ShortSeed;
+    private readonly int _seed = Seeds.Choose(ShortSeed);
 
     private readonly int _kills = !Tier.IsSoak ? 8
         : int.TryParse(Environment.GetEnvironmentVariable("REDOUBT_SOAK"), out int asked) && asked > 1 ? asked : 100;
@@ -28,7 +25,7 @@ public sealed class StreamKillTests
     public async Task Through_random_kills_the_events_folded_equal_the_tables_and_none_comes_twice()
     {
         await using var cluster = new StreamCluster();
-        await cluster.UpAsync(version: 17 + (_seed & 1), "wal_level: logical", "--copies", "3", "--replicas", "1");
+        await cluster.UpAsync(version: 17 + (_seed & 1), "wal_level: logical", copies: 3, "--replicas", "1");
         var stream = await cluster.PrepareAsync("chaos");
         var workload = new Workload(stream, _seed);
         await workload.AddTableAsync("plain", Tier.IsSoak ? 300_000 : 10_000);
@@ -96,7 +93,7 @@ public sealed class StreamKillTests
                 () => Task.FromResult(isEarly || clients.IsCompleted || workload.Committed > committed + 10), "commits");
             await (clients.IsCompleted ? clients : Task.CompletedTask);
             var chore = workload.DoAsync(chores[round]);
-            await (awaitsChore && !isEarly ? chore.WaitAsync(TestCluster.Patience) : Task.CompletedTask);
+            await (awaitsChore && !isEarly ? Wait.ForAsync("the chore", chore) : Task.CompletedTask);
 
             // Without new events the kill hits the recovery from the one before.
             long bytes = isEarly && round == 0 ? 0 : consumer.Committed().Values.Sum();
@@ -106,7 +103,7 @@ public sealed class StreamKillTests
             await Task.Delay(isEarly ? 0 : jitter);
             _steps.Add($"{_clock.Elapsed:mm\\:ss} {round}: {chores[round]}, {schedule[round].Name}; {status.State} at {status.Position}");
             await schedule[round].Inflict();
-            await chore.WaitAsync(TestCluster.Patience);
+            await Wait.ForAsync("the chore", chore);
             Consume(stream, consumer);
         }
     }

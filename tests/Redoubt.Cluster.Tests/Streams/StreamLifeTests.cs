@@ -16,7 +16,7 @@ public sealed class StreamLifeTests
     public async Task An_idle_cluster_with_a_stream_stays_asleep_and_events_flow_after_a_wake_and_after_down_and_up()
     {
         await using var cluster = new StreamCluster();
-        await cluster.UpAsync(version: 17, "", "--copies", "1", "--gateway");
+        await cluster.UpAsync(version: 17, "", copies: 1, "--gateway");
         var stream = new TestStream(cluster, "sleepy", "postgres");
         await stream.SqlAsync("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)");
         await stream.CreateAsync();
@@ -63,7 +63,7 @@ public sealed class StreamLifeTests
     public async Task An_in_place_restore_stops_the_stream_and_a_new_one_shows_the_restored_rows()
     {
         await using var cluster = new StreamCluster();
-        await cluster.UpAsync(version: 17, "", "--copies", "1", "--archive", cluster.Clusters.Archive);
+        await cluster.UpAsync(version: 17, "", copies: 1, "--archive", cluster.Clusters.Archive);
         var stream = new TestStream(cluster, "restored", "postgres");
         await stream.SqlAsync("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)");
         await stream.CreateAsync();

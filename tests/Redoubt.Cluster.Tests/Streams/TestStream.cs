@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Grpc.Net.Client;
 using Npgsql;
@@ -53,19 +52,14 @@ internal sealed class TestStream(StreamCluster cluster, string name, string data
     /// <summary>Waits for a status. A stream that stops meanwhile fails the test, unless it may.</summary>
     public async Task<StreamListing> UntilAsync(string what, Func<StreamListing, bool> condition, bool mayStop = false)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
-        {
-            var status = (await FindAsync())!;
-            if (condition(status))
-            {
-                return status;
-            }
+        bool holds = false;
+        var status = await Wait.ForAsync(
+            what, async () => (await FindAsync())!, s => (holds = condition(s)) || (s.State == StreamStates.Stopped && !mayStop),
+            s => (s.State, s.Position, s.Events), describe: DescribeAsync);
+        Assert.True(holds, holds ? null : $"It stopped before {what}: {await DescribeAsync()}");
+        return status;
 
-            if (clock.Elapsed > TestCluster.Patience || (status.State == StreamStates.Stopped && !mayStop))
-            {
-                Assert.Fail($"Waited in vain for {what}: {JsonSerializer.Serialize(status)}\n{cluster.LogsTail()}");
-            }
-        }
+        async Task<string> DescribeAsync() => $"{JsonSerializer.Serialize(await FindAsync())}\n{cluster.LogsTail()}";
     }
 
     /// <summary>Waits until it has stopped for a reason that its metrics and the status command show too; returns its sentence.</summary>

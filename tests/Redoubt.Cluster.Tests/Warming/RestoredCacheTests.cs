@@ -10,7 +10,7 @@ public sealed class RestoredCacheTests
     public async Task A_cluster_restored_from_a_snapshot_warms_itself_with_the_pages_that_its_source_uses()
     {
         await using var clusters = new CommandClusters();
-        await clusters.OnAsync("source", "up", "--copies", "1", "--port", FreePort(), "--detach");
+        await ClusterTemplate.UpAsync(clusters.Dir("source"));
         await clusters.SqlAsync("source", """
             CREATE TABLE t (i int, pad text) WITH (fillfactor = 10);
             INSERT INTO t SELECT i, repeat('x', 120) FROM generate_series(1, 20000) i;
@@ -18,7 +18,7 @@ public sealed class RestoredCacheTests
             """);
         await UntilAsync(clusters, "source", "redoubt_working_set_pages", 3_000);
         await clusters.OnAsync("source", "snapshot", "create", "now");
-        await clusters.OnAsync("source", "drill", "stop", "compute");
+        await DrillAsync(clusters.Dir("source"), "stop", "compute");
         await SucceedAsync(["snapshot", "restore", "now", "--dir", clusters.Dir("source"), .. clusters.As("copy")]);
 
         await UntilAsync(clusters, "copy", "redoubt_cache_warmed_pages_total", 2_000);

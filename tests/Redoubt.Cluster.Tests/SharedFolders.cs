@@ -1,0 +1,25 @@
+using System.Diagnostics;
+
+namespace Redoubt.Cluster.Tests;
+
+/// <summary>Folders that are filled once in a run, and of which each test takes a copy.</summary>
+internal static class SharedFolders
+{
+    /// <summary>A temporary folder that every user can enter. It is deleted when the run ends.</summary>
+    public static string Create()
+    {
+        string folder = Directory.CreateTempSubdirectory("redoubt-template-").FullName;
+        File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => Directory.Delete(folder, recursive: true);
+        return folder;
+    }
+
+    /// <summary>Copies a folder's contents with their owners, modes and times. The target may be missing, or a link to a folder.</summary>
+    public static void Copy(string from, string to)
+    {
+        Directory.CreateDirectory(to);
+        using var cp = Process.Start("cp", ["-a", $"{from}/.", $"{to}/"]);
+        cp.WaitForExit();
+        Assert.Equal(0, cp.ExitCode);
+    }
+}
