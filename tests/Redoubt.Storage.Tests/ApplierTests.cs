@@ -29,11 +29,11 @@ public sealed class ApplierTests
             applier.ApplySome();
             _hold = null;
         }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        Assert.True(held.Wait(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken), "the apply begins");
+        await Wait.UntilAsync("the apply to begin", () => held.IsSet);
         try
         {
             var truncating = Task.Run(() => test.OpenWriter(2, Begin + 100, new TruncationPoint(1, 0, 0)), TestContext.Current.CancellationToken);
-            await truncating.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
+            await Wait.ForAsync("the truncation", truncating);
             Assert.Equal(Begin + 100, test.Ledger.Scl);
             Assert.False(applying.IsCompleted);
         }
@@ -46,7 +46,7 @@ public sealed class ApplierTests
     }
 
     [Fact]
-    public void A_writer_waits_for_the_apply_but_not_for_one_that_fails()
+    public async Task A_writer_waits_for_the_apply_but_not_for_one_that_fails()
     {
         using var test = new TestLedger();
         using var applier = test.OpenApplier();
@@ -61,9 +61,7 @@ public sealed class ApplierTests
         // These are no records of PostgreSQL's.
         applier.ApplySome();
         Assert.NotNull(test.Ledger.ApplyFailure);
-        clock.Restart();
-        applier.AwaitLag(session, lag: 50, atMostMs: 60_000);
-        Assert.InRange(clock.ElapsedMilliseconds, 0, 20_000);
+        await Wait.ForAsync("the writer to go on", Task.Run(() => applier.AwaitLag(session, lag: 50, atMostMs: int.MaxValue)));
     }
 
     [Fact]
@@ -146,7 +144,7 @@ public sealed class ApplierTests
                 if (activity.OperationName == "storage.apply" && _hold is var (held, go))
                 {
                     held.Set();
-                    go.Wait(TimeSpan.FromSeconds(60));
+                    go.Wait();
                 }
             },
         };

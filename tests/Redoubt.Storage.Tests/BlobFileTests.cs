@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using Redoubt.Storage.Rocks;
 
 namespace Redoubt.Storage.Tests;
@@ -8,12 +9,19 @@ public sealed class BlobFileTests : IDisposable
 {
     private const int Values = 200;
     private const int ValueBytes = 8192;
+
+    /// <summary>So many new tables start a merge.</summary>
+    private const int MergeAfter = 8;
     private readonly string _folder = Path.Combine(Path.GetTempPath(), "redoubt-blobs-" + Guid.NewGuid().ToString("N")[..12]);
     private readonly RocksCache _cache = new(4 << 20);
     private readonly RocksDb _db;
-    private readonly Random _random = new(1);
+    private readonly Noise _noise = new(1);
 
     public BlobFileTests() => _db = new RocksDb(_folder, _cache, 16 << 20);
+
+    private long NewTables => _db.GetNumber("rocksdb.num-files-at-level0")!.Value;
+
+    private bool IsMerging => _db.GetNumber("rocksdb.num-running-compactions") > 0;
 
     [Fact]
     public async Task A_load_is_not_moved_by_compactions()
@@ -76,19 +84,57 @@ public sealed class BlobFileTests : IDisposable
     [Fact]
     public async Task A_look_at_the_files_finds_all_of_them_while_they_are_merged()
     {
-        var loading = Task.Run(() =>
-        {
-            for (int i = 0; i < 60; i++)
+        int overlaps = 0;
+        await Wait.UntilAsync(
+            "three merges that end during a look",
+            async () =>
             {
-                Load(i % 3);
-            }
-        });
-        while (!loading.IsCompleted)
+                var loading = Task.Run(() => LoadRounds(MergeAfter));
+                while (!loading.IsCompleted || IsMerging)
+                {
+                    long before = NewTables;
+                    _db.CheckFiles(1 << 20);
+                    overlaps += NewTables < before ? 1 : 0;
+                }
+
+                await loading;
+                return overlaps >= 3;
+            },
+            () => overlaps,
+            TestVolume.BackgroundPatience);
+    }
+
+    [Fact]
+    public async Task A_merge_removes_no_file_until_a_look_at_the_files_has_ended()
+    {
+        LoadRounds(MergeAfter - 1);
+        string[] tables = Directory.GetFiles(_folder, "*.sst");
+        Assert.Equal(MergeAfter - 1, tables.Length);
+
+        // A look begins by reading CURRENT, which the open database does not read again: a pipe of that name holds the look.
+        string current = Path.Combine(_folder, "CURRENT"), aside = Path.Combine(_folder, "aside");
+        File.Move(current, aside);
+        using (var mkfifo = Process.Start("mkfifo", [current]))
         {
-            _db.CheckFiles(1 << 20);
+            await mkfifo.WaitForExitAsync();
         }
 
-        await loading;
+        var look = Task.Run(() => _db.CheckFiles(1 << 20));
+        var opening = Task.Run(() => new FileStream(current, FileMode.Open, FileAccess.Write, FileShare.ReadWrite));
+        string[] missing;
+        await using (var pipe = await Wait.ForAsync("the look to begin", opening))
+        {
+            File.Move(aside, current, overwrite: true);
+            Load(0);
+            await Wait.UntilAsync("the merge", () => NewTables == 0 && !IsMerging, patience: TestVolume.BackgroundPatience);
+            missing = Array.FindAll(tables, table => !File.Exists(table));
+            Assert.False(look.IsCompleted);
+            pipe.Write(File.ReadAllBytes(current));
+        }
+
+        await Wait.ForAsync("the look to end", look);
+        Assert.Empty(missing);
+        await Wait.UntilAsync("the merged tables to go", () => !Array.Exists(tables, File.Exists));
     }
 
     [Fact]
@@ -99,7 +145,7 @@ public sealed class BlobFileTests : IDisposable
         for (int i = 0; i < Rows; i++)
         {
             BinaryPrimitives.WriteInt32BigEndian(key, i);
-            _random.NextBytes(value);
+            _noise.Fill(value);
             _db.Put(key, value);
         }
 
@@ -127,6 +173,14 @@ public sealed class BlobFileTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
+    private void LoadRounds(int count)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            Load(i % 3);
+        }
+    }
+
     /// <summary>Values that do not compress, under keys that lie between those of other rounds; then a flush.</summary>
     private void Load(int round, int every = 1)
     {
@@ -135,7 +189,7 @@ public sealed class BlobFileTests : IDisposable
         {
             BinaryPrimitives.WriteInt32BigEndian(key, i);
             BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(4), round);
-            _random.NextBytes(value);
+            _noise.Fill(value);
             _db.Put(key, value);
         }
 

@@ -39,11 +39,13 @@ public sealed class CancelledReadTests
         listener.Start();
         var request = new GetPagesRequest { Segment = volume.Id(), Epoch = 1, ReadPoint = writer.End, CompleteAt = writer.End, Keys = ByteString.CopyFrom(Keys()) };
         var client = volume.Client(0);
-        await Parallel.ForEachAsync(Enumerable.Range(0, 2000), new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (i, _) =>
+        var random = new Random(TestSeed.Take());
+        var delays = Enumerable.Range(0, 2000).Select(_ => TimeSpan.FromMicroseconds(random.Next(5000))).ToList();
+        await Parallel.ForEachAsync(delays, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (delay, _) =>
         {
             using var enough = new CancellationTokenSource();
             var call = client.GetPagesAsync(request, cancellationToken: enough.Token);
-            enough.CancelAfter(TimeSpan.FromMicroseconds(Random.Shared.Next(5000)));
+            enough.CancelAfter(delay);
             try
             {
                 await call;

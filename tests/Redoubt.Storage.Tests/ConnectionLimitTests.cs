@@ -51,19 +51,20 @@ public sealed class ConnectionLimitTests
     {
         await using var volume = await OpenAsync(o => o with { HelloTimeout = TimeSpan.FromSeconds(1), RehearseAfter = Never });
         var metrics = volume.Server(0).Metrics;
+        var patience = TimeSpan.FromSeconds(10);
         double before = metrics.RefusedFor(Refusals.Silent); // the volume's own first call may have come too late
         byte[] hello = new StreamHello(LogStream.Magic, volume.Volume, 0, Epoch).Encode();
         byte[] preface = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0];
         byte[][] beginnings = [[], hello[..1], hello[..3], hello[..4], hello[..8], hello[..^1], preface[..2], preface[..10], preface];
         var sockets = beginnings.Select(bytes =>
         {
-            var socket = RawStream.Connect(volume, receiveTimeoutMs: 10_000);
+            var socket = RawStream.Connect(volume);
             socket.Send(bytes);
             return socket;
         }).ToList();
 
         // A byte now and then buys no time.
-        using var dripping = RawStream.Connect(volume, receiveTimeoutMs: 10_000);
+        using var dripping = RawStream.Connect(volume);
         var drip = Task.Run(async () =>
         {
             try
@@ -81,11 +82,11 @@ public sealed class ConnectionLimitTests
         });
         foreach (var (socket, bytes) in sockets.Zip(beginnings))
         {
-            Assert.True(RawStream.IsClosed(socket), $"after {Convert.ToHexString(bytes)} it stayed open");
+            Assert.True(RawStream.IsClosed(socket, patience), $"after {Convert.ToHexString(bytes)} it stayed open");
             socket.Dispose();
         }
 
-        Assert.True(RawStream.IsClosed(dripping));
+        Assert.True(RawStream.IsClosed(dripping, patience));
         await drip;
         await TestVolume.Until(() => Task.FromResult(metrics.RefusedFor(Refusals.Silent) - before > beginnings.Length), "all are counted");
         Assert.Equal(beginnings.Length + 1, metrics.RefusedFor(Refusals.Silent) - before);
@@ -136,25 +137,16 @@ public sealed class ConnectionLimitTests
         streams.ForEach(s => s.Dispose());
     }
 
-    [Fact, Exclusive]
+    [Fact]
     public async Task A_log_stream_that_carries_nothing_ends_and_one_with_heartbeats_does_not()
     {
-        await using var volume = await OpenAsync(o => o with { LogSilence = TimeSpan.FromSeconds(1) });
-        using var silent = RawStream.OpenLog(volume, Epoch);
+        await using var volume = await OpenAsync(o => o with { LogSilence = TimeSpan.FromSeconds(2) });
+
+        // The older one would end first. Its beats need no thread of the pool, and the kernel takes them while the server has no CPU.
         using var beating = RawStream.OpenLog(volume, Epoch);
-        using var stop = new CancellationTokenSource();
-        var beats = Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                beating.Send(RawStream.Batch([]));
-                await Task.Delay(100);
-            }
-        });
+        using var silent = RawStream.OpenLog(volume, Epoch);
+        Wait.Until("one stream to end", () => beating.Send(RawStream.Batch([])) > 0 && volume.Server(0).Streams.Channels.Count == 1);
         Assert.True(RawStream.IsClosed(silent));
-        await TestVolume.Until(() => Task.FromResult(volume.Server(0).Streams.Channels.Count == 1), "one stream is left");
-        await stop.CancelAsync();
-        await beats;
         await using var frames = new TestWriter(volume, Epoch);
         beating.Send(RawStream.Batch(frames.Frame([1])));
         Assert.Equal(frames.End, RawStream.Acked(beating, frames.End));
@@ -179,10 +171,13 @@ public sealed class ConnectionLimitTests
     {
         await using var volume = await OpenAsync();
         var crowd = Enumerable.Range(0, 500).Select(_ => RawStream.Connect(volume.Server(0).HttpEndpoint.Port)).ToList();
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
+        using var http = new HttpClient();
         Assert.Contains("storage-0", await http.GetStringAsync(new Uri(volume.Server(0).HttpEndpoint, "status")), StringComparison.Ordinal);
         Assert.Contains("redoubt_storage_connections_refused_total", await http.GetStringAsync(new Uri(volume.Server(0).HttpEndpoint, "metrics")), StringComparison.Ordinal);
-        Assert.Contains(crowd[..20], RawStream.IsClosed); // each takes its place on a thread of the pool
+
+        // Each takes its place on a thread of the pool, so their order is only roughly that of their arrival.
+        await Wait.UntilAsync(
+            "an early one to be closed", () => crowd[..20].Exists(s => s.Poll(0, SelectMode.SelectRead) && RawStream.IsClosed(s)));
         crowd.ForEach(s => s.Dispose());
     }
 
@@ -194,9 +189,14 @@ public sealed class ConnectionLimitTests
         await writer.OpenAsync([0]);
         await writer.SendAsync([0], writer.Frame([1]));
         await writer.UntilAcked([0], writer.End);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        using var enough = new CancellationTokenSource();
         var request = new GetPagesRequest { Segment = volume.Id(), Epoch = Epoch, ReadPoint = writer.End, CompleteAt = writer.End };
-        await Assert.ThrowsAsync<RpcException>(async () => await volume.Client(0).GetPagesAsync(request, cancellationToken: patience.Token));
+        var reading = volume.Client(0).GetPagesAsync(request, cancellationToken: enough.Token).ResponseAsync;
+        var segment = volume.Server(0).Host.Segments[0];
+        await Wait.UntilAsync("the read to wait", () => segment.IsApplyAwaited || reading.IsCompleted);
+        segment.ApplySome();
+        await enough.CancelAsync();
+        await Assert.ThrowsAsync<RpcException>(() => reading);
         var state = await volume.StateAsync(0);
         Assert.Equal((0UL, 0UL), (state.Vdl, state.Applied));
         request.ReadPoint = ulong.MaxValue;

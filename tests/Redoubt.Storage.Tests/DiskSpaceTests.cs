@@ -29,7 +29,7 @@ public sealed class DiskSpaceTests
         var disk = Of(() => (400 * MiB, free * MiB));
         Assert.Equal(DiskState.Tight, disk.Room.State);
         free = 85;
-        await Task.Delay(200); // longer than a measurement counts
+        await Wait.UntilAsync("the next measurement", () => disk.Room.Free == 85 * MiB);
         Assert.Equal(DiskState.Tight, disk.Room.State);
         free = 95;
         await TestVolume.Until(() => Task.FromResult(disk.Room.State == DiskState.Low), "room");

@@ -8,7 +8,6 @@ namespace Redoubt.Storage.Tests;
 public sealed class FailedWriteTests
 {
     private const ulong Begin = SegmentCore.FirstRecordLsn;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task What_a_failed_write_left_in_a_file_is_no_damage_at_the_next_start()
@@ -23,9 +22,9 @@ public sealed class FailedWriteTests
         disk.Torn = 8192;
         disk.Failure = "No space left on device";
         var append = Task.Run(() => test.Ledger.Log.Append([PendingAppend.Parse(first, writer), PendingAppend.Parse(second, writer)]), TestContext.Current.CancellationToken);
-        Assert.True(SpinWait.SpinUntil(() => disk.Failures > 1, Patience));
+        await Wait.UntilAsync("the write to fail twice", () => disk.Failures > 1);
         disk.Failure = null;
-        await append.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the append", append);
         Assert.Equal(Begin + 300, test.Ledger.Scl);
         for (int i = 0; i < 2; i++)
         {
@@ -88,10 +87,10 @@ public sealed class FailedWriteTests
             var stream = streams[^1];
             int failures = disk.Failures;
             waits.Add(Task.Run(() => test.Append(stream, frame), TestContext.Current.CancellationToken));
-            Assert.True(SpinWait.SpinUntil(() => disk.Failures > failures, Patience));
+            await Wait.UntilAsync("the write to fail", () => disk.Failures > failures);
             streams.Add(new TestLedger.Writer(1));
             test.Ledger.Enter(streams[^1]);
-            await Assert.ThrowsAsync<ObjectDisposedException>(() => waits[^1].WaitAsync(Patience));
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => Wait.ForAsync("the replaced stream to give up", waits[^1]));
         }
 
         disk.Failure = null;
@@ -108,7 +107,7 @@ public sealed class FailedWriteTests
         test.Append(writer, test.Frame(1, 0, Begin + 100));
         disk.Failure = "Read-only file system";
         var append = Task.Run(() => test.Append(writer, test.Frame(1, Begin + 100, Begin + 200)), TestContext.Current.CancellationToken);
-        Assert.True(SpinWait.SpinUntil(() => disk.Failures > 1, Patience));
+        await Wait.UntilAsync("the write to fail twice", () => disk.Failures > 1);
         var marks = Task.Run(
             () =>
             {
@@ -119,9 +118,9 @@ public sealed class FailedWriteTests
                 }
             },
             TestContext.Current.CancellationToken);
-        await marks.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the marks", marks);
         disk.Failure = null;
-        await append.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the append", append);
         Assert.Equal("complete", test.Ledger.State().State is "behind" ? "complete" : test.Ledger.State().State);
     }
 }

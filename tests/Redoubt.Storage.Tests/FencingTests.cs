@@ -89,6 +89,7 @@ public sealed class FencingTests
     {
         await using var volume = await TestVolume.StartAsync(1);
         var random = new Random(seed);
+        int grantAfterMs = random.Next(0, 30);
         await using var older = new TestWriter(volume, 1);
         await older.OpenAsync([0]);
         using var stop = new CancellationTokenSource();
@@ -107,7 +108,7 @@ public sealed class FencingTests
             }
         });
         await TestVolume.Until(() => Task.FromResult(older.Acked(0) > 0), "the first acknowledgement");
-        await Task.Delay(random.Next(0, 30));
+        await Task.Delay(grantAfterMs);
         ulong granted = (await volume.Client(0).OpenEpochAsync(volume.EpochRequest(2))).Scl;
         await older.Ended(0);
         await stop.CancelAsync();

@@ -10,14 +10,11 @@ public sealed class FlipTests
     private const int Pages = 300;
     private static readonly int[] All = [0, 1, 2];
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     [Fact]
     public async Task Random_bytes_flipped_in_all_files_of_a_copy_are_never_served_and_all_repaired()
     {
-        bool isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
-        int flips = isSoak ? 1000 : 100, seed = Environment.TickCount;
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
+        int flips = Tier.IsSoak ? 1000 : 100, seed = TestSeed.Take();
         var random = new Random(seed);
         await using var volume = await TestVolume.StartAsync(3, change: o => o with
         {
@@ -37,7 +34,7 @@ public sealed class FlipTests
         await writer.UntilAcked(All, writer.End);
         await TellAsync(writer);
         var segment = volume.Server(0).Host.Segments[0];
-        await UntilAppliedAsync(volume, writer);
+        await volume.UntilAppliedAsync(0, writer.End);
         segment.FlushNow();
         int wrong = 0, served = 0;
         for (int flip = 0; flip < flips; flip++)
@@ -63,17 +60,21 @@ public sealed class FlipTests
 
         // Two rounds of the scrub in a row that find nothing, and a start that finds nothing.
         double found = -1;
-        var deadline = DateTime.UtcNow + Patience;
-        for (int quiet = 0; quiet < 2;)
-        {
-            await RoundAsync(volume, deadline);
-            await TellAsync(writer);
-            segment = volume.Server(0).Host.Segments[0];
-            double now = segment.Metrics.CorruptionFound;
-            quiet = now == found && await volume.StateAsync(0) is { State: "complete" } s && s.Scl == writer.End ? quiet + 1 : 0;
-            found = now;
-            Assert.True(DateTime.UtcNow < deadline, $"damage is found again and again: {found}, {await volume.StateAsync(0)}");
-        }
+        int quiet = 0;
+        await Wait.UntilAsync(
+            "the scrub to find no more damage",
+            async () =>
+            {
+                await RoundAsync(volume);
+                await TellAsync(writer);
+                segment = volume.Server(0).Host.Segments[0];
+                double now = segment.Metrics.CorruptionFound;
+                quiet = now == found && await volume.StateAsync(0) is { State: "complete" } s && s.Scl == writer.End ? quiet + 1 : 0;
+                found = now;
+                return quiet == 2;
+            },
+            patience: TestVolume.BackgroundPatience,
+            describe: async () => $"found {found}, {await volume.StateAsync(0)}");
 
         TestContext.Current.SendDiagnosticMessage($"{flips} flips, {served} pages served, found {found}, repaired {segment.Metrics.CorruptionRepaired}");
         await volume.StopAsync(0);
@@ -83,7 +84,7 @@ public sealed class FlipTests
         Assert.Equal(writer.End, (await volume.StateAsync(0)).Scl);
         await writer.ConnectAsync(0);
         await TellAsync(writer);
-        await UntilAppliedAsync(volume, writer);
+        await volume.UntilAppliedAsync(0, writer.End);
         await volume.StopAsync(1);
         await volume.StopAsync(2);
         for (int block = 0; block < Pages; block++)
@@ -110,28 +111,21 @@ public sealed class FlipTests
         }
     }
 
-    private static Task UntilAppliedAsync(TestVolume volume, TestWriter writer) =>
-        TestVolume.Until(async () => (await volume.StateAsync(0)).Applied == writer.End, "applied");
-
     /// <summary>A whole round of the scrub over log and rows.</summary>
-    private static async Task RoundAsync(TestVolume volume, DateTime deadline)
+    private static Task RoundAsync(TestVolume volume)
     {
         var segment = volume.Server(0).Host.Segments[0];
         long round = segment.ScrubRounds;
-        while (segment.ScrubRounds < round + 2)
-        {
-            Assert.True(DateTime.UtcNow < deadline, $"the scrub does not come round: {await volume.StateAsync(0)}");
-            await Task.Delay(50);
-        }
+        return Wait.UntilAsync(
+            "a round of the scrub", () => segment.ScrubRounds >= round + 2, () => segment.ScrubRounds, TestVolume.BackgroundPatience);
     }
 
     private static async Task<byte[]?> TryReadAsync(Segment segment, TestWriter writer, int block)
     {
         byte[] page = new byte[PageRedo.PageSize], found = new byte[1];
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         try
         {
-            await segment.ReadPagesAsync(new ReadAt(1, writer.End, writer.End), new[] { new PageKey(Table, Fork.Main, (uint)block) }, page, found, patience.Token);
+            await segment.ReadPagesAsync(new ReadAt(1, writer.End, writer.End), new[] { new PageKey(Table, Fork.Main, (uint)block) }, page, found, Wait.Token());
             return found[0] == 1 ? page : new byte[PageRedo.PageSize];
         }
         catch (Exception e) when (e is Storage.Chain.SegmentNotReadyException or Storage.Pages.StoreCorruptException or HorizonException)

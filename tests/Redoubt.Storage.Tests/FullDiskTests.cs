@@ -286,7 +286,7 @@ public sealed class FullDiskTests
     /// <summary>Sends the table's n-th MiB, of pages that do not compress.</summary>
     private static async Task SendMiBAsync(TestWriter writer, int[] copies, int n)
     {
-        var random = new Random(n);
+        var noise = new Noise(n);
         var frames = new LogFrameWriter();
         for (int block = n * PagesPerMiB; block < (n + 1) * PagesPerMiB;)
         {
@@ -294,7 +294,7 @@ public sealed class FullDiskTests
             for (int last = block + (PagesPerMiB / 4); block < last; block++)
             {
                 byte[] page = TestRecords.Page(0);
-                random.NextBytes(page.AsSpan(24));
+                noise.Fill(page.AsSpan(24));
                 byte[] record = TestRecords.FullPage(new PageKey(Table, Fork.Main, (uint)block), page);
                 ulong start = Math.Max(writer.End, 0x1000000);
                 writer.End = start + WalAddress.Align8((ulong)record.Length);

@@ -43,7 +43,7 @@ public sealed class IdleIteratorsTests : IDisposable
         database.Flush();
         Assert.Equal(2, database.GetNumber(Versions));
         database.EndIdleReads();
-        Assert.True(SpinWait.SpinUntil(() => database.GetNumber(Versions) == 1, TimeSpan.FromSeconds(30)));
+        Wait.Until("the old version to go", () => database.GetNumber(Versions) == 1);
     }
 
     private static int LastKey(RocksDb database)

@@ -312,5 +312,10 @@ public sealed class LedgerTests
 
     /// <summary>Another thread does something whenever the segment file is being made durable, and must not have to wait for that.</summary>
     private static void Meanwhile(FaultyDisk disk, TestLedger test, Action action) => disk.Syncing = folder =>
-        Assert.True(folder != test.Folder || Task.Run(action).Wait(TimeSpan.FromSeconds(60)), "it waits for the segment file");
+    {
+        if (folder == test.Folder)
+        {
+            Wait.ForAsync("another thread while the segment file is synced", Task.Run(action)).GetAwaiter().GetResult();
+        }
+    };
 }

@@ -34,13 +34,15 @@ public sealed class LogRetentionTests
         ulong had = writer.End;
         await volume.StopAsync(2);
         await WriteAsync(writer, [0, 1], 24);
-        foreach (int i in new[] { 0, 1 })
+        await Task.WhenAll(Enumerable.Range(0, 2).Select(async i =>
         {
-            await TestVolume.Until(async () => (await volume.StateAsync(i)).Applied == writer.End, "applied");
-            volume.Server(i).Host.Segments[0].FlushNow();
-            await Task.Delay(TimeSpan.FromSeconds(2)); // two rounds of upkeep, which must not remove it
+            await volume.UntilAppliedAsync(i, writer.End);
+            var root = volume.Server(i).Host.Root;
+            root.Segments[0].FlushNow();
+            int before = root.Upkeeps;
+            await Wait.UntilAsync("two rounds of upkeep", () => root.Upkeeps >= before + 2, () => root.Upkeeps);
             Assert.True((await volume.StateAsync(i)).LogStart <= had);
-        }
+        }));
 
         await volume.StartAsync(2);
         await TestVolume.Until(async () => (await volume.StateAsync(2)).Scl == writer.End, "the copy catches up");

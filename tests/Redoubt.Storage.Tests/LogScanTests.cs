@@ -39,7 +39,7 @@ public sealed class LogScanTests : IDisposable
     [Fact]
     public void Whatever_bytes_are_flipped_only_genuine_frames_come_back()
     {
-        int seed = Random.Shared.Next(1_000_000);
+        int seed = TestSeed.Take();
         var random = new Random(seed);
         var written = Write(random, frames: 60);
         string path = Path.Combine(_folder, LogFile.NameOf(1));

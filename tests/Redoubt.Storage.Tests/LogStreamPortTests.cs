@@ -98,7 +98,7 @@ public sealed class LogStreamPortTests
         stream.Send(Hello(volume.Volume, 0, Epoch));
         await AckedAsync(stream, 0);
         using var silent = RawStream.Connect(volume);
-        await volume.StopAsync(0).WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the server to stop", volume.StopAsync(0), TimeSpan.FromSeconds(20));
         Assert.True(await IsClosedAsync(stream));
     }
 

@@ -56,7 +56,7 @@ public sealed class LongRecordTests
         most = Math.Max(most, GC.GetTotalMemory(forceFullCollection: true) - baseline);
         foreach (int i in All)
         {
-            await TestVolume.Until(async () => (await volume.StateAsync(i)).Applied == writer.End, $"storage-{i} applies");
+            await volume.UntilAppliedAsync(i, writer.End);
             var state = await volume.StateAsync(i);
             Assert.Equal((writer.End, before), (state.RecordEnd, state.LastStart));
         }
@@ -67,7 +67,7 @@ public sealed class LongRecordTests
         await volume.StartAsync(1);
         await writer.ConnectAsync(1);
         await HeartbeatAsync(writer);
-        await TestVolume.Until(async () => (await volume.StateAsync(1)).Applied == writer.End, "applied again from in front of the first part");
+        await volume.UntilAppliedAsync(1, writer.End);
         Assert.Equal(2, (await ReadAsync(volume, writer, Key(0)))[100]);
 
         await FillFilesAsync(writer, All);
@@ -117,7 +117,7 @@ public sealed class LongRecordTests
         await writer.UntilAcked(All, writer.End);
         writer.Vdl = writer.End;
         await HeartbeatAsync(writer);
-        await TestVolume.Until(async () => (await volume.StateAsync(2)).Applied == writer.End, "applied");
+        await volume.UntilAppliedAsync(2, writer.End);
     }
 
     [Fact]

@@ -3,22 +3,20 @@ namespace Redoubt.Storage.Tests;
 /// <summary>What docs/operating/monitoring.md names is served.</summary>
 public sealed class MetricsTests
 {
-    [Theory]
-    [InlineData("scl_bytes{group=\"0\"}")]
-    [InlineData("vdl_bytes{group=\"0\"}")]
-    [InlineData("apply_lag_bytes{group=\"0\"}")]
-    [InlineData("log_file_bytes{group=\"0\"}")]
-    [InlineData("page_store_bytes{group=\"0\"}")]
-    [InlineData("repairing{group=\"0\"}")]
-    [InlineData("fsync_seconds_count{group=\"0\"}")]
-    [InlineData("scrubbed_bytes_total{group=\"0\",what=\"log\"}")]
-    [InlineData("scrubbed_bytes_total{group=\"0\",what=\"rows\"}")]
-    [InlineData("cache_hits_total{group=\"0\"}")]
-    [InlineData("cache_misses_total{group=\"0\"}")]
-    public async Task It_is_served(string name)
+    private static readonly string[] Names =
+    [
+        "scl_bytes{group=\"0\"}", "vdl_bytes{group=\"0\"}", "apply_lag_bytes{group=\"0\"}", "log_file_bytes{group=\"0\"}",
+        "page_store_bytes{group=\"0\"}", "repairing{group=\"0\"}", "fsync_seconds_count{group=\"0\"}",
+        "scrubbed_bytes_total{group=\"0\",what=\"log\"}", "scrubbed_bytes_total{group=\"0\",what=\"rows\"}",
+        "cache_hits_total{group=\"0\"}", "cache_misses_total{group=\"0\"}",
+    ];
+
+    [Fact]
+    public async Task They_are_served_from_the_start()
     {
         await using var volume = await TestVolume.StartAsync(1);
-        Assert.Contains("\nredoubt_storage_" + name, await ReadAsync(volume), StringComparison.Ordinal);
+        string metrics = await ReadAsync(volume);
+        Assert.All(Names, name => Assert.Contains("\nredoubt_storage_" + name, metrics, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Redoubt.Protocol;
@@ -73,13 +72,13 @@ public sealed class PageStreamPortTests
             BinaryPrimitives.WriteInt32LittleEndian(bad, length);
             using var socket = Connect(volume);
             socket.Send(bad);
-            Assert.Equal(0, socket.Receive(new byte[1]));
+            Assert.Equal(0, RawStream.Receive(socket, new byte[1]));
         }
 
         foreach (var hello in new[] { Hello(volume) with { Group = 3 }, Hello(volume) with { Volume = "another" } })
         {
             using var socket = Connect(volume, hello);
-            Assert.Equal(0, socket.Receive(new byte[1]));
+            Assert.Equal(0, RawStream.Receive(socket, new byte[1]));
         }
 
         var random = new Random(7);
@@ -106,7 +105,7 @@ public sealed class PageStreamPortTests
         Assert.Equal(PageStream.Pages, Receive(socket).Status);
         volume.Server(0).Host.Drills.Partitioned = true;
         socket.Send(Request(2, writer.End, 0));
-        Assert.Equal(0, socket.Receive(new byte[1]));
+        Assert.Equal(0, RawStream.Receive(socket, new byte[1]));
     }
 
     [Fact]
@@ -151,8 +150,7 @@ public sealed class PageStreamPortTests
 
     private static Socket Connect(TestVolume volume, StreamHello? hello = null)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 30_000 };
-        socket.Connect(IPAddress.Loopback, volume.Server(0).GrpcEndpoint.Port);
+        var socket = RawStream.Connect(volume);
         socket.Send((hello ?? Hello(volume)).Encode());
         return socket;
     }
@@ -183,7 +181,7 @@ public sealed class PageStreamPortTests
         byte[] bytes = new byte[length];
         for (int at = 0; at < length;)
         {
-            int n = socket.Receive(bytes.AsSpan(at));
+            int n = RawStream.Receive(socket, bytes.AsSpan(at));
             Assert.NotEqual(0, n);
             at += n;
         }

@@ -40,7 +40,7 @@ public sealed partial class PageTests
                 restored.Server(0).Host.Drills.Archive = ArchiveFault.Torn;
                 restored.Server(1).Host.Drills.Archive = ArchiveFault.Old;
                 Assert.Equal(blocks, await BlocksAsync(restored, writer, at));
-                await Task.Delay(200);
+                await TestVolume.Until(async () => await restored.StateAsync(2) is { HydratedPages: > 0 } or { Hydrating: false }, "pages come");
 
                 // A crash in the middle of the copy.
                 await restored.StopAsync(2);

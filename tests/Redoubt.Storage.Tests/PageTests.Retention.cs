@@ -2,6 +2,7 @@ using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Restores;
 using Redoubt.Storage.Restore;
+using Redoubt.Storage.Tests.Archiving;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;
@@ -11,24 +12,24 @@ public sealed partial class PageTests
     /// <summary>Live pages, log in the retention, and what only other bases have of pages, compressed: all this has to be there.</summary>
     private const double MostOfNeeded = 1.3;
 
+    /// <summary>More than the archiver takes to find that a volume is at rest and a base is due.</summary>
+    private const int QuietTurns = 12;
+
+    public static TheoryData<int, int, int, bool> Months => Tier.IsQuick
+        ? [(1000, 200, 200, true)]
+        : [(1000, 200, 200, true), (4000, 4000, 800, false), (4000, 4000, 4000, false)];
+
     /// <param name="pages">Pages of the volume.</param>
     /// <param name="changes">So many a day.</param>
     /// <param name="among">So many pages are changed: most changes are in a small part of the volume, as in most databases, or they are anywhere.</param>
     /// <param name="areWhole">A change writes the page anew, as a load does; otherwise some bytes of it, as an update does.</param>
     [Theory]
-    [InlineData(1000, 200, 200, true)]
-    [InlineData(4000, 4000, 800, false)]
-    [InlineData(4000, 4000, 4000, false)]
+    [MemberData(nameof(Months))]
     public async Task An_archive_of_a_month_is_hardly_larger_than_what_its_retention_has_to_keep(int pages, int changes, int among, bool areWhole)
     {
-        // Where bases fall, and so what they store again, depends on how busy the machine is: one that is too large three times is too large.
-        var ratios = new List<double>();
-        while (ratios.Count < 3 && !ratios.Exists(r => r < MostOfNeeded))
-        {
-            ratios.Add(await StoredOfNeededAsync(pages, changes, among, areWhole));
-        }
-
-        Assert.Contains(ratios, r => r < MostOfNeeded);
+        double ratio = await StoredOfNeededAsync(pages, changes, among, areWhole);
+        TestContext.Current.TestOutputHelper!.WriteLine($"stored / needed = {ratio:0.000}");
+        Assert.True(ratio < MostOfNeeded, $"{ratio:0.000} times what is needed is stored");
     }
 
     private static async Task<double> StoredOfNeededAsync(int pages, int changes, int among, bool areWhole)
@@ -37,24 +38,35 @@ public sealed partial class PageTests
         var retention = TimeSpan.FromDays(7);
         string folder = Directory.CreateTempSubdirectory("redoubt-archive-").FullName;
         var time = new SkippedTime();
+        var clock = new ArchiverClock(time);
         var random = new Random(60);
         var dated = new HashSet<string>();
         try
         {
             // The grace period would add a day to the retention that is measured.
-            var options = new ArchiveOptions($"file://{folder}") { Every = TimeSpan.FromMilliseconds(10), Retention = retention, RetirementGrace = TimeSpan.Zero };
-            await using var volume = await TestVolume.StartAsync(1, change: o => o with { Archive = options, Time = time });
+            var options = new ArchiveOptions($"file://{folder}") { Every = TimeSpan.FromMilliseconds(5), Retention = retention, RetirementGrace = TimeSpan.Zero };
+            await using var volume = await TestVolume.StartAsync(1, change: o => o with { Archive = options, Time = clock });
             await using var writer = await OpenAsync(volume, [0]);
             using var store = ObjectStores.Open($"file://{folder}");
             var archive = new VolumeArchive(store, new ObjectSeal(), volume.Volume);
             await WriteAsync(pages, i => Filled((uint)i));
-            await ArchivedAsync();
-            ulong begun = (await archive.BasesAsync(default))[0].At;
-            for (int day = 0; day < Days; day++)
+            ulong begun;
+            try
             {
-                time.Skip(TimeSpan.FromDays(1));
-                await WriteAsync(changes, _ => areWhole ? Filled((uint)random.Next(among)) : Changed((uint)random.Next(among)));
                 await ArchivedAsync();
+                begun = (await archive.BasesAsync(default))[0].At;
+                for (int day = 0; day < Days; day++)
+                {
+                    // Where bases fall decides what they store again, so the archiver sees only the ends of days.
+                    await clock.HoldAsync();
+                    time.Skip(TimeSpan.FromDays(1));
+                    await WriteAsync(changes, _ => areWhole ? Filled((uint)random.Next(among)) : Changed((uint)random.Next(among)));
+                    await ArchivedAsync();
+                }
+            }
+            finally
+            {
+                clock.Release();
             }
 
             long total = 0, needed = 0;
@@ -109,12 +121,27 @@ public sealed partial class PageTests
 
             async Task ArchivedAsync()
             {
-                var host = volume.Server(0).Host;
-                await TestVolume.Until(() => Task.FromResult(host.Segments[0].Archive!.State is { IsWriter: true, Base: > 0 } s && s.End == writer.End), "all to be archived");
-                await Task.Delay(50);
-                await TestVolume.Until(async () => (await ListAsync(volume, 0)).Count == 0, "a base to be written");
+                var segment = volume.Server(0).Host.Segments[0];
+                await writer.UntilApplied([0]);
+                segment.FlushNow();
+                await Wait.UntilAsync("all to be archived", () => segment.Archive!.State is { IsWriter: true } s && s.End == writer.End);
+                Date();
+                clock.Release();
+                var (newest, quietSince) = (0UL, clock.Turns);
+                await Wait.UntilAsync("the bases that are due", async () =>
+                {
+                    int turns = clock.Turns;
+                    bool isWriting = (await ListAsync(volume, 0)).Count > 0;
+                    ulong now = segment.Archive!.State.Base;
+                    (newest, quietSince) = (now, isWriting || now == 0 || now != newest ? clock.Turns : quietSince);
+                    return turns >= quietSince + QuietTurns;
+                });
+                Date();
+            }
 
-                // The store has the machine's dates.
+            // The store has the machine's dates.
+            void Date()
+            {
                 foreach (string file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Where(dated.Add))
                 {
                     try

@@ -282,8 +282,8 @@ public sealed partial class PageTests
         await using var volume = await StartWithSlowRebuildsAsync(() => rate);
         await using var writer = await OpenAsync(volume, All);
         string copy = await LoseTrimmedCopyAsync(volume, writer);
-        await TestVolume.Until(() => Task.FromResult(Directory.Exists(copy)), "the rebuild begins");
-        await Task.Delay(TimeSpan.FromSeconds(1));
+        var gossip = volume.Server(2).Host.Segments[0].Metrics;
+        await Wait.UntilAsync("the first bytes of the rebuild", () => Directory.Exists(copy) && gossip.GossipBytes > 0);
         Assert.False((await volume.StateAsync(2)).Joined);
         await volume.StopAsync(2);
         Assert.True(Directory.Exists(copy));

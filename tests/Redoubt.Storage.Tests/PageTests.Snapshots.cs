@@ -305,7 +305,7 @@ public sealed partial class PageTests
         foreach (int i in copies)
         {
             await writer.TellDurableAsync(i, writer.End);
-            await TestVolume.Until(async () => (await volume.StateAsync(i)).Applied == writer.End, "applied");
+            await volume.UntilAppliedAsync(i, writer.End);
             await writer.HeartbeatAsync(i, writer.End);
         }
 

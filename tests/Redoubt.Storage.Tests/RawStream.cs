@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Redoubt.Protocol;
@@ -9,11 +8,13 @@ namespace Redoubt.Storage.Tests;
 /// <summary>The other end of a raw stream, or of anything else on a storage process's port.</summary>
 internal static class RawStream
 {
-    public static Socket Connect(TestVolume volume, int receiveTimeoutMs = 30_000) => Connect(volume.Server(0).GrpcEndpoint.Port, receiveTimeoutMs);
+    private static readonly TimeSpan PollFor = TimeSpan.FromMilliseconds(500);
 
-    public static Socket Connect(int port, int receiveTimeoutMs = 30_000)
+    public static Socket Connect(TestVolume volume) => Connect(volume.Server(0).GrpcEndpoint.Port);
+
+    public static Socket Connect(int port)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = receiveTimeoutMs };
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         socket.Connect(IPAddress.Loopback, port);
         return socket;
     }
@@ -43,7 +44,7 @@ internal static class RawStream
         {
             for (int have = 0; have < ack.Length;)
             {
-                int n = socket.Receive(ack.AsSpan(have));
+                int n = Receive(socket, ack.AsSpan(have));
                 Assert.NotEqual(0, n);
                 have += n;
             }
@@ -56,26 +57,28 @@ internal static class RawStream
         }
     }
 
-    /// <summary>True when the other side closes it within the socket's receive timeout.</summary>
-    public static bool IsClosed(Socket socket)
+    /// <summary>Blocks until bytes come, and returns their number; 0: the other side has closed.</summary>
+    /// <exception cref="TimeoutException">Nothing came.</exception>
+    public static int Receive(Socket socket, Span<byte> buffer, TimeSpan? patience = null)
+    {
+        Wait.Until("bytes or the end of the stream", () => socket.Poll(PollFor, SelectMode.SelectRead), patience: patience);
+        return socket.Receive(buffer);
+    }
+
+    /// <summary>True when the other side closes it within the patience, whatever it sends before.</summary>
+    public static bool IsClosed(Socket socket, TimeSpan? patience = null)
     {
         var buffer = new byte[4096];
-        long began = Stopwatch.GetTimestamp();
         try
         {
-            while (socket.Receive(buffer) > 0)
-            {
-                if (Stopwatch.GetElapsedTime(began).TotalMilliseconds > socket.ReceiveTimeout)
-                {
-                    return false;
-                }
-            }
-
+            Wait.Until(
+                "the end of the stream", () => socket.Poll(PollFor, SelectMode.SelectRead) && socket.Receive(buffer) == 0,
+                patience: patience);
             return true;
         }
-        catch (SocketException e)
+        catch (Exception e) when (e is SocketException or TimeoutException)
         {
-            return e.SocketErrorCode is SocketError.ConnectionReset or SocketError.Shutdown;
+            return e is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown };
         }
     }
 }

@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Redoubt.Processes;
+using Redoubt.Protocol;
 using Redoubt.Storage.LogFiles;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;
 
@@ -95,7 +98,10 @@ public sealed class StartupTests
         { RedirectStandardError = true };
         Configure(start, folder, ports);
         using var process = Process.Start(start)!;
-        var said = process.StandardError.ReadToEndAsync();
+        var said = new ConcurrentQueue<string>();
+        process.ErrorDataReceived += (_, line) => said.Enqueue(line.Data ?? "");
+        process.BeginErrorReadLine();
+        var sockets = new List<Socket>();
         try
         {
             using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) }; // one that knocks too early may be kept waiting
@@ -103,38 +109,42 @@ public sealed class StartupTests
             await TestVolume.Until(() => AnswersAsync(http, metrics), "it starts");
             await TestVolume.Until(() => IsWellAsync(ports[0]), "it is well");
 
-            var crowd = new List<Socket>();
-            for (int i = 0; i < 300; i++)
+            // Streams that are served keep their descriptors. Silent connections would give theirs to each other.
+            while (TryOpenPageStream(ports[0], start.Environment["REDOUBT_VOLUME"]!) is { } stream)
             {
-                crowd.Add(RawStream.Connect(ports[i % 2]));
+                sockets.Add(stream);
             }
 
-            await TestVolume.Until(() => Task.FromResult(Directory.GetFiles($"/proc/{process.Id}/fd").Length >= 230), "its descriptors are used up");
-            var used = process.TotalProcessorTime;
-            await Task.Delay(TimeSpan.FromSeconds(2));
-            process.Refresh();
-            Assert.InRange((process.TotalProcessorTime - used).TotalSeconds, 0, 1.5);
+            await AcceptsBackOffAsync(process, ports, sockets);
             Assert.False(process.HasExited);
             Assert.InRange(Directory.GetFiles($"/proc/{process.Id}/fd").Length, 230, 270);
-            crowd.ForEach(s => s.Dispose());
+            await Wait.UntilAsync(
+                "the failure to be logged", () => said.Any(line => line.Contains("no connection can be accepted now", StringComparison.Ordinal)));
+            sockets.ForEach(s => s.Dispose());
             await TestVolume.Until(() => AnswersAsync(http, metrics), "it answers again");
-            await TestVolume.Until(() => IsWellAsync(ports[0]), "it is well");
+            await TestVolume.Until(() => IsWellAsync(ports[0]), "it is well again");
             Assert.False(process.HasExited);
         }
         finally
         {
+            sockets.ForEach(s => s.Dispose());
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync();
             Directory.Delete(folder, recursive: true);
         }
 
-        Assert.Contains("no connection can be accepted now", await said, StringComparison.Ordinal);
-
         static async Task<bool> IsWellAsync(int port)
         {
             using var channel = Grpc.Net.Client.GrpcChannel.ForAddress($"http://127.0.0.1:{port}");
-            var state = await new Redoubt.Protocol.V1.SegmentService.SegmentServiceClient(channel).GetProcessStateAsync(new());
-            return state.Segments.Count == 1 && state.Segments[0].Joined;
+            try
+            {
+                var state = await new Redoubt.Protocol.V1.SegmentService.SegmentServiceClient(channel).GetProcessStateAsync(new());
+                return state.Segments.Count == 1 && state.Segments[0].Joined;
+            }
+            catch (Grpc.Core.RpcException)
+            {
+                return false; // the descriptors are not free yet
+            }
         }
     }
 
@@ -207,6 +217,69 @@ public sealed class StartupTests
         (await http.PostAsync(new Uri(volume.Server(2).HttpEndpoint, "drill/heal"), null)).EnsureSuccessStatusCode();
         await TestVolume.Until(async () => (await volume.StateAsync(2)).Scl == writer.End, "caught up");
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(new Uri(volume.Server(2).HttpEndpoint, "readyz"))).StatusCode);
+    }
+
+    /// <summary>
+    /// Has a crowd wait at both ports of a process without descriptors. A failed accept closes the connection that it took, and at most
+    /// one more that gives way, so closed connections count the attempts. Load only makes attempts rarer and sleeps longer.
+    /// </summary>
+    private static async Task AcceptsBackOffAsync(Process process, int[] ports, List<Socket> sockets)
+    {
+        const int Crowd = 300, Counted = 40, BackOffMs = 50;
+        string acceptThread = Directory.GetDirectories($"/proc/{process.Id}/task").First(task => NameOf(task) == "accept");
+        var clock = Stopwatch.StartNew();
+        var (used, runnable) = (process.TotalProcessorTime, RunnableTime(acceptThread));
+        var crowds = Array.ConvertAll(ports, port => Enumerable.Range(0, Crowd).Select(_ => RawStream.Connect(port)).ToList());
+        sockets.AddRange(crowds.SelectMany(crowd => crowd));
+        int[] Closed() => Array.ConvertAll(crowds, crowd => crowd.Count(s => s.Poll(0, SelectMode.SelectRead)));
+        int[] closed = await Wait.ForAsync("failed accepts", () => Task.FromResult(Closed()), c => c.Min() >= Counted, c => c.Sum());
+        Assert.All(closed, count => Assert.InRange(count, Counted, 2 * ((clock.ElapsedMilliseconds / BackOffMs) + 2)));
+
+        // A thread that spins is always running or waiting for a CPU, however little CPU time it gets.
+        runnable = RunnableTime(acceptThread) - runnable;
+        var asleep = clock.Elapsed - runnable;
+        Assert.True(asleep.TotalMilliseconds > Counted / 2 * BackOffMs / 2, $"the accept thread slept {asleep} of {clock.Elapsed}");
+        process.Refresh();
+        Assert.InRange(process.TotalProcessorTime - used, TimeSpan.Zero, 0.75 * clock.Elapsed);
+
+        static string? NameOf(string task)
+        {
+            try
+            {
+                return File.ReadAllText(Path.Combine(task, "comm")).TrimEnd();
+            }
+            catch (IOException)
+            {
+                return null; // it has ended
+            }
+        }
+
+        // The first two fields are nanoseconds on a CPU and in a run queue.
+        static TimeSpan RunnableTime(string task) => TimeSpan.FromMicroseconds(
+            File.ReadAllText(Path.Combine(task, "schedstat")).Split(' ')[..2].Sum(ns => long.Parse(ns, CultureInfo.InvariantCulture)) / 1000);
+    }
+
+    /// <summary>A page stream that has had an answer; null: the process has closed it instead.</summary>
+    private static Socket? TryOpenPageStream(int port, string volume)
+    {
+        byte[] request = new byte[PageStream.RequestHeaderLength + PageKey.EncodedLength];
+        PageStream.WriteRequest(request, new PageStreamRequest(1, 1, 0, 0, default), PageKey.EncodedLength);
+        var socket = RawStream.Connect(port);
+        try
+        {
+            socket.Send([.. new StreamHello(PageStream.Magic, volume, 0, 1).Encode(), .. request]);
+            if (RawStream.Receive(socket, new byte[1]) > 0)
+            {
+                return socket;
+            }
+        }
+        catch (SocketException)
+        {
+            // It was closed with the request unread.
+        }
+
+        socket.Dispose();
+        return null;
     }
 
     private static void Configure(ProcessStartInfo start, string folder, int[] ports)

@@ -13,7 +13,7 @@ public sealed class StoreFailureTests
 {
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 
-    [Fact, Exclusive]
+    [Fact]
     public async Task A_store_whose_flush_failed_is_opened_again_and_has_everything()
     {
         Assert.SkipUnless(Environment.UserName == "root" && CanForbid(Path.GetTempPath()), "making a folder immutable needs root and a file system that can");
@@ -21,15 +21,15 @@ public sealed class StoreFailureTests
         await using var writer = new TestWriter(volume, 1);
         await writer.OpenAsync([0]);
         await AppendAsync(writer, 1);
-        await TestVolume.Until(async () => (await volume.StateAsync(0)).Applied == writer.End, "applied");
+        await volume.UntilAppliedAsync(0, writer.End);
         var segment = volume.Server(0).Host.Segments[0];
         segment.FlushNow();
         await AppendAsync(writer, 2);
-        await TestVolume.Until(async () => (await volume.StateAsync(0)).Applied == writer.End, "applied");
+        await volume.UntilAppliedAsync(0, writer.End);
 
         segment.FlushNow();
         await AppendAsync(writer, 4);
-        await TestVolume.Until(async () => (await volume.StateAsync(0)).Applied == writer.End, "applied");
+        await volume.UntilAppliedAsync(0, writer.End);
         string folder = Assert.Single(Directory.GetDirectories(volume.DataDir(0), "pages-*", SearchOption.AllDirectories));
         Forbid(folder, "+i");
         try
@@ -43,9 +43,11 @@ public sealed class StoreFailureTests
             Forbid(folder, "-i");
         }
 
-        var clock = Stopwatch.StartNew();
-        await TestVolume.Until(async () => await volume.StateAsync(0) is { State: "complete" } s && s.Applied == writer.End, "everything goes on");
-        Assert.True(clock.Elapsed < TimeSpan.FromSeconds(10), $"it took {clock.Elapsed}");
+        // Sooner than the minute after which an apply that has failed for good is tried again.
+        await TestVolume.Until(
+            async () => await volume.StateAsync(0) is { State: "complete" } s && s.Applied == writer.End,
+            "everything goes on",
+            TimeSpan.FromSeconds(10));
         segment.FlushNow();
         for (byte i = 1; i <= 3; i++)
         {

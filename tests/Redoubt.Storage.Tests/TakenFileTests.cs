@@ -92,7 +92,7 @@ public sealed class TakenFileTests : IDisposable
     private static byte[] Value(int i, byte version)
     {
         var value = new byte[8000];
-        new Random(i).NextBytes(value);
+        new Noise(i).Fill(value);
         value[0] = version;
         return value;
     }

@@ -29,9 +29,4 @@ public sealed class TakeoverTests
         applier.ApplySome(inBackground: true);
         Assert.NotNull(test.Ledger.ApplyFailure);
     }
-
-    private sealed class StoppedTime : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-    }
 }

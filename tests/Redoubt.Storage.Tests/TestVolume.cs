@@ -13,8 +13,8 @@ namespace Redoubt.Storage.Tests;
 /// <summary>A volume of real storage servers in this process, on loopback and real files.</summary>
 internal sealed class TestVolume : IAsyncDisposable
 {
-    /// <summary>Seconds for work of the background threads, which get about a hundredth of a busy processor.</summary>
-    public const int BackgroundSeconds = 300;
+    /// <summary>For work of the background threads, which get about a hundredth of a busy processor.</summary>
+    public static readonly TimeSpan BackgroundPatience = TimeSpan.FromMinutes(5);
 
     private readonly string _root = Path.Combine(Path.GetTempPath(), "redoubt-storage-" + Guid.NewGuid().ToString("N")[..12]);
     private readonly StorageServer?[] _servers;
@@ -22,6 +22,7 @@ internal sealed class TestVolume : IAsyncDisposable
     private readonly int[] _ports;
     private readonly int[] _starts;
     private readonly TestIssuer _issuer;
+    private readonly TestCertificates? _certificates;
     private bool _issues;
 
     private TestVolume(VolumeShape shape, Func<StorageOptions, StorageOptions> change, bool tls)
@@ -30,7 +31,8 @@ internal sealed class TestVolume : IAsyncDisposable
         Shape = shape;
         Change = change;
         HasTls = tls;
-        Certificates = new TestCertificates(Path.Combine(_root, "tls"), Root);
+        Directory.CreateDirectory(_root);
+        _certificates = tls ? new TestCertificates(Path.Combine(_root, "tls"), Root) : null;
         _servers = new StorageServer?[shape.Copies];
         _channels = new GrpcChannel?[shape.Copies];
         _starts = new int[shape.Copies];
@@ -52,7 +54,7 @@ internal sealed class TestVolume : IAsyncDisposable
     public string Root { get; } = Guid.NewGuid().ToString("D");
 
     /// <summary>Of the volume's processes, when it has TLS.</summary>
-    public TestCertificates Certificates { get; }
+    public TestCertificates Certificates => _certificates ?? throw new InvalidOperationException("the volume has no TLS");
 
     public static async Task<TestVolume> StartAsync(int copies, int groups = 1, Func<StorageOptions, StorageOptions>? change = null, bool tls = false, bool untilJoined = true)
     {
@@ -66,7 +68,7 @@ internal sealed class TestVolume : IAsyncDisposable
         {
             volume._issues = true;
             volume._issuer.Wake();
-            await volume._issuer.Settled.WaitAsync(TimeSpan.FromSeconds(60));
+            await Wait.ForAsync("all copies to join", volume._issuer.Settled);
         }
 
         return volume;
@@ -181,22 +183,20 @@ internal sealed class TestVolume : IAsyncDisposable
     {
         foreach (int i in copies)
         {
-            await Until(async () => (await StateAsync(i)).Applied == end, "applied");
+            await UntilAppliedAsync(i, end);
             Server(i).Host.Segments[0].FlushNow();
             await Until(async () => (await StateAsync(i)).LogStart > 0, "log is removed");
         }
     }
 
-    /// <summary>Waits for a condition; fails after so many seconds.</summary>
-    public static async Task Until(Func<Task<bool>> condition, string what, int seconds = 60)
-    {
-        var deadline = DateTime.UtcNow.AddSeconds(seconds);
-        while (!await condition())
-        {
-            Assert.True(DateTime.UtcNow < deadline, "in vain: " + what);
-            await Task.Delay(20);
-        }
-    }
+    /// <summary>Waits until a copy has applied the log up to exactly this end, without a read that hurries it.</summary>
+    public Task UntilAppliedAsync(int index, ulong end, int group = 0) => Wait.ForAsync(
+        $"storage-{index} to apply {new Lsn(end)}", () => StateAsync(index, group), s => s.Applied == end, s => s.Applied,
+        BackgroundPatience);
+
+    /// <summary>The shared wait, for a condition that is named by a clause.</summary>
+    public static Task Until(Func<Task<bool>> condition, string what, TimeSpan? patience = null) =>
+        Wait.UntilAsync($"'{what}'", condition, patience: patience);
 
     public async ValueTask DisposeAsync()
     {

@@ -17,6 +17,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     private readonly Dictionary<int, (ulong Epoch, ulong Scl)> _replies = [];
     private readonly Dictionary<int, ulong> _horizons = [];
     private readonly Dictionary<int, uint> _rooms = [];
+    private readonly List<(int Index, ulong End, TaskCompletionSource Done)> _waiters = [];
     private readonly Lock _gate = new();
     private readonly LogFrameWriter _frames = new();
 
@@ -28,7 +29,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     public ulong Vdl { get; set; }
 
     /// <summary>Waits until copies have applied all by themselves, in one batch: a read that came meanwhile would end the batch where it is.</summary>
-    public Task UntilApplied(int[] on) => Task.WhenAll(on.Select(i => TestVolume.Until(async () => (await volume.StateAsync(i, group)).Applied >= End, "applied", TestVolume.BackgroundSeconds)));
+    public Task UntilApplied(int[] on) => Task.WhenAll(on.Select(i => volume.UntilAppliedAsync(i, End, group)));
 
     /// <summary>The latest reply of a segment.</summary>
     public (ulong Epoch, ulong Scl) Reply(int index)
@@ -98,7 +99,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
     }
 
     /// <summary>Completes when the segment ended the stream.</summary>
-    public Task Ended(int index) => _readers[index].WaitAsync(TimeSpan.FromSeconds(60));
+    public Task Ended(int index) => Wait.ForAsync($"storage-{index} to end the stream", _readers[index]);
 
     /// <summary>A frame of one entry that follows the last one made.</summary>
     public byte[] Frame(ReadOnlySpan<byte> body, ulong length = 8, LogEntryKind kind = LogEntryKind.WalRecord)
@@ -151,8 +152,17 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
         await HeartbeatAsync(index);
     }
 
-    public Task UntilAcked(int index, ulong end) =>
-        TestVolume.Until(() => Task.FromResult(Acked(index) >= end), $"storage-{index} acknowledges {end:X}, has {Reply(index)}");
+    public Task UntilAcked(int index, ulong end)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            _waiters.Add((index, end, done));
+            WakeWaiters();
+        }
+
+        return Wait.ForAsync($"storage-{index} to acknowledge {new Lsn(end)}", done.Task, progress: () => Reply(index));
+    }
 
     public async Task UntilAcked(IEnumerable<int> indexes, ulong end)
     {
@@ -171,6 +181,8 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
 
         await Task.WhenAll(_readers.Values);
     }
+
+    private void WakeWaiters() => _waiters.RemoveAll(waiter => Acked(waiter.Index) >= waiter.End && waiter.Done.TrySetResult());
 
     private async Task SendBatchAsync(int index, ulong horizon, byte[] frame)
     {
@@ -195,6 +207,7 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
                 {
                     _replies[index] = reply;
                     _rooms[index] = BinaryPrimitives.ReadUInt32LittleEndian(ack.AsSpan(32));
+                    WakeWaiters();
                 }
 
                 if (reply.Epoch > epoch)

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Net.Sockets;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Tls;
 
@@ -8,13 +7,13 @@ namespace Redoubt.Storage.Tests;
 /// <summary>The other end of a raw stream with TLS around it.</summary>
 internal sealed class TlsStream : IDisposable
 {
-    private TlsStream(Socket socket, SslStream stream)
+    private TlsStream(WaitingStream inner, SslStream stream)
     {
-        Socket = socket;
+        Inner = inner;
         Stream = stream;
     }
 
-    public Socket Socket { get; }
+    public WaitingStream Inner { get; }
 
     public SslStream Stream { get; }
 
@@ -24,16 +23,16 @@ internal sealed class TlsStream : IDisposable
         var identity = TlsIdentity.Open(folder, belongsTo ?? volume.Volume);
         var socket = RawStream.Connect(volume);
         socket.Send(BitConverter.GetBytes(magic));
-        var stream = new SslStream(new NetworkStream(socket));
+        var inner = new WaitingStream(socket);
+        var stream = new SslStream(inner);
         try
         {
-            identity.Current.AuthenticateAsClientAsync(stream).GetAwaiter().GetResult();
-            return new TlsStream(socket, stream);
+            Wait.ForAsync("the handshake", identity.Current.AuthenticateAsClientAsync(stream)).GetAwaiter().GetResult();
+            return new TlsStream(inner, stream);
         }
         catch
         {
             stream.Dispose();
-            socket.Dispose();
             throw;
         }
     }
@@ -59,7 +58,7 @@ internal sealed class TlsStream : IDisposable
         return BitConverter.ToUInt64(ack);
     }
 
-    /// <summary>True when the other side ends it within the socket's receive timeout.</summary>
+    /// <summary>True when the other side ends it within the patience.</summary>
     public bool IsClosed()
     {
         byte[] buffer = new byte[4096];
@@ -74,7 +73,7 @@ internal sealed class TlsStream : IDisposable
         }
         catch (IOException e)
         {
-            return e.InnerException is not SocketException { SocketErrorCode: SocketError.TimedOut or SocketError.WouldBlock };
+            return e.InnerException is not TimeoutException;
         }
     }
 
@@ -87,11 +86,7 @@ internal sealed class TlsStream : IDisposable
         return bytes.ToArray();
     }
 
-    public void Dispose()
-    {
-        Stream.Dispose();
-        Socket.Dispose();
-    }
+    public void Dispose() => Stream.Dispose();
 
     /// <summary>Takes what is written; has nothing to read.</summary>
     private sealed class Recorder(MemoryStream written) : Stream

@@ -220,9 +220,9 @@ public sealed class TlsTests
         byte[] answer = new byte[100];
         try
         {
-            await stream.AuthenticateAsClientAsync(options);
+            await stream.AuthenticateAsClientAsync(options, Wait.Token());
             await stream.WriteAsync(magic is { } kind ? new StreamHello(kind, volume.Volume, 0, Epoch).Encode() : [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0]);
-            return await stream.ReadAsync(answer) == 0;
+            return await stream.ReadAsync(answer, Wait.Token()) == 0;
         }
         catch (Exception e) when (e is IOException or AuthenticationException)
         {

@@ -30,9 +30,11 @@ internal sealed class TestIssuer(string volume, VolumeShape shape, string file, 
     private async Task SettleAsync(Task before)
     {
         await before;
-        while (!await IsSettledAsync())
+
+        // No Wait: this is the issuer's own loop, which goes on for as long as a test keeps a copy from joining.
+        for (int pauseMs = 5; !await IsSettledAsync(); pauseMs = Math.Min(2 * pauseMs, 100))
         {
-            await Task.Delay(50, _stop.Token);
+            await Task.Delay(pauseMs, _stop.Token);
         }
     }
 

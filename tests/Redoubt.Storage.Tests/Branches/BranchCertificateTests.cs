@@ -54,7 +54,7 @@ public sealed class BranchCertificateTests
             foreach (string other in magic == StoreStream.Magic ? [root.Id, sibling.Id, own.Id] : new[] { root.Id, sibling.Id })
             {
                 using var stream = TlsStream.Connect(volume, magic, folder, belongsTo: own.Id);
-                stream.Socket.ReceiveTimeout = 15_000; // a served stream would wait longer
+                stream.Inner.Patience = TimeSpan.FromSeconds(15); // a served stream would wait longer
                 stream.Stream.Write(new StreamHello(magic, other, 0, 1).Encode());
                 Assert.Equal(0, stream.Stream.Read(new byte[1]));
             }

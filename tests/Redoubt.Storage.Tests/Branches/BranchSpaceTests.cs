@@ -59,7 +59,7 @@ public sealed class BranchSpaceTests
     [Fact]
     public void Log_files_grow_while_they_fill_quickly_and_are_small_again_after_a_pause()
     {
-        var time = new SkippedTime();
+        var time = new StoppedTime();
         var growth = new LogGrowth(() => 4 * MiB, time);
         Assert.Null(growth.SizeAfter(MiB));
         Assert.Equal(2 * MiB, growth.SizeAfter(MiB));
@@ -209,7 +209,7 @@ public sealed class BranchSpaceTests
         await TestVolume.Until(
             async () => (await branch.Volume.StateAsync(0)).Message.Contains("No space left for branches", StringComparison.Ordinal),
             "the apply stops",
-            TestVolume.BackgroundSeconds);
+            TestVolume.BackgroundPatience);
         await root.WriteAsync(0);
         Assert.False(root.Writer.IsTight(0));
     }

@@ -12,10 +12,12 @@ internal sealed class TestBranch : IAsyncDisposable
     public static readonly RelFileLocator Table = new(1663, 5, 16384);
     private readonly Dictionary<uint, byte[]> _pages;
     private readonly List<Truncation> _history = [];
+    private readonly Noise _noise;
     private TestWriter? _writer;
     private int[] _on = [];
 
-    private TestBranch(TestVolume volume, ulong end, Dictionary<uint, byte[]> pages) => (Volume, End, _pages) = (volume, end, pages);
+    private TestBranch(TestVolume volume, ulong end, Dictionary<uint, byte[]> pages, long seed) =>
+        (Volume, End, _pages, _noise) = (volume, end, pages, new Noise(seed));
 
     public TestVolume Volume { get; }
 
@@ -33,7 +35,7 @@ internal sealed class TestBranch : IAsyncDisposable
     /// <summary>Opens a new root and writes some pages. Its writer stays.</summary>
     public static async Task<TestBranch> RootAsync(TestVolume volume, int pages = 3)
     {
-        var root = new TestBranch(volume, 0, []);
+        var root = new TestBranch(volume, 0, [], seed: 1);
         await root.OpenAsync();
         var counters = new ImportItemWriter().Control(ControlState.Blank(PgVersion.Pg17).Encode());
         await root.Writer.SendAsync(root._on, root.Writer.Frame(counters.ToArray(), length: 1, LogEntryKind.Import));
@@ -61,7 +63,7 @@ internal sealed class TestBranch : IAsyncDisposable
         };
         var made = await RetryAsync(() => Volume.Branches(Running[0]).CreateAsync(request).ResponseAsync);
         Assert.Equal(End, made.Lsn);
-        return new TestBranch(Volume.Of(made.Volume), End, new(_pages));
+        return new TestBranch(Volume.Of(made.Volume), End, new(_pages), _noise.Next());
     }
 
     public Task DeleteAsync() => RetryAsync(() => Volume.Branches(Running[0])
@@ -103,7 +105,7 @@ internal sealed class TestBranch : IAsyncDisposable
             foreach (uint block in blocks)
             {
                 byte[] page = _pages[block] = TestRecords.Page(0);
-                Random.Shared.NextBytes(page.AsSpan(24));
+                _noise.Fill(page.AsSpan(24));
                 byte[] record = TestRecords.FullPage(Key(block), page);
                 ulong start = Math.Max(Writer.End, 0x1000000);
                 Writer.End = start + WalAddress.Align8((ulong)record.Length);
@@ -165,15 +167,23 @@ internal sealed class TestBranch : IAsyncDisposable
     /// <summary>Repeats a call for as long as a client would.</summary>
     private static async Task<T> RetryAsync<T>(Func<Task<T>> call)
     {
-        for (var deadline = DateTime.UtcNow.AddSeconds(60); ; await Task.Delay(20))
+        T answer = default!;
+        string refusal = "";
+        await Wait.UntilAsync("an answer", TryAsync, describe: () => Task.FromResult(refusal));
+        return answer;
+
+        async Task<bool> TryAsync()
         {
             try
             {
-                return await call();
+                answer = await call();
+                return true;
             }
-            catch (RpcException e) when (DateTime.UtcNow < deadline
-                && (e.StatusCode == StatusCode.Unavailable || e.Refusal() is Refusal.Incomplete or Refusal.NotApplied or Refusal.Unsettled))
+            catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable
+                || e.Refusal() is Refusal.Incomplete or Refusal.NotApplied or Refusal.Unsettled)
             {
+                refusal = e.Message;
+                return false;
             }
         }
     }

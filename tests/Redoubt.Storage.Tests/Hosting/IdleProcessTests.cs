@@ -36,10 +36,23 @@ public sealed class IdleProcessTests
     [Fact]
     public async Task An_idle_copy_finds_corruption_and_repairs_it()
     {
-        await using var volume = await TestVolume.StartAsync(
-            3, change: o => o with { IdleAfter = Soon, IdleUpkeepEvery = TimeSpan.FromSeconds(1.1), ScrubBytesPerSecond = 1 << 20 });
+        // Only skipped time makes it idle, so that the end of its idleness is no state that passes.
+        var time = new SkippedTime();
+        await using var volume = await TestVolume.StartAsync(3, change: o => o with
+        {
+            Time = o.Index == 2 ? time : o.Time,
+            IdleUpkeepEvery = TimeSpan.FromSeconds(1.1),
+            RehearseAfter = TimeSpan.FromDays(1),
+            ScrubBytesPerSecond = 1 << 20,
+        });
         await (await WriteAsync(volume, All)).DisposeAsync();
-        await UntilIdleAsync(volume, 2);
+        await volume.UntilAppliedAsync(2, (await volume.StateAsync(2)).Scl);
+        await Wait.UntilAsync("the process to be idle", async () =>
+        {
+            time.Skip(volume.Options(2).IdleAfter);
+            return (await volume.StateAsync(2)).Idle;
+        });
+
         string path = Directory.GetFiles(Path.Combine(volume.DataDir(2), "group-0", "log"), "*.log").Min(StringComparer.Ordinal)!;
         using (var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
         {

@@ -6,7 +6,7 @@ namespace Redoubt.Storage.Tests.Hosting;
 public sealed class WorkBudgetTests
 {
     private const ulong Start = 1 << 30;
-    private readonly SkippedTime _time = new();
+    private readonly StoppedTime _time = new();
 
     [Fact]
     public void Work_that_can_wait_is_slow_only_while_much_log_comes()

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net.Sockets;
 using System.Text;
 using Redoubt.Protocol;
 using Redoubt.Wal;
@@ -9,14 +8,14 @@ namespace Redoubt.Storage.Tests.Packed;
 /// <summary>A compute's end of a page stream.</summary>
 internal sealed class PageStreamClient : IDisposable
 {
-    private readonly NetworkStream _stream;
+    private readonly WaitingStream _stream;
     private readonly ulong _epoch;
     private uint _number;
 
     public PageStreamClient(TestVolume volume, int copy, ulong epoch)
     {
         _epoch = epoch;
-        _stream = new NetworkStream(RawStream.Connect(volume.Server(copy).GrpcEndpoint.Port, receiveTimeoutMs: 60_000), ownsSocket: true);
+        _stream = new WaitingStream(RawStream.Connect(volume.Server(copy).GrpcEndpoint.Port));
         _stream.Write(new StreamHello(PageStream.Magic, volume.Volume, 0, epoch).Encode());
     }
 

@@ -12,7 +12,7 @@ public sealed class SimulationTests
     [InlineData(1, 30)]
     public void Acknowledged_log_is_never_lost_nor_rewritten_and_fenced_writers_get_nothing(int copies, int runs)
     {
-        int first = int.TryParse(Environment.GetEnvironmentVariable("REDOUBT_SEED"), out int given) ? given : Random.Shared.Next(1_000_000);
+        int first = TestSeed.Take();
         int acked = 0, served = 0;
         for (int seed = first; seed < first + runs; seed++)
         {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Npgsql;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Verify;
 
 namespace Redoubt.Wal.Tests.IndexAccess;
@@ -26,16 +25,14 @@ internal static class IndexLog
 
     /// <summary>What was found in the log of a version; the server runs at the first call.</summary>
     public static Task<IndexFollower> FollowedAsync(PgVersion version) =>
-        Logs.GetOrAdd(version, v => new Lazy<Task<IndexFollower>>(() => FollowAsync(v))).Value;
+        Logs.GetOrAdd(version, v => new Lazy<Task<IndexFollower>>(() => SharedSetup.RunAsync(() => FollowAsync(v)))).Value;
 
     private static async Task<IndexFollower> FollowAsync(PgVersion version)
     {
-        string bin = await PostgresBinaries.EnsureAsync((int)version);
         string folder = Directory.CreateTempSubdirectory("redoubt-index-").FullName;
         try
         {
-            await using var server = new StockPostgres(version, bin, folder);
-            await server.InitDbAsync(checksums: false, CancellationToken.None);
+            await using var server = await InitialCluster.CreateAsync(version, folder);
             ControlState start = ReadControl(server);
             await server.StartAsync(Settings, CancellationToken.None);
             await RunScriptAsync(server);

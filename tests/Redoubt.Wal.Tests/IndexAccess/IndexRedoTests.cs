@@ -25,8 +25,7 @@ public sealed class IndexRedoTests
     ];
 
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task Redo_makes_the_index_pages_that_PostgreSQL_made(PgVersion version)
     {
         IndexFollower log = await IndexLog.FollowedAsync(version);
@@ -39,8 +38,7 @@ public sealed class IndexRedoTests
     }
 
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task A_change_that_starts_a_chain_does_not_look_at_the_page_before(PgVersion version)
     {
         IndexFollower log = await IndexLog.FollowedAsync(version);
@@ -48,8 +46,7 @@ public sealed class IndexRedoTests
     }
 
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task Redo_allocates_nothing(PgVersion version)
     {
         IndexFollower log = await IndexLog.FollowedAsync(version);
@@ -70,8 +67,7 @@ public sealed class IndexRedoTests
     }
 
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task Damaged_records_and_pages_end_in_an_error_with_a_name_or_a_page(PgVersion version)
     {
         IndexFollower log = await IndexLog.FollowedAsync(version);

@@ -7,9 +7,10 @@ namespace Redoubt.Wal.Tests.Reading;
 /// <summary>What ControlState says about a crashed log is enough for a stock PostgreSQL to start from it, without recovery.</summary>
 public sealed class ColdStartTests
 {
+    public static MatrixTheoryData<PgVersion, bool> Crossings => new(TierVersions.All, [false, true]);
+
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task Postgres_starts_without_recovery_from_a_synthesised_checkpoint(PgVersion version)
     {
         RealLog log = await RealLog.GetAsync(version);
@@ -17,10 +18,7 @@ public sealed class ColdStartTests
     }
 
     [Theory]
-    [InlineData(PgVersion.Pg17, false)]
-    [InlineData(PgVersion.Pg18, false)]
-    [InlineData(PgVersion.Pg17, true)]
-    [InlineData(PgVersion.Pg18, true)]
+    [MemberData(nameof(Crossings))]
     public async Task The_checkpoint_may_cross_the_end_of_a_page_or_of_a_log_file(PgVersion version, bool file)
     {
         using RealLog log = await RealLog.MakeAsync(version, [FillUp(file)]);
@@ -32,8 +30,7 @@ public sealed class ColdStartTests
     }
 
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task A_standby_starts_from_the_last_online_checkpoint_and_is_consistent_where_told(PgVersion version)
     {
         RealLog log = await RealLog.GetAsync(version);
@@ -59,7 +56,7 @@ public sealed class ColdStartTests
             await File.WriteAllTextAsync(Path.Combine(standby.DataFolder, "standby.signal"), "");
             standby.OwnData();
             await standby.StartAsync(RealLog.Settings, CancellationToken.None);
-            string serverLog = await File.ReadAllTextAsync(standby.LogFile);
+            string serverLog = await StartupLogAsync(standby);
             Assert.Contains("entering standby mode", serverLog);
             Assert.Contains($"redo starts at {control.LastOnlineCheckpointRedo}", serverLog);
             Assert.Contains("consistent recovery state reached", serverLog);
@@ -70,6 +67,13 @@ public sealed class ColdStartTests
 
         Array.ForEach(folders, folder => Directory.Delete(folder, recursive: true));
     }
+
+    /// <summary>The log reaches its file through a pipe, so it may lag behind the first connection.</summary>
+    private static Task<string> StartupLogAsync(StockPostgres server) => Wait.ForAsync(
+        "the server to log that it is ready",
+        () => File.ReadAllTextAsync(server.LogFile),
+        log => log.Contains("database system is ready to accept", StringComparison.Ordinal),
+        log => log.Length);
 
     private static ControlState Follow(RealLog log)
     {
@@ -111,7 +115,7 @@ public sealed class ColdStartTests
             Compose(log, control, cold.DataFolder);
             cold.OwnData();
             await cold.StartAsync(RealLog.Settings, CancellationToken.None);
-            string serverLog = await File.ReadAllTextAsync(cold.LogFile);
+            string serverLog = await StartupLogAsync(cold);
             Assert.Contains("database system was shut down at", serverLog);
             Assert.DoesNotContain("recovery", serverLog.Replace("recovery of prepared", "").Replace("recovering prepared transaction", ""));
             Assert.Equal(expected, await SummaryAsync(cold));

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Verify;
 
 namespace Redoubt.Wal.Tests.Reading;
@@ -10,6 +9,7 @@ namespace Redoubt.Wal.Tests.Reading;
 internal sealed class RealLog : IDisposable
 {
     private static readonly ConcurrentDictionary<PgVersion, Lazy<Task<RealLog>>> Made = new();
+    private readonly ConcurrentDictionary<Lsn, byte[]> _read = new();
 
     private RealLog(PgVersion version, string binFolder, string dataFolder, byte[] initialControl, Lsn end)
     {
@@ -36,16 +36,16 @@ internal sealed class RealLog : IDisposable
     /// <summary>Counters at the start of the log.</summary>
     public ControlState NewControl() => ControlState.FromControlFile(Version, InitialControl);
 
-    private static readonly ConcurrentDictionary<PgVersion, Lazy<Task<string>>> Bins = new();
-
     public static Task<RealLog> GetAsync(PgVersion version) =>
-        Made.GetOrAdd(version, v => new Lazy<Task<RealLog>>(() => MakeSharedAsync(v))).Value;
+        Made.GetOrAdd(version, v => new Lazy<Task<RealLog>>(() => SharedSetup.RunAsync(() => MakeSharedAsync(v)))).Value;
 
     /// <summary>Removes the data directory.</summary>
     public void Dispose() => Directory.Delete(Path.GetDirectoryName(DataFolder)!, recursive: true);
 
-    /// <summary>The log's bytes from a position's page to the end of its last file.</summary>
-    public byte[] ReadFrom(Lsn start)
+    /// <summary>The log's bytes from a position's page to the end of its last file. Tests share them and do not change them.</summary>
+    public byte[] ReadFrom(Lsn start) => _read.GetOrAdd(start, ReadFiles);
+
+    private byte[] ReadFiles(Lsn start)
     {
         using var bytes = new MemoryStream();
         foreach (string file in Directory.GetFiles(Path.Combine(DataFolder, "pg_wal")).Order(StringComparer.Ordinal))
@@ -56,7 +56,7 @@ internal sealed class RealLog : IDisposable
             }
         }
 
-        return bytes.ToArray()[(int)(WalAddress.PageStart(start) - WalAddress.SegmentStart(start))..];
+        return bytes.GetBuffer()[(int)(WalAddress.PageStart(start) - WalAddress.SegmentStart(start))..(int)bytes.Length];
     }
 
     /// <summary>Calls <paramref name="each"/> for every record up to <see cref="End"/>.</summary>
@@ -77,12 +77,9 @@ internal sealed class RealLog : IDisposable
     /// <summary>Runs statements after the workload, then crashes.</summary>
     public static async Task<RealLog> MakeAsync(PgVersion version, IReadOnlyList<string> more)
     {
-        string bin = await Bins.GetOrAdd(version, v => new Lazy<Task<string>>(() => PostgresBinaries.EnsureAsync((int)v))).Value;
-        string folder = Directory.CreateTempSubdirectory("redoubt-wal-").FullName;
-        var server = new StockPostgres(version, bin, folder);
+        var server = await InitialCluster.CreateAsync(version, Directory.CreateTempSubdirectory("redoubt-wal-").FullName);
         await using (server)
         {
-            await server.InitDbAsync(checksums: false, CancellationToken.None);
             byte[] control = await File.ReadAllBytesAsync(Path.Combine(server.DataFolder, "global", "pg_control"));
             await server.StartAsync(Settings, CancellationToken.None);
             foreach (string statement in Workload.Concat(more))
@@ -92,7 +89,7 @@ internal sealed class RealLog : IDisposable
 
             Lsn end = await InsertPositionAsync(server);
             await server.StopAsync(fast: false, CancellationToken.None);
-            return new RealLog(version, bin, server.DataFolder, control, end);
+            return new RealLog(version, server.BinFolder, server.DataFolder, control, end);
         }
     }
 

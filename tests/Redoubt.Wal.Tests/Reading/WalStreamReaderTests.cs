@@ -99,7 +99,8 @@ public sealed class WalStreamReaderTests
                     }
                 }
 
-                Assert.Equal(whole, pieces);
+                // Assert.Equal compares tuples through reflection, which takes longer than reading the log.
+                Assert.True(whole.SequenceEqual(pieces), $"{pieces.Count} records differ from the log's {whole.Count}");
             },
             iter: 20,
             threads: 1);

@@ -23,7 +23,7 @@ public sealed class RefusalTests
     public void A_record_of_an_extension_that_is_all_images_is_taken()
     {
         byte[] image = new byte[8192];
-        Random.Shared.NextBytes(image);
+        new Random(1).NextBytes(image);
         byte[] bytes = new RecordBuilder(130, 0x20).Block(0, Rel, Fork.Main, 1, image: image).Bytes();
         RecordSplitter.RequireSupported(PgVersion.Pg17, Record(bytes));
         SplitResult split = SplitResult.Of(Record(bytes), TestControl.Make());

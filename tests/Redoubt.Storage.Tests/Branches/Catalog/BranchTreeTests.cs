@@ -46,7 +46,7 @@ public sealed class BranchTreeTests
         {
             var parent = await cluster.CreateAsync("parent");
             var child = cluster.Request($"child{stage}", parent);
-            var deletion = new Lazy<bool>(() => Task.Run(DeleteAsync).Wait(TimeSpan.FromMinutes(1)));
+            var deletion = new Lazy<bool>(() => Wait.ForAsync("the deletion", Task.Run(DeleteAsync)).GetAwaiter().GetResult());
             var racing = cluster.Through(0, _ => new Tampering(message =>
                 Assert.True(message is not PutPinRequest put || put.Pin.Branch.Stage != stage || deletion.Value)));
             var error = await Record.ExceptionAsync(() => racing.Maker.CreateAsync(child, default));
@@ -61,10 +61,11 @@ public sealed class BranchTreeTests
                 Assert.Equal(1, await cluster.ReadAsync(Assert.Single(await cluster.ListAsync())));
             }
 
-            async Task DeleteAsync()
+            async Task<bool> DeleteAsync()
             {
                 await cluster.DeleteAsync(parent.Volume, copy: 1);
                 await cluster.Branches(1).Reaper.ReapAsync(default);
+                return true;
             }
         }
     }

@@ -20,7 +20,7 @@ public sealed class RandomTreeTests
     [Soak]
     public void Every_store_of_many_trees_equals_its_model()
     {
-        int first = Random.Shared.Next(1 << 30);
+        int first = TestSeed.Take();
         for (int seed = first; seed < first + 30; seed++)
         {
             Run(seed, steps: 400);
