@@ -12,7 +12,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
 
     private OperatorHarness harness = null!;
 
-    public async ValueTask InitializeAsync() => harness = await OperatorHarness.StartAsync(withOperator: false);
+    public async ValueTask InitializeAsync() => harness = await OperatorHarness.StartAsync(withOperator: false, nodes: 0);
 
     public ValueTask DisposeAsync() => harness.DisposeAsync();
 

@@ -42,6 +42,7 @@ public sealed class BranchTests
         await harness.UntilAsync(NamesTheBranch, () => "the cluster's certificate has the branch's host name");
 
         harness.Node.More["pr-1-branch-1"] = new JsonObject { ["state"] = "sleeping", ["sleepingMs"] = 5_000 };
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Pods(Names.Branch).Count == 0, () => "the pod is released");
 
         harness.ApplyBranch("pr-1", "reset: again");

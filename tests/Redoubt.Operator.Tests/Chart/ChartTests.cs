@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
@@ -14,6 +15,7 @@ public sealed class ChartTests
 {
     private static readonly string Chart = Repository.PathOf("charts", "redoubt");
     private static readonly string Folder = Repository.PathOf("tests", "Redoubt.Operator.Tests", "Chart");
+    private static readonly ConcurrentDictionary<string, Task<string>> Rendered = new();
 
     public static TheoryData<string> Cases => [.. Directory.GetFiles(Folder, "*.values.yaml").Select(f => Path.GetFileName(f)[..^".values.yaml".Length]).Order(StringComparer.Ordinal)];
 
@@ -109,7 +111,7 @@ public sealed class ChartTests
     [Fact]
     public async Task The_roles_of_people_cover_clusters()
     {
-        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false, nodes: 0);
         foreach (var role in (string[])["admin", "edit", "view"])
         {
             harness.Create($"{{apiVersion: v1, kind: ServiceAccount, metadata: {{name: {role}, namespace: default}}}}");
@@ -135,7 +137,7 @@ public sealed class ChartTests
     /// <summary>A dry run of each object, but for the Prometheus operator's kinds, which are not served.</summary>
     private static async Task FitSchemasAsync(IEnumerable<JsonNode> objects)
     {
-        await using var harness = await OperatorHarness.StartAsync(withOperator: false);
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false, nodes: 0);
         var values = objects.Select(o => o.AsObject()).Where(o => !o.Text("apiVersion")!.StartsWith("monitoring.", StringComparison.Ordinal)).ToList();
         var accounts = values.Select(v => (Namespace: v.Namespace(), Name: v.Text("spec", "serviceAccountName") ?? "default"));
         foreach (var (ns, account) in accounts.Where(a => a.Namespace != "").Distinct())
@@ -153,7 +155,9 @@ public sealed class ChartTests
             harness.Registry.FindKind(value.Text("apiVersion"), value.Text("kind"))!, value.Namespace(), value.Name(), value, "", new WriteOptions("helm") { DryRun = true, Force = true }));
     }
 
-    private static async Task<string> RenderAsync(string name)
+    private static Task<string> RenderAsync(string name) => Rendered.GetOrAdd(name, _ => SharedSetup.RunAsync(() => TemplateAsync(name)));
+
+    private static async Task<string> TemplateAsync(string name)
     {
         var (exitCode, output, errors) = await Tools.RunAsync(
             await Tools.HelmAsync(), Chart, null, "template", "redoubt", ".", "--namespace", "redoubt-system", "-f", Path.Combine(Folder, name + ".values.yaml"));

@@ -129,7 +129,7 @@ public sealed class HelmTests
 
         using var process = Process.Start(start)!;
         var errors = process.StandardError.ReadToEndAsync();
-        var output = await process.StandardOutput.ReadToEndAsync();
+        var output = await Wait.ForAsync("the hook to end", process.StandardOutput.ReadToEndAsync());
         await process.WaitForExitAsync();
         return (process.ExitCode == 0, output + await errors);
     }

@@ -5,6 +5,9 @@ namespace Redoubt.Operator.Tests.Chart;
 /// <summary>Programs that tests run.</summary>
 internal static class Tools
 {
+    /// <summary>A program shows no progress, and the plugin's launcher may have to build it first.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
     /// <summary>Path of the real helm.</summary>
     public static Task<string> HelmAsync() => KubernetesPrograms.RequireAsync("helm");
 
@@ -29,7 +32,16 @@ internal static class Tools
 
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync();
+        try
+        {
+            await Wait.ForAsync($"{program} {string.Join(' ', arguments)}", process.WaitForExitAsync(), Patience);
+        }
+        catch
+        {
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
+
         return (process.ExitCode, await output, await errors);
     }
 }

@@ -104,6 +104,7 @@ public sealed class GatewayTests
         harness.Apply("{storage: {copies: 1}, gateway: {releasePodAfter: 1s}}");
         await harness.ReadyAsync();
         harness.Node.More[primary] = new JsonObject { ["state"] = "sleeping", ["sleepingMs"] = 5_000 };
+        harness.SkipPause();
         await harness.UntilAsync(
             () => harness.Pods(Names.Compute).Count == 0 && harness.Cluster()!.Status!.Primary is null, () => "the pod is released");
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Runtime;
 
@@ -15,7 +14,6 @@ internal static class AdmissionBarrier
     /// <summary>The name of the markers.</summary>
     public const string Marker = "admission-barrier";
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
     private static int _passes;
 
     public static IReadOnlyList<ResourceType> Kinds { get; } = [BuiltInTypes.ResourceQuotas, BuiltInTypes.LimitRanges];
@@ -34,7 +32,9 @@ internal static class AdmissionBarrier
         bool isQuota = type == BuiltInTypes.ResourceQuotas;
         if (isQuota && created?.Object("spec", "hard") is { } hard)
         {
-            Until(() => registry.Get(type, created.Namespace(), created.Name()).Object("status", "used")?.Count == hard.Count, "usage");
+            Wait.Until(
+                "the usage of a quota",
+                () => registry.Get(type, created.Namespace(), created.Name()).Object("status", "used")?.Count == hard.Count);
             ForgetEarlierPods(registry, registry.Get(type, created.Namespace(), created.Name()));
         }
 
@@ -52,16 +52,7 @@ internal static class AdmissionBarrier
             metadata: {name: probe, namespace: {{ns}} }
             spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Ti} } }
             """;
-        Until(() => registry.RefusalOf(claim)?.Contains(bytes, StringComparison.Ordinal) == true, $"the marker among {type.Plural}");
-    }
-
-    /// <summary>Waits, on this thread, for something that the server is about to do.</summary>
-    public static void Until(Func<bool> condition, string what)
-    {
-        for (var clock = Stopwatch.StartNew(); !condition(); Thread.Sleep(20))
-        {
-            Assert.True(clock.Elapsed < Deadline, $"Admission has not learnt of {what} within {Deadline}");
-        }
+        Wait.Until($"the marker among {type.Plural}", () => registry.RefusalOf(claim)?.Contains(bytes, StringComparison.Ordinal) == true);
     }
 
     /// <summary>

@@ -36,9 +36,12 @@ public sealed class ControlPlanePool : IDisposable
             return plane;
         }
 
-        plane = new ControlPlane(isInstalled);
-        await OrDiscardAsync(plane, shelf, plane.StartAsync());
-        return plane;
+        return await SharedSetup.RunAsync(async () =>
+        {
+            var started = new ControlPlane(isInstalled);
+            await OrDiscardAsync(started, shelf, started.StartAsync());
+            return started;
+        });
     }
 
     internal static async Task ReturnAsync(ControlPlane plane)

@@ -30,7 +30,7 @@ internal sealed class Webhook(Registry registry) : IAsyncDisposable
         if (_server is not null)
         {
             registry.Delete(BuiltInTypes.Webhooks, "", Name, new DeleteOptions());
-            AdmissionBarrier.Until(() => registry.RefusalOf(Probe) is null, "the end of the webhook");
+            Wait.Until("admission to forget the webhook", () => registry.RefusalOf(Probe) is null);
             await _server.DisposeAsync();
         }
     }
@@ -57,7 +57,7 @@ internal sealed class Webhook(Registry registry) : IAsyncDisposable
                 namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}]}
                 rules: [{operations: [CREATE, UPDATE], apiGroups: ['*'], apiVersions: ['*'], resources: ['*']}]
             """);
-        AdmissionBarrier.Until(() => registry.RefusalOf(Probe) is not null, "the webhook");
+        Wait.Until("admission to call the webhook", () => registry.RefusalOf(Probe) is not null);
     }
 
     private async Task ReviewAsync(HttpContext context)

@@ -8,6 +8,7 @@ namespace Redoubt.Operator.Tests.Runtime;
 [Full]
 public sealed class ApiFaultTests
 {
+    /// <summary>Real time, as is the backoff of watches. The limits below grow with the time that has really passed.</summary>
     private static readonly TimeSpan Span = TimeSpan.FromSeconds(6);
 
     [Theory]
@@ -18,7 +19,7 @@ public sealed class ApiFaultTests
     [Fact]
     public Task Watches_that_are_all_too_old_are_not_listed_again_in_a_loop() => ExpireWatchesAsync();
 
-    [Fact, Exclusive]
+    [Fact]
     public async Task The_status_is_right_within_ten_seconds_of_a_servers_return() => Assert.InRange((await FailRequestsAsync(503)).TotalSeconds, 0, 10);
 
     [Theory, Soak]
@@ -71,12 +72,12 @@ public sealed class ApiFaultTests
         return await FollowsAsync(harness);
     }
 
-    /// <returns>How long it took until the status was right again.</returns>
+    /// <returns>How long it took until the status was right again, on the <see cref="FairClock"/>.</returns>
     private static async Task<TimeSpan> FollowsAsync(OperatorHarness harness)
     {
-        var clock = Stopwatch.StartNew();
+        var began = FairClock.Now;
         await harness.UntilAsync(() => harness.Cluster()?.Status is { Primary: "demo-compute-2", ObservedGeneration: 2 }, () => "the status is right again");
-        var took = clock.Elapsed;
+        var took = FairClock.Now - began;
         await harness.ReadyAsync();
         Assert.Equal(3, harness.Pods(Names.Storage).Count);
         return took;

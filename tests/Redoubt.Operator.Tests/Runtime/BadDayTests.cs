@@ -16,6 +16,7 @@ public sealed class BadDayTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Epoch > 0, () => "it has answered");
         harness.Node.Silent["demo-compute-1"] = true;
         harness.Node.SetReady("demo-compute-1", false);
+        await harness.PassAsync(TimeSpan.FromSeconds(14)); // a poll and a lease
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "it is replaced");
         Assert.Equal("1", harness.Pods(Names.Compute).Last().Text("metadata", "annotations", Names.SilenceAnnotation));
         await harness.UntilAsync(() => harness.Events("ComputeUnreachable").Count == 1, () => "an event tells it");
@@ -27,15 +28,21 @@ public sealed class BadDayTests
         await using var harness = await OperatorHarness.StartAsync(nodes: 1);
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
+
+        // The node is known to be slow before the silence counts: the answers take real time, and the silence does not.
+        harness.Node.Slow["w1"] = TimeSpan.FromSeconds(1);
+        harness.SkipPause();
+        await harness.UntilAsync(() => harness.Node.SlowAnswers >= 2, () => "storage and compute have answered slowly");
         harness.Node.Silent["demo-compute-1"] = true;
-        harness.Node.Slow["w1"] = TimeSpan.FromSeconds(1.2);
         harness.Node.SetReady("demo-compute-1", false);
+        await harness.PassAsync(TimeSpan.FromSeconds(6));
         await harness.UntilAsync(() => harness.Condition("Degraded")?.Message.Contains("answer slowly", StringComparison.Ordinal) == true, () => "it is told");
-        await Task.Delay(12_000); // longer than a silence is suffered on a node that is well
+        await harness.ObserveAsync(TimeSpan.FromSeconds(12)); // longer than a silence is suffered on a node that is well
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);
         harness.Node.Slow.Clear();
         harness.Node.Silent.Clear();
         harness.Node.SetReady("demo-compute-1", true);
+        harness.SkipPause();
         await harness.ReadyAsync();
     }
 
@@ -49,6 +56,7 @@ public sealed class BadDayTests
         harness.Node.Reboot("demo-compute-1");
         harness.Node.SegmentStates["demo-storage-0"] = "repairing";
         harness.Node.More["demo-compute-1"] = new() { ["administrationProblem"] = "no right to do so" };
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Segments?.Any(s => s.State == "repairing") == true, () => $"what storage says is heard: {harness.Condition("StorageHealthy")?.Message}");
         await harness.UntilAsync(() => harness.Condition("Degraded")?.Message.Contains("no right to do so", StringComparison.Ordinal) == true, () => "what the compute says is heard");
     }
@@ -62,6 +70,7 @@ public sealed class BadDayTests
         var lost = harness.Pods(Names.Storage)[0].Text("spec", "nodeName")!;
         harness.Node.Lose(lost);
         harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());
+        await harness.PassAsync(TimeSpan.FromSeconds(21)); // what a pod on a lost node gets to end
         await harness.UntilAsync(() => harness.Cluster() is null, () => $"the cluster is gone: {harness.Cluster()?.Status?.Message}");
     }
 
@@ -93,7 +102,8 @@ public sealed class BadDayTests
         Assert.Equal(0, await Uninstall.RunAsync(new KubeApi(client), null, ["default"], force: false, output, output));
         Assert.Equal(0, await Uninstall.RunAsync(new KubeApi(client), null, [], force: true, output, output));
         await harness.UntilAsync(() => harness.Cluster()?.Metadata.Annotations?[Names.OperatorAnnotation].StartsWith("uninstalled", StringComparison.Ordinal) == true, () => "it is let go");
-        await Task.Delay(1500); // a span that is observed: the operator, which still runs, must not take it up again
+        await harness.UntilAsync(() => !harness.Metrics.ClusterReady.GetAllLabelValues().Any(), () => "the operator has seen that");
+        await harness.ObserveAsync(TimeSpan.FromSeconds(1.5)); // the operator, which still runs, must not take it up again
         await harness.StopOperatorAsync();
         Assert.Equal("demo-compute-1", harness.Pods(Names.Compute).Single().Name());
         harness.Registry.Delete(harness.ClusterType, "default", "demo", new DeleteOptions());

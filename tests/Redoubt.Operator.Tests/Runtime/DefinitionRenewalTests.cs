@@ -5,6 +5,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>The operator's definitions against those on an API server, which stores them in a form of its own.</summary>
+[Full]
 public sealed class DefinitionRenewalTests
 {
     private static readonly ObjectKey Schedules = new("", "snapshotschedules.redoubt.dev");

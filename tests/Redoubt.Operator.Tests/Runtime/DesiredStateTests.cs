@@ -22,6 +22,7 @@ public sealed class DesiredStateTests
             ["pendingRestart"] = new JsonArray("max_connections"),
         };
         harness.Apply("{storage: {copies: 1}, postgres: {parameters: {work_mem: 4XB, max_connections: 50}}}");
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Degraded: parameters", () => $"the parameter shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Contains("invalid value for parameter", harness.Condition(ConditionTypes.ParametersValid)!.Message, StringComparison.Ordinal);
         Assert.Equal("True", harness.Condition(ConditionTypes.Ready)!.Status);
@@ -30,6 +31,7 @@ public sealed class DesiredStateTests
 
         harness.Node.More.Clear();
         harness.Apply("{storage: {copies: 1}, postgres: {parameters: {work_mem: 4MB}}}");
+        harness.SkipPause();
         await harness.ReadyAsync();
         Assert.Equal("True", harness.Condition(ConditionTypes.ParametersValid)!.Status);
         await harness.UntilAsync(() => harness.Events("ParametersValid").Count == 1, () => "one event tells that it is right again");
@@ -46,7 +48,7 @@ public sealed class DesiredStateTests
         harness.Registry.Delete(BuiltInTypes.Pods, "default", "demo-storage-1", new DeleteOptions { GracePeriodSeconds = 0 });
         harness.Node.Kill("demo-compute-1", 137);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Unavailable: paused", () => $"it tells what happens: {harness.Cluster()?.Status?.Phase}");
-        await Task.Delay(1000); // a span that is observed
+        await harness.ObserveAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(2, harness.Pods(Names.Storage).Count);
         Assert.Equal("demo-compute-1", harness.Pods(Names.Compute).Single().Name());
         Assert.DoesNotContain("9MB", harness.Registry.Get(BuiltInTypes.ConfigMaps, "default", "demo-postgres").ToJsonString(), StringComparison.Ordinal);
@@ -64,9 +66,10 @@ public sealed class DesiredStateTests
         await harness.ReadyAsync();
         harness.Node.More["*"] = new JsonObject { ["pendingRestart"] = new JsonArray("max_connections") };
         harness.Apply("{storage: {copies: 1}, postgres: {parameters: {max_connections: 50}}}");
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "compute is restarted");
         await harness.ReadyAsync();
-        await Task.Delay(3000); // a span that is observed
+        await harness.ObserveAsync(TimeSpan.FromSeconds(3));
         Assert.Equal("demo-compute-2", harness.Cluster()!.Status!.Primary);
     }
 
@@ -77,10 +80,13 @@ public sealed class DesiredStateTests
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
         string Value(string key) => Encoding.UTF8.GetString(Convert.FromBase64String(harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").Text("data", key)!));
-        var (uri, hash) = (Value("uri"), Hash());
+        var (uri, hash, changed) = (Value("uri"), Hash(), harness.Clock.GetUtcNow());
         harness.Registry.Change(BuiltInTypes.Secrets, "default", "demo-app", s => s["data"]!["password"] = Convert.ToBase64String("p@ss/w#rd%20:x?y\n"u8));
         await harness.UntilAsync(() => Hash() != hash, () => $"the pod is told: {harness.Registry.Get(BuiltInTypes.Secrets, "default", "demo-app").ToJsonString()} {harness.Pods(Names.Compute).Single()["metadata"]!.ToJsonString()}");
-        Assert.Equal(uri, Value("uri"));
+
+        // The pod gets 15 s, which the operator counts in whole seconds, to put the password in force.
+        Assert.True(Value("uri") == uri || harness.Clock.GetUtcNow() - changed >= TimeSpan.FromSeconds(14), "it follows too early");
+        await harness.PassAsync(TimeSpan.FromSeconds(15));
         await harness.UntilAsync(() => Value("uri") != uri, () => "the connection string follows");
         Assert.Equal("postgresql://app:p%40ss%2Fw%23rd%2520%3Ax%3Fy@demo-rw.default.svc:5432/app", Value("uri"));
         Assert.Contains("password=p%40ss%2Fw%23rd%2520%3Ax%3Fy", Value("jdbc-uri"), StringComparison.Ordinal);
@@ -165,26 +171,36 @@ public sealed class DesiredStateTests
         await harness.UntilAsync(() => harness.Events("SecretRenewed").Count == 1, () => "an event tells it");
     }
 
-    [Theory]
-    [InlineData("compute: {resources: {requests: {cpu: 2}, limits: {cpu: 1}}}", "refused")]
-    [InlineData("storage: {copies: 3, resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}", "refused")]
-    [InlineData("compute: {resources: {limits: {cpu: 1}}}", "webhook")]
-    [InlineData("storage: {copies: 3, resources: {limits: {memory: 1Gi}}}", "webhook")]
-    public async Task A_change_that_the_server_would_refuse_leaves_the_pods_alone(string change, string word)
+    [Fact]
+    public async Task A_change_that_the_server_would_refuse_leaves_the_pods_alone()
     {
+        (string Spec, string Word)[] changes =
+        [
+            ("{storage: {copies: 3}, compute: {resources: {requests: {cpu: 2}, limits: {cpu: 1}}}}", "refused"),
+            ("{storage: {copies: 3, resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}}}", "refused"),
+            ("{storage: {copies: 3}, compute: {resources: {limits: {cpu: 1}}}}", "webhook"),
+            ("{storage: {copies: 3, resources: {limits: {memory: 1Gi}}}}", "webhook"),
+        ];
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 3}}");
         await harness.ReadyAsync();
-        var uids = harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order().ToList();
+        var uids = Uids();
         harness.Webhook.Refuse((_, value) =>
             value.Objects("spec", "containers").Any(c => c.At("resources", "limits") is not null) ? "no limits are allowed here" : null);
-        harness.Apply(change.StartsWith("storage", StringComparison.Ordinal) ? $"{{{change}}}" : $"{{storage: {{copies: 3}}, {change}}}");
-        await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == $"Degraded: {word}", () => $"the refusal shows: {harness.Cluster()?.Status?.Phase}");
-        await Task.Delay(1000); // a span that is observed
-        Assert.Equal(uids, harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order());
-        harness.Apply("{storage: {copies: 3}}");
-        await harness.ReadyAsync();
-        Assert.Equal(uids, harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order());
+        foreach (var (spec, word) in changes)
+        {
+            harness.Apply(spec);
+            await harness.UntilAsync(
+                () => harness.Cluster()?.Status?.Phase == $"Degraded: {word}",
+                () => $"the refusal of {spec} shows: {harness.Cluster()?.Status?.Phase}");
+            await harness.ObserveAsync(TimeSpan.FromSeconds(1));
+            Assert.True(uids.SequenceEqual(Uids()), $"{spec} has replaced a pod");
+            harness.Apply("{storage: {copies: 3}}");
+            await harness.ReadyAsync();
+            Assert.True(uids.SequenceEqual(Uids()), $"the way back from {spec} has replaced a pod");
+        }
+
+        List<string> Uids() => [.. harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order()];
     }
 
     [Fact]
@@ -246,8 +262,9 @@ public sealed class DesiredStateTests
         await using var harness = await OperatorHarness.StartAsync();
         harness.Apply("{storage: {copies: 1}}");
         await harness.ReadyAsync();
-        harness.Node.Reopen("demo-compute-1");
         harness.Node.More["demo-compute-1"] = new JsonObject { ["lastWords"] = "postgres was killed by signal 9: it used too much memory" };
+        harness.Node.Reopen("demo-compute-1");
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Events("PostgresRestarted").Any(e => e.Text("message")!.Contains("killed by signal 9", StringComparison.Ordinal)), () => "an event tells it");
         await harness.ReadyAsync();
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);

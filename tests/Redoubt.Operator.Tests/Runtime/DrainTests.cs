@@ -44,12 +44,13 @@ public sealed class DrainTests
         harness.Node.Cordon("w3");
         var drain = new Drain(harness, "w2", "w3");
         await harness.UntilAsync(() => drain.GoesOn() || drain.LeastReady == 4, () => $"two copies are gone; {drain.Budgets}");
-        for (var i = 0; i < 40; i++)
+        for (var i = 0; i < 8; i++)
         {
             Assert.False(drain.GoesOn());
-            await Task.Delay(50); // a span that is observed
+            await harness.ObserveAsync(TimeSpan.FromMilliseconds(250));
         }
 
+        Assert.False(drain.GoesOn());
         Assert.Equal(4, drain.LeastReady);
         Assert.True(OperatorHarness.Is(harness.Cluster(), "Ready"));
         harness.Node.Cordon("w2", false);

@@ -4,12 +4,13 @@ namespace Redoubt.Operator.Tests.Runtime;
 [Full]
 public sealed class EventTests
 {
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+
     [Fact]
     public async Task Events_that_the_server_has_no_room_for_come_later_and_hold_nothing_up()
     {
-        var time = new ManualTime();
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        harness.Time = time;
+        harness.Time = new ManualTime();
         harness.Server.Faults.FailNext(int.MaxValue, 429, (_, path) => IsEvent(path));
         harness.StartOperator();
         harness.Apply("{storage: {copies: 1}}");
@@ -19,13 +20,7 @@ public sealed class EventTests
         await WhileTimePassesAsync(() => harness.Events("ComputeStarted").Count == 1 && harness.Events("Ready").Count == 1, "what happened is told after all");
         Assert.All(harness.Events().GroupBy(e => e.Text("reason")), g => Assert.Single(g));
 
-        Task WhileTimePassesAsync(Func<bool> condition, string what) => harness.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(1));
-                return condition();
-            },
-            () => what);
+        Task WhileTimePassesAsync(Func<bool> condition, string what) => harness.AdvanceUntilAsync(Step, condition, () => what);
     }
 
     [Fact]
@@ -38,27 +33,21 @@ public sealed class EventTests
         harness.Server.Faults.FailNext(int.MaxValue, 429, (_, path) => IsEvent(path) && !Takes());
         harness.StartOperator();
         harness.Apply("{storage: {copies: 1}}");
-        await harness.UntilAsync(() => OperatorHarness.Is(harness.Cluster(), "Ready") || Pass(), () => "the cluster is ready");
+        await harness.AdvanceUntilAsync(Step, () => OperatorHarness.Is(harness.Cluster(), "Ready"), () => "the cluster is ready");
         for (var i = 1; i <= 20; i++)
         {
             var pod = $"demo-compute-{i}";
             harness.Node.Kill(pod, 1, message: $"FATAL:  could not read block {i}");
             time.Advance(TimeSpan.FromMinutes(i == 15 ? 1 : 0)); // a count is written once a minute
-            await harness.UntilAsync(() => harness.Registry.TryGet(BuiltInTypes.Pods, "default", $"demo-compute-{i + 1}").Text("status", "phase") == "Running" || Pass(), () => $"{pod} is replaced");
+            await harness.AdvanceUntilAsync(Step, () => harness.Registry.TryGet(BuiltInTypes.Pods, "default", $"demo-compute-{i + 1}").Text("status", "phase") == "Running", () => $"{pod} is replaced");
         }
 
-        await harness.UntilAsync(() => harness.Events("ComputeEnded").Sum(e => e.Integer("count")) >= 10 || Pass(), () => $"they are counted: {string.Join(", ", harness.Events().Select(e => $"{e["reason"]} {e["count"]}"))}");
+        await harness.AdvanceUntilAsync(Step, () => harness.Events("ComputeEnded").Sum(e => e.Integer("count")) >= 10, () => $"they are counted: {string.Join(", ", harness.Events().Select(e => $"{e["reason"]} {e["count"]}"))}");
         Assert.InRange(harness.Events("ComputeEnded").Count, 1, 2);
         Assert.All(harness.Events("ComputeEnded").Where(e => e.Integer("count") > 1), e => Assert.DoesNotMatch(@"block 1\b", e.Text("message")!)); // the newest words, not the first
         Assert.InRange(harness.Events().Count, 4, 25);
 
         bool Takes() => taken < 20 + ((time.GetUtcNow() - began).TotalSeconds / 5) && Interlocked.Increment(ref taken) > 0;
-
-        bool Pass()
-        {
-            time.Advance(TimeSpan.FromSeconds(1));
-            return false;
-        }
     }
 
     private static bool IsEvent(string path) => path.Contains("/events", StringComparison.Ordinal);

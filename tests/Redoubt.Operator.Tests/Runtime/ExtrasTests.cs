@@ -88,7 +88,7 @@ public sealed class ExtrasTests
         Assert.Contains("db.example.com", asked.Strings("spec", "dnsNames"));
         Assert.Contains("10.1.2.3", asked.Strings("spec", "ipAddresses"));
         Assert.Equal("ClusterIssuer", asked.Text("spec", "issuerRef", "kind"));
-        await Task.Delay(1000); // a span that is observed
+        await harness.ObserveAsync(TimeSpan.FromSeconds(1));
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);
 
         // cert-manager's part.
@@ -138,9 +138,8 @@ public sealed class ExtrasTests
     [Fact]
     public async Task A_copy_that_is_only_slow_is_told_and_when_it_is_so_no_more()
     {
-        var time = new ManualTime();
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
-        harness.Time = time;
+        harness.Time = new ManualTime();
         harness.Node.AckMs["demo-storage-1"] = 240;
         harness.StartOperator();
         harness.Apply("{storage: {copies: 3}}");
@@ -149,12 +148,9 @@ public sealed class ExtrasTests
         harness.Node.AckMs.Clear();
         await WhileTimePassesAsync(() => harness.Cluster()?.Status?.Phase == "Ready");
 
-        Task WhileTimePassesAsync(Func<bool> condition) => harness.UntilAsync(
-            () =>
-            {
-                time.Advance(TimeSpan.FromSeconds(15));
-                return condition();
-            },
+        Task WhileTimePassesAsync(Func<bool> condition) => harness.AdvanceUntilAsync(
+            TimeSpan.FromSeconds(15),
+            condition,
             () => $"it changes: {harness.Cluster()?.Status?.Phase} {harness.Cluster()?.Status?.Message}");
     }
 }

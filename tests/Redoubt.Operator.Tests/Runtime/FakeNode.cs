@@ -25,6 +25,8 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
     private readonly ConcurrentDictionary<string, bool> replicas = new();
     private int lastAddress;
     private int longPolls;
+    private int podsStarted;
+    private int slowAnswers;
     private long lastEpoch;
 
     public FakeNode(Registry registry)
@@ -47,6 +49,12 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
     /// <summary>How long the processes of a node think before they answer.</summary>
     public ConcurrentDictionary<string, TimeSpan> Slow { get; } = new();
+
+    /// <summary>How many answers have been given after such a delay.</summary>
+    public int SlowAnswers => Volatile.Read(ref slowAnswers);
+
+    /// <summary>How many pods have begun to run.</summary>
+    public int PodsStarted => Volatile.Read(ref podsStarted);
 
     /// <summary>How long a copy takes to acknowledge log, by name of its pod, where it is not two milliseconds.</summary>
     public ConcurrentDictionary<string, double> AckMs { get; } = new();
@@ -178,6 +186,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
         if (Slow.TryGetValue(value.Text("spec", "nodeName") ?? "", out var delay))
         {
             await Task.Delay(delay, cancellationToken);
+            Interlocked.Increment(ref slowAnswers);
         }
 
         if (request.Method == HttpMethod.Post && Ordered(request) is var answer and not HttpStatusCode.OK)
@@ -382,6 +391,7 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
         epochs[pod.Name()] = Interlocked.Increment(ref lastEpoch);
         pods.Note(PatchStatus(BuiltInTypes.Pods, pod, new() { ["phase"] = "Running", ["podIP"] = NewAddress(pod), ["conditions"] = Readiness("True") }));
+        Interlocked.Increment(ref podsStarted);
         Started?.Invoke(pod.Name());
     }
 

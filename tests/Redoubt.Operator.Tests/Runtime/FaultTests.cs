@@ -105,6 +105,7 @@ public sealed class FaultTests
         Assert.DoesNotContain(after.Objects("metadata", "managedFields"), f => f.Text("manager") == KubeApi.FieldManager);
         Assert.Null(after.At("metadata", "labels"));
         harness.Registry.Delete(type, "default", theirs.Name(), new DeleteOptions());
+        harness.SkipPause();
         await harness.ReadyAsync();
     }
 

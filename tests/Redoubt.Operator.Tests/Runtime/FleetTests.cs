@@ -9,8 +9,7 @@ public sealed class FleetTests
     [Fact]
     public async Task One_operator_looks_after_many_clusters_and_asks_the_server_less_than_once_a_minute_for_each()
     {
-        var isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
-        var count = isSoak ? 1000 : 12;
+        var count = Tier.IsSoak ? 1000 : 12;
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         for (var i = 0; i < count; i++)
         {
@@ -19,37 +18,23 @@ public sealed class FleetTests
 
         harness.StartOperator();
         var clock = Stopwatch.StartNew();
-        await AreAsync(() => harness.Metrics.ClusterReady.GetAllLabelValues().Count(l => harness.Metrics.ClusterReady.WithLabels(l).Value == 1) == count, "all clusters are ready");
+        await Wait.UntilAsync("all clusters to be ready", () => Ready() == count, () => (Ready(), harness.Node.PodsStarted));
         var ready = clock.Elapsed;
-        double Requests() => harness.Metrics.ApiRequests.GetAllLabelValues().Where(l => l[0] != "watch").Sum(l => harness.Metrics.ApiRequests.WithLabels(l).Value);
-        var (before, span) = (0.0, Stopwatch.StartNew());
-        await AreAsync(
-            () =>
-            {
-                if (Requests() is var now && now - before > count / 12.0)
-                {
-                    (before, span) = (now, Stopwatch.StartNew());
-                }
 
-                return span.Elapsed > TimeSpan.FromSeconds(5) && harness.IsIdle;
-            },
-            "five seconds with less than a request for every twelfth cluster");
+        // The status of a new cluster gets its last LSNs up to ten seconds later.
+        await harness.PassAsync(TimeSpan.FromSeconds(15));
         var reconciles = harness.Metrics.ReconcileSeconds;
-        var (soFar, atWork) = (Requests(), (reconciles.Count, reconciles.Sum));
-        await Task.Delay(TimeSpan.FromSeconds(isSoak ? 30 : 5)); // a span that is observed
-        var idle = (Requests() - soFar) * (isSoak ? 2 : 12) / count;
+        var (soFar, atWork, began) = (Requests(), (reconciles.Count, reconciles.Sum), harness.Clock.GetUtcNow());
+        await harness.PassAsync(TimeSpan.FromMinutes(1));
+        var idle = (Requests() - soFar) / (harness.Clock.GetUtcNow() - began).TotalMinutes / count;
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"{count} clusters: ready after {ready.TotalSeconds:0.0} s, {soFar:0} requests and {atWork.Count} plans of {atWork.Sum * 1000 / atWork.Count:0.0} ms; "
             + $"idle {idle:0.00} requests a minute each; {GC.GetTotalMemory(true) >> 20} MiB with the fake nodes");
         Assert.InRange(idle, 0, 1);
 
-        async Task AreAsync(Func<bool> condition, string what)
-        {
-            while (!condition())
-            {
-                Assert.True(clock.Elapsed < TimeSpan.FromSeconds(180 + (count / 2)), $"not in time: {what}");
-                await Task.Delay(100);
-            }
-        }
+        int Ready() => harness.Metrics.ClusterReady.GetAllLabelValues().Count(l => harness.Metrics.ClusterReady.WithLabels(l).Value == 1);
+
+        double Requests() =>
+            harness.Metrics.ApiRequests.GetAllLabelValues().Where(l => l[0] != "watch").Sum(l => harness.Metrics.ApiRequests.WithLabels(l).Value);
     }
 }

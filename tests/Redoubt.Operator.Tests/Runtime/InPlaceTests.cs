@@ -103,6 +103,7 @@ public sealed class InPlaceTests
         harness.Apply($"{{storage: {{copies: 1}}, bootstrap: {{snapshot: {{name: {before}}}}}}}", "trial");
         await harness.UntilAsync(() => harness.Pods(Names.Storage).Count(p => p.Name().StartsWith("demo-storage-", StringComparison.Ordinal)) == 6, () => "the old copies run");
         harness.Node.SegmentStates["trial-storage-0"] = "complete";
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster("trial")!.Status!.Restore is { Copied: true } && harness.Pods(Names.Storage).Count == 4, () => "the trial has its pages, and the old copies end");
 
         var type = ResourceType.DatabaseSnapshots;

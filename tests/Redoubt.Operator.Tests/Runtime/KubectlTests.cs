@@ -17,8 +17,9 @@ public sealed class KubectlTests
         Assert.Contains("created", await kubectl.RunWithAsync(
             "---\n{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: demo}, spec: {storage: {copies: 3}}}", "apply", "-f", "-"), StringComparison.Ordinal);
         await harness.ReadyAsync();
-        Assert.Matches(@"NAME\s+STATUS\s+SEGMENTS\s+REPLICAS\s+EPOCH\s+AGE\s*\n", await kubectl.RunAsync("get", "dbc"));
-        Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+\d+\s+", await kubectl.RunAsync("get", "dbc"));
+        var table = await kubectl.RunAsync("get", "dbc");
+        Assert.Matches(@"NAME\s+STATUS\s+SEGMENTS\s+REPLICAS\s+EPOCH\s+AGE\s*\n", table);
+        Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+\d+\s+", table);
 
         harness.Node.Kill("demo-compute-1", 137);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "compute is replaced");
@@ -26,13 +27,15 @@ public sealed class KubectlTests
         Assert.Matches(@"demo\s+Ready\s+3/3\s+0/0\s+\d+\s+\S+\s+demo-compute-2\s+Ready", await kubectl.RunAsync("get", "dbc", "-o", "wide"));
 
         harness.Node.SegmentStates["demo-storage-1"] = "repairing";
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.SegmentsReady == "2/3", () => "one is being repaired");
         Assert.Contains("Degraded: segments", await kubectl.RunAsync("get", "dbc"), StringComparison.Ordinal);
         Assert.Contains("Ready, 2 of 3 segments complete", await kubectl.RunAsync("get", "dbc", "-o", "wide"), StringComparison.Ordinal);
         harness.Node.SegmentStates["demo-storage-1"] = "complete";
+        harness.SkipPause();
         await harness.ReadyAsync();
         await harness.UntilAsync(
-            () => harness.Registry.List(BuiltInTypes.Events, "default").Any(e => e.ToJsonString().Contains("StorageHealed", StringComparison.Ordinal)), () => "the last event");
+            () => harness.Events("StorageDegraded").Count > 0 && harness.Events("StorageHealed").Count > 0, () => "the last events");
 
         var story = await kubectl.RunAsync("describe", "dbc", "demo");
         foreach (var word in (string[])["ComputeStarted", "ComputeEnded", "NotReady", "StorageDegraded", "StorageHealed", "killed by signal 9 (exit status 137)", "Accepts", "Volume Id"])
@@ -67,7 +70,7 @@ public sealed class KubectlTests
         var example = Repository.PathOf("examples", "minimal.yaml");
 
         Assert.Contains("databasecluster.redoubt.dev/demo created", await kubectl.RunAsync("apply", "-f", example), StringComparison.Ordinal);
-        Assert.Contains("condition met", await kubectl.RunAsync("wait", "--for=condition=Ready", "dbc/demo", "--timeout=80s"), StringComparison.Ordinal);
+        Assert.Contains("condition met", await kubectl.RunAsync("wait", "--for=condition=Ready", "dbc/demo", "--timeout=1h"), StringComparison.Ordinal);
         Assert.Contains("unchanged", await kubectl.RunAsync("apply", "-f", example), StringComparison.Ordinal);
         var uri = Encoding.UTF8.GetString(Convert.FromBase64String(await kubectl.RunAsync("get", "secret", "demo-app", "-o", "jsonpath={.data.uri}")));
         Assert.StartsWith("postgresql://", uri, StringComparison.Ordinal);
@@ -77,7 +80,7 @@ public sealed class KubectlTests
             () => "the parameter is handed on");
 
         // kubectl waits until the finalizer lets go.
-        Assert.Contains("deleted", await kubectl.RunAsync("delete", "-f", example, "--timeout=80s"), StringComparison.Ordinal);
+        Assert.Contains("deleted", await kubectl.RunAsync("delete", "-f", example, "--timeout=1h"), StringComparison.Ordinal);
         Assert.Null(harness.Cluster());
         Assert.Empty((await kubectl.RunAsync("get", "pods", "-o", "name")).Trim());
         Assert.Contains("demo-storage-0", await kubectl.RunAsync("get", "pvc", "-o", "name"), StringComparison.Ordinal); // the default policy keeps data

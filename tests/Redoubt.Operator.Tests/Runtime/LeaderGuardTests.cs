@@ -7,10 +7,9 @@ namespace Redoubt.Operator.Tests.Runtime;
 /// <summary>Leader election, with the rights that the chart gives for its Lease.</summary>
 public sealed class LeaderGuardTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
-
     /// <summary>The release of the Lease gives each request three seconds.</summary>
     [Fact]
+    [Full]
     [Exclusive]
     public async Task One_leads_and_the_other_takes_over_at_once_when_it_stops()
     {
@@ -21,7 +20,7 @@ public sealed class LeaderGuardTests
         var firstLeads = new TaskCompletionSource();
         var secondLeads = new TaskCompletionSource();
         var first = Guard("first").RunAsync(Work(firstLeads), firstStop.Token);
-        await firstLeads.Task.WaitAsync(Deadline);
+        await Wait.ForAsync("the first to lead", firstLeads.Task);
         var second = Guard("second").RunAsync(Work(secondLeads), secondStop.Token);
         await harness.UntilAsync(() => Holder() == "first", () => "the first holds the Lease");
         Assert.False(secondLeads.Task.IsCompleted);
@@ -29,12 +28,12 @@ public sealed class LeaderGuardTests
         // As when a renewal that the stop has cancelled is carried out after all.
         harness.Server.Faults.FailNext(1, 409, (method, _) => method == "PUT");
         await firstStop.CancelAsync();
-        await first.WaitAsync(Deadline);
+        await Wait.ForAsync("the first to stop", first);
         Assert.NotEqual("first", Holder()); // it was given back, so the second need not wait for it to run out
-        await secondLeads.Task.WaitAsync(Deadline);
+        await Wait.ForAsync("the second to lead", secondLeads.Task);
         Assert.Equal("second", Holder());
         await secondStop.CancelAsync();
-        await second.WaitAsync(Deadline);
+        await Wait.ForAsync("the second to stop", second);
 
         string? Holder() => harness.Registry.TryGet(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName).Text("spec", "holderIdentity");
 
@@ -77,13 +76,15 @@ public sealed class LeaderGuardTests
                 cancelled.Release();
             },
             stop.Token);
-        Assert.True(await leads.WaitAsync(Deadline));
-        harness.Registry.Change(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName, l => l["spec"]!["holderIdentity"] = "usurper");
-        Assert.True(await cancelled.WaitAsync(Deadline));
+        await Wait.ForAsync("the work to begin", leads.WaitAsync());
+        harness.Registry.Change(
+            BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName,
+            l => (l["spec"]!["holderIdentity"], l["spec"]!["leaseDurationSeconds"]) = ("usurper", 1));
+        await Wait.ForAsync("the work to be cancelled", cancelled.WaitAsync());
 
         // Nobody renews it, so it runs out.
-        Assert.True(await leads.WaitAsync(Deadline));
+        await Wait.ForAsync("the work to begin again", leads.WaitAsync());
         await stop.CancelAsync();
-        await run.WaitAsync(Deadline);
+        await Wait.ForAsync("the guard to stop", run);
     }
 }

@@ -15,7 +15,6 @@ public sealed class ManyRefusedTests
         var time = new ManualTime();
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);
         harness.Time = time;
-        var cordoned = false;
         var requests = new ConcurrentQueue<(string Method, string Path)>();
         harness.Server.Requested += (method, path) => requests.Enqueue((method, path));
         harness.Create("{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: default}, spec: {hard: {pods: '0'}}}");
@@ -48,16 +47,10 @@ public sealed class ManyRefusedTests
         {
             for (var passed = TimeSpan.Zero; passed < span; passed += Step)
             {
-                // Every cluster is looked at again when a node changes: that alone must make no request.
-                harness.Node.Cordon("w1", cordoned = !cordoned);
                 time.Advance(Step);
 
-                // Until the operator has nothing to do: no work under way, and no request for a while.
-                for (int before = -1, now = requests.Count; now != before || !harness.IsIdle; now = requests.Count)
-                {
-                    before = now;
-                    await Task.Delay(30);
-                }
+                // Every cluster is looked at again when a node changes: that alone must make no request.
+                await harness.ReplanAsync(Clusters);
             }
         }
     }

@@ -15,7 +15,8 @@ namespace Redoubt.Operator.Tests.Runtime;
 /// </summary>
 internal sealed class OperatorHarness : IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(90);
+    /// <summary>Most conditions are requests to the API server, which would take the CPU from the operator.</summary>
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(40);
     private CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
     private ClusterController? controller;
@@ -26,6 +27,7 @@ internal sealed class OperatorHarness : IAsyncDisposable
         Server = new ApiProxy(plane);
         Webhook = new Webhook(plane.Registry);
         Node = new FakeNode(plane.Registry);
+        Time = Clock;
     }
 
     public ControlPlane Plane { get; }
@@ -98,8 +100,11 @@ internal sealed class OperatorHarness : IAsyncDisposable
     /// <summary>Makes an object from YAML.</summary>
     public void Create(string yaml) => Registry.Create(yaml);
 
-    /// <summary>The operator's clock.</summary>
-    public TimeProvider Time { get; set; } = TimeProvider.System;
+    /// <summary>What <see cref="Time"/> is unless a test sets that. <see cref="PassingTime"/> moves it.</summary>
+    public SkippingTime Clock { get; } = new();
+
+    /// <summary>The clock of the next operator that starts.</summary>
+    public TimeProvider Time { get; set; }
 
     /// <summary>The bearer token of <see cref="Client"/>; when null, that of the chart's ServiceAccount, or the administrator's on a server without it.</summary>
     public string? Token { get; set; }
@@ -146,15 +151,21 @@ internal sealed class OperatorHarness : IAsyncDisposable
         () => Cluster(name) is { Status: { Phase: "Ready", Epoch: > 0 } s } c && s.ObservedGeneration == c.Metadata.Generation && Is(c, ConditionTypes.Ready) && !Is(c, ConditionTypes.Progressing),
         () => $"cluster is ready, now: {(Cluster(name)?.Status is { } now ? KubernetesJson.Serialize(now) : "no status")}");
 
-    /// <summary>Waits until something is so. It polls, so a state that passes may go unseen.</summary>
-    public async Task UntilAsync(Func<bool> condition, Func<string> what)
+    /// <summary>Waits until something is so; each pod that starts is progress. It polls, so a state that passes may go unseen.</summary>
+    public Task UntilAsync(Func<bool> condition, Func<string> what)
     {
-        for (var clock = Stopwatch.StartNew(); !condition(); await Task.Delay(Math.Clamp((int)clock.ElapsedMilliseconds / 5, 20, 200)))
+        long looked = 0;
+        return Wait.UntilAsync("a state of Kubernetes", Holds, () => Node.PodsStarted, describe: () => Task.FromResult(what()));
+
+        bool Holds()
         {
-            if (clock.Elapsed > Deadline)
+            if (Stopwatch.GetElapsedTime(looked) < BetweenLooks)
             {
-                Assert.Fail($"Not within {Deadline}: {what()}");
+                return false;
             }
+
+            looked = Stopwatch.GetTimestamp();
+            return condition();
         }
     }
 

@@ -35,8 +35,9 @@ public sealed class OperatorTests
         await harness.UntilAsync(() => harness.Registry.List(BuiltInTypes.Events, "default").Any(e => e.Text("reason") == "StorageHealed"), () => "the last event");
         await harness.UntilAsync(() => harness.Registry.List(BuiltInTypes.Events, "default").Any(e => e.Text("reason") == "Ready"), () => "the last event");
         double Requests() => harness.Metrics.ApiRequests.GetAllLabelValues().Where(l => l[0] != "watch").Sum(l => harness.Metrics.ApiRequests.WithLabels(l).Value);
+        await harness.PassAsync(TimeSpan.FromSeconds(11)); // the status of a new cluster gets its last LSNs up to ten seconds later
         var before = Requests();
-        await Task.Delay(3000); // a span that is observed, not one that is waited out: nothing may happen in it
+        await harness.ObserveAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(before, Requests());
     }
 
@@ -147,6 +148,7 @@ public sealed class OperatorTests
         harness.Apply("{storage: {copies: 3}}");
         await harness.ReadyAsync();
         harness.Node.SegmentStates["demo-storage-0"] = "behind";
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.SegmentsReady == "2/3", () => "one is behind");
         var others = harness.Pods(Names.Storage).Skip(1).Select(p => p.Uid()).ToList();
         harness.Apply("{storage: {copies: 3}, images: {storage: 'redoubt:2'}}");
@@ -156,6 +158,7 @@ public sealed class OperatorTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase?.Contains("1 of 3", StringComparison.Ordinal) == true, () => $"one is done: {harness.Cluster()?.Status?.Phase}");
         Assert.Equal(others, harness.Pods(Names.Storage).Skip(1).Select(p => p.Uid()));
         harness.Node.SegmentStates["demo-storage-0"] = "complete";
+        harness.SkipPause();
         await harness.ReadyAsync();
         Assert.All(harness.Pods(Names.Storage), p => Assert.Equal("redoubt:2", p["spec"]!["containers"]![0]!["image"]!.ToString()));
     }
@@ -188,6 +191,7 @@ public sealed class OperatorTests
         Assert.Contains("max_connections = '300'\n", harness.Registry.Get(BuiltInTypes.ConfigMaps, "default", "demo-postgres").Text("data", "parameters.conf"), StringComparison.Ordinal);
         Assert.Equal("demo-compute-1", harness.Pods(Names.Compute).Single().Name());
         harness.Node.PendingRestart["demo-compute-1"] = ["max_connections"];
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "compute is restarted");
         await harness.ReadyAsync();
     }

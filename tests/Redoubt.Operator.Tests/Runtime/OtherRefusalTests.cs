@@ -88,6 +88,8 @@ public sealed class OtherRefusalTests
         await using var harness = await OperatorHarness.StartAsync();
         var (spec, lift) = await RefuseAsync(harness, words.Split(' ')[0]);
         harness.Apply(spec);
+        await harness.UntilAsync(() => harness.Cluster()?.Status is not null, () => "the operator has looked");
+        await harness.PassAsync(TimeSpan.FromSeconds(8)); // an error of the server itself is told at the third time
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == $"Waiting: {word}", () => $"it shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Contains(words, harness.Cluster()!.Status!.Message, StringComparison.Ordinal);
         Assert.Null(harness.Cluster()!.Status!.ComputeGeneration);
@@ -147,6 +149,7 @@ public sealed class OtherRefusalTests
         harness.Node.Kill("demo-compute-1", 1);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "a dead compute is replaced all the same");
         harness.Webhook.AllowAll();
+        harness.SkipPause();
         await harness.ReadyAsync();
     }
 
@@ -163,35 +166,44 @@ public sealed class OtherRefusalTests
         harness.Node.Kill("demo-compute-1", 1);
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-2", () => "a dead compute is replaced all the same");
         harness.Server.Faults.FailNext(0);
+        harness.SkipPause();
         await harness.ReadyAsync();
     }
 
-    [Theory]
-    [InlineData("scheduling: {nodeSelector: {disk: nvme-typo}}", "no node matches spec.scheduling.nodeSelector")]
-    [InlineData("scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: In, values: [ssd]}]}]}}}", "no node matches spec.scheduling.nodeAffinity")]
-    [InlineData("scheduling: {priorityClassName: typo}", "no PriorityClass with name typo was found")]
-    [InlineData("compute: {resources: {requests: {cpu: 1000}}}", "no node has 1k of allocatable cpu")]
-    [InlineData("compute: {resources: {limits: {memory: 512}}}", "set at least 128Mi")]
-    [InlineData("compute: {resources: {limits: {cpu: 1m}}}", "set at least 20m")]
-    [InlineData("compute: {cacheSize: 1Mi}", "set at least 256Mi")]
-    [InlineData("storage: {copies: 3, resources: {limits: {memory: 1}}}", "set at least 64Mi")]
-    [InlineData("storage: {copies: 3, resources: {requests: {memory: 10Ti}}}", "no node has 10Ti of allocatable memory")]
-    [InlineData("storage: {copies: 3, antiAffinity: Required}", "3 copies cannot be on 2 nodes")]
-    public async Task Nothing_that_is_mistyped_about_where_pods_run_takes_a_living_database_down(string change, string words)
+    [Fact]
+    public async Task Nothing_that_is_mistyped_about_where_pods_run_takes_a_living_database_down()
     {
+        (string Change, string Words)[] mistakes =
+        [
+            ("scheduling: {nodeSelector: {disk: nvme-typo}}", "no node matches spec.scheduling.nodeSelector"),
+            ("scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: In, values: [ssd]}]}]}}}", "no node matches spec.scheduling.nodeAffinity"),
+            ("scheduling: {priorityClassName: typo}", "no PriorityClass with name typo was found"),
+            ("compute: {resources: {requests: {cpu: 1000}}}", "no node has 1k of allocatable cpu"),
+            ("compute: {resources: {limits: {memory: 512}}}", "set at least 128Mi"),
+            ("compute: {resources: {limits: {cpu: 1m}}}", "set at least 20m"),
+            ("compute: {cacheSize: 1Mi}", "set at least 256Mi"),
+            ("storage: {copies: 3, resources: {limits: {memory: 1}}}", "set at least 64Mi"),
+            ("storage: {copies: 3, resources: {requests: {memory: 10Ti}}}", "no node has 10Ti of allocatable memory"),
+            ("storage: {copies: 3, antiAffinity: Required}", "3 copies cannot be on 2 nodes"),
+        ];
         await using var harness = await OperatorHarness.StartAsync(nodes: 2);
         harness.Apply("{storage: {copies: 3}}");
         await harness.UntilAsync(() => OperatorHarness.Is(harness.Cluster(), ConditionTypes.Ready) && harness.Cluster()!.Status!.SegmentsReady == "3/3", () => "the cluster serves");
-        var uids = harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order().ToList();
-        harness.Apply(change.StartsWith("storage", StringComparison.Ordinal) ? $"{{{change}}}" : $"{{storage: {{copies: 3}}, {change}}}");
-        await harness.UntilAsync(
-            () => harness.Condition(ConditionTypes.Degraded)?.Message.Contains(words, StringComparison.Ordinal) == true, () => $"it is told: {harness.Condition(ConditionTypes.Degraded)?.Message}");
-        await Task.Delay(1000); // a span that is observed
-        Assert.Equal(uids, harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order());
-        Assert.True(OperatorHarness.Is(harness.Cluster(), ConditionTypes.Ready));
-        harness.Apply("{storage: {copies: 3}}");
-        await harness.UntilAsync(() => harness.Condition(ConditionTypes.Degraded)?.Message.Contains(words, StringComparison.Ordinal) == false, () => "it is put right");
-        Assert.Equal(uids, harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order());
+        var uids = Uids();
+        foreach (var (change, words) in mistakes)
+        {
+            harness.Apply(change.StartsWith("storage", StringComparison.Ordinal) ? $"{{{change}}}" : $"{{storage: {{copies: 3}}, {change}}}");
+            await harness.UntilAsync(() => Told()?.Contains(words, StringComparison.Ordinal) == true, () => $"{change} is told: {Told()}");
+            await harness.ObserveAsync(TimeSpan.FromSeconds(1));
+            Assert.True(uids.SequenceEqual(Uids()), $"{change} has replaced a pod");
+            Assert.True(OperatorHarness.Is(harness.Cluster(), ConditionTypes.Ready), $"{change} has taken the database down");
+            harness.Apply("{storage: {copies: 3}}");
+            await harness.UntilAsync(() => Told()?.Contains(words, StringComparison.Ordinal) == false, () => $"{change} is put right");
+            Assert.True(uids.SequenceEqual(Uids()), $"the way back from {change} has replaced a pod");
+        }
+
+        string? Told() => harness.Condition(ConditionTypes.Degraded)?.Message;
+        List<string> Uids() => [.. harness.Registry.List(BuiltInTypes.Pods, "default").Select(p => p.Uid()).Order()];
     }
 
     /// <summary>What the definition takes and a pod may not have.</summary>

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>An API server that is away for longer than a Lease lasts: both operator processes live on, and one leads again within seconds.</summary>
@@ -7,7 +5,6 @@ namespace Redoubt.Operator.Tests.Runtime;
 public sealed class OutageTests
 {
     [Theory]
-    [Exclusive]
     [InlineData(Outage.Gone)]
     [InlineData(Outage.HalfOpen)]
     [InlineData(null)]
@@ -25,14 +22,15 @@ public sealed class OutageTests
             harness.Server.Faults.Latency = outage is null ? TimeSpan.FromSeconds(6) : TimeSpan.Zero; // there, but slow
             harness.Server.Faults.DropWatches();
             await UntilAsync(() => Leaders() == 0, "none leads");
-            await Task.Delay(TimeSpan.FromSeconds(8)); // the outage
+            await Task.Delay(TimeSpan.FromSeconds(8)); // the rest of the outage, which the processes count in real time
             harness.Apply("{storage: {copies: 1}}");
             Assert.False(first.Process.HasExited || second.Process.HasExited, $"{first}\n{second}");
             harness.Server.Faults.Outage = null;
             harness.Server.Faults.Latency = TimeSpan.Zero;
-            var back = Stopwatch.StartNew();
+            var back = FairClock.Now;
             await UntilAsync(() => harness.Registry.TryGet(BuiltInTypes.Pods, "default", "demo-storage-0") is not null, "an operator works");
-            Assert.True(back.Elapsed.TotalSeconds <= 10, $"It took {back.Elapsed}\n{first}\n{second}");
+            var took = FairClock.Now - back;
+            Assert.True(took.TotalSeconds <= 10, $"It took {took}\n{first}\n{second}");
             Assert.Equal(1, Leaders());
             Assert.False(first.Process.HasExited || second.Process.HasExited, $"{first}\n{second}");
         }

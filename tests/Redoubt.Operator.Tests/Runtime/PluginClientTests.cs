@@ -26,7 +26,7 @@ public sealed class PluginClientTests
         })!;
         try
         {
-            Assert.Equal("started", await server.StandardOutput.ReadLineAsync());
+            Assert.Equal("started", await Wait.ForAsync("PostgreSQL to start", server.StandardOutput.ReadLineAsync()));
             await PrepareAsync(harness, plugin, port);
             string[] psql = ["psql", "demo", "--superuser", "--", "-XAt"];
             const string Session = "SELECT ssl, current_user FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
@@ -51,7 +51,7 @@ public sealed class PluginClientTests
         finally
         {
             server.StandardInput.Close();
-            await server.WaitForExitAsync();
+            await Wait.ForAsync("PostgreSQL to stop", server.WaitForExitAsync());
         }
     }
 

@@ -14,7 +14,7 @@ public sealed class ProcessTests
     public async Task A_wrong_setting_is_one_sentence_and_exit_status_2(string name, string value, string sentence)
     {
         using var tested = new OperatorProcess("/nowhere", "tested", (name, value));
-        await tested.Process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        await Wait.ForAsync("the operator to exit", tested.Process.WaitForExitAsync());
         Assert.Equal(2, tested.Process.ExitCode);
         Assert.StartsWith(sentence, tested.Errors, StringComparison.Ordinal);
         Assert.Single(tested.Errors.Split('\n'));
@@ -45,7 +45,7 @@ public sealed class ProcessTests
             Assert.Equal(HttpStatusCode.OK, (await tested.Http.GetAsync("/readyz")).StatusCode);
 
             using var kill = Process.Start("kill", ["-TERM", tested.Process.Id.ToString()]);
-            await tested.Process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
+            await Wait.ForAsync("the operator to exit", tested.Process.WaitForExitAsync());
             Assert.Equal(0, tested.Process.ExitCode);
             Assert.Equal("", harness.Registry.Get(BuiltInTypes.Leases, ControlPlane.OperatorNamespace, ControlPlane.OperatorName).Text("spec", "holderIdentity") ?? "");
         }

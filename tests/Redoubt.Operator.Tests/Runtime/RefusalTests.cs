@@ -22,7 +22,7 @@ public sealed class RefusalTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Waiting: quota", () => $"the quota shows: {harness.Cluster()?.Status?.Phase}");
         await harness.UntilAsync(() => harness.Events("QuotaExceeded").Count > 0, () => "the event");
         var before = harness.Writes;
-        await Task.Delay(8000); // a span that is observed: nearly nothing may happen in it
+        await harness.ObserveAsync(TimeSpan.FromSeconds(8));
         Assert.InRange(harness.Writes - before, 0, 8);
         Assert.Null(harness.Cluster()!.Status!.ComputeGeneration);
         Assert.Empty(harness.Events("ComputeStarted"));
@@ -30,6 +30,7 @@ public sealed class RefusalTests
         Assert.Contains("raise the quota", harness.Condition(ConditionTypes.Degraded)!.Message, StringComparison.Ordinal);
 
         harness.Registry.Delete(BuiltInTypes.ResourceQuotas, "default", "q", new DeleteOptions());
+        await harness.PassAsync(TimeSpan.FromSeconds(14)); // the pause after a third refusal
         await harness.ReadyAsync();
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);
         Assert.Equal("True", harness.Condition(ConditionTypes.Ready)!.Status);
@@ -67,6 +68,7 @@ public sealed class RefusalTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == "Waiting: webhook", () => $"the webhook shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Null(harness.Cluster()!.Status!.ComputeGeneration);
         harness.Webhook.AllowAll();
+        harness.SkipPause();
         await harness.ReadyAsync();
         Assert.Equal("demo-compute-1", harness.Cluster()!.Status!.Primary);
     }
@@ -83,6 +85,7 @@ public sealed class RefusalTests
         Assert.Equal(1, harness.Cluster()!.Status!.ComputeGeneration);
         Assert.Empty(harness.Events("ComputeEnded")); // it is told with the replacement
         harness.Registry.Delete(BuiltInTypes.ResourceQuotas, "default", "q", new DeleteOptions());
+        harness.SkipPause();
         await harness.ReadyAsync();
         Assert.Equal("demo-compute-2", harness.Cluster()!.Status!.Primary);
         await harness.UntilAsync(() => harness.Events("ComputeEnded").Any(e => e.Text("message")!.Contains("FATAL:  the last word", StringComparison.Ordinal)), () => "the event has its last words");
@@ -134,7 +137,7 @@ public sealed class RefusalTests
                 && harness.Cluster(ns: "team")?.Status?.Segments?.All(s => s.State is "missing" or "starting") == true,
             () => "the operator has seen all pods go");
         var before = harness.Writes;
-        await Task.Delay(4000); // a span that is observed
+        await harness.ObserveAsync(TimeSpan.FromSeconds(4));
         Assert.InRange(harness.Writes - before, 0, 10);
         harness.Registry.Delete(harness.ClusterType, "team", "demo", new DeleteOptions());
         await harness.UntilAsync(() => harness.Cluster(ns: "team") is null, () => "the cluster is gone");

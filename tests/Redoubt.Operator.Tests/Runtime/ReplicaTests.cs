@@ -12,6 +12,16 @@ public sealed class ReplicaTests
     private static Task ReplicasAsync(OperatorHarness harness, string ready) => harness.UntilAsync(
         () => harness.Cluster()?.Status is { Phase: "Ready" } s && s.ReplicasReady == ready, () => $"{ready} replicas are ready, now {harness.Cluster()?.Status?.ReplicasReady} {harness.Cluster()?.Status?.Message}");
 
+    private static Task GoneAsync(OperatorHarness harness, string pod) =>
+        harness.UntilAsync(() => harness.Registry.TryGet(BuiltInTypes.Pods, "default", pod) is null, () => $"{pod} is gone");
+
+    /// <summary>An event is written after the status that it is about.</summary>
+    private static async Task ToldOnceAsync(OperatorHarness harness, string reason)
+    {
+        await harness.UntilAsync(() => harness.Events(reason).Count > 0, () => $"the event {reason}");
+        Assert.Single(harness.Events(reason));
+    }
+
     [Fact]
     public async Task A_replica_takes_over_from_a_primary_that_is_gone_and_another_takes_its_place()
     {
@@ -23,11 +33,12 @@ public sealed class ReplicaTests
 
         harness.Node.Kill("demo-compute-1", 137);
         await harness.UntilAsync(() => Selected(harness, "demo-rw", Names.PodLabel) is "demo-compute-2" or "demo-compute-3", () => "writers are led to a replica that took over");
+        await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary is "demo-compute-2" or "demo-compute-3", () => "the status says so");
         await ReplicasAsync(harness, "2/2");
         var primary = harness.Cluster()!.Status!.Primary;
         Assert.Equal(Names.Compute, harness.Registry.Get(BuiltInTypes.Pods, "default", primary!).Text("metadata", "labels", Names.RoleLabel));
         Assert.DoesNotContain(harness.Pods(Names.Replica), p => p.Name() == primary);
-        Assert.Single(harness.Events("ReplicaPromoted"));
+        await ToldOnceAsync(harness, "ReplicaPromoted");
     }
 
     [Fact]
@@ -38,10 +49,11 @@ public sealed class ReplicaTests
         await ReplicasAsync(harness, "1/1");
         harness.Apply("{replicas: 1, storage: {copies: 3}, postgres: {parameters: {max_connections: 300}}}");
         harness.Node.PendingRestart["demo-compute-1"] = ["max_connections"];
+        harness.SkipPause();
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-3", () => "the restarted replica is the primary");
         await ReplicasAsync(harness, "1/1");
-        Assert.Null(harness.Registry.TryGet(BuiltInTypes.Pods, "default", "demo-compute-1"));
-        Assert.Null(harness.Registry.TryGet(BuiltInTypes.Pods, "default", "demo-compute-2"));
+        await GoneAsync(harness, "demo-compute-1");
+        await GoneAsync(harness, "demo-compute-2");
     }
 
     [Fact]
@@ -55,8 +67,8 @@ public sealed class ReplicaTests
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Primary == "demo-compute-3", () => "the named replica is the primary");
         await ReplicasAsync(harness, "2/2");
         Assert.Equal("demo-compute-3", Selected(harness, "demo-rw", Names.PodLabel));
-        Assert.Null(harness.Registry.TryGet(BuiltInTypes.Pods, "default", "demo-compute-1"));
-        Assert.Single(harness.Events("Switchover"));
+        await GoneAsync(harness, "demo-compute-1");
+        await ToldOnceAsync(harness, "Switchover");
 
         // It is done once: when that primary is gone, any replica will do.
         harness.Node.Kill("demo-compute-3", 137);

@@ -49,5 +49,5 @@ public sealed class WorkQueueTests
         Assert.Equal(1, queue.AddRateLimited("b").TotalMilliseconds);
     }
 
-    private Task<string> TakeAsync() => queue.TakeAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+    private Task<string> TakeAsync() => Wait.ForAsync("a key", queue.TakeAsync(CancellationToken.None));
 }

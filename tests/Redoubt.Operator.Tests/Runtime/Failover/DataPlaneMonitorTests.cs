@@ -25,11 +25,8 @@ public sealed class DataPlaneMonitorTests
         var running = monitor.RunAsync(stop.Token);
 
         // None of the requests ends before all have begun, so a limit on open ones would never let this pass.
-        await pods.AllAsked.Task.WaitAsync(TimeSpan.FromMinutes(1), cancel);
-        for (var deadline = DateTime.UtcNow.AddMinutes(1); !AllReported(); await Task.Delay(50, cancel))
-        {
-            Assert.True(DateTime.UtcNow < deadline, $"{monitor.Reports(Cluster).Count} pods have a report");
-        }
+        await Wait.ForAsync("a request to every pod", pods.AllAsked.Task);
+        await Wait.UntilAsync("a report of every pod", AllReported, () => monitor.Reports(Cluster).Count);
 
         var reports = monitor.Reports(Cluster);
         Assert.Equal(Lost, reports.Values.Count(r => r is { IsReachable: false, Storage: null }));

@@ -31,6 +31,7 @@ public sealed class HandoverTests
         };
         harness.Node.Silent[Old] = true;
         harness.Node.Writer = (Old, 6_000);
+        await harness.PassAsync(TimeSpan.FromSeconds(6)); // a poll, and the tolerance of a silence
         await harness.UntilAsync(() => Writer(harness) == "none", () => "writers are led nowhere");
         await harness.UntilAsync(() => harness.Condition("Ready")?.Reason == "ComputeSilent", () => "the status says so");
         Assert.Equal(Names.Replica, Role(harness, Replica));
@@ -84,6 +85,7 @@ public sealed class HandoverTests
         Assert.Equal((Old, Names.Compute, 0), (Writer(harness), Role(harness, Old), ordered));
 
         harness.Webhook.AllowAll();
+        await harness.PassAsync(TimeSpan.FromSeconds(6)); // the pause after a second refusal
         await harness.UntilAsync(() => Writer(harness) == Replica, () => "the replica has taken over");
         var promoted = harness.Registry.Get(BuiltInTypes.Pods, "default", Replica);
         Assert.Equal("3", promoted.Text("metadata", "annotations", Names.TurnAnnotation));
@@ -105,6 +107,8 @@ public sealed class HandoverTests
             return "no primary";
         });
         harness.Node.Kill(Old, 137);
+        await harness.UntilAsync(() => !tried.IsEmpty, () => "the promotion is tried");
+        await harness.PassAsync(TimeSpan.FromSeconds(22)); // the pauses after three refusals
         await harness.UntilAsync(() => tried.Count(o => o == "CREATE") >= 3, () => $"both are tried: {string.Join(' ', tried)}");
         Assert.StartsWith("UPDATE UPDATE CREATE", string.Join(' ', tried), StringComparison.Ordinal);
         Assert.DoesNotContain("CREATE CREATE", string.Join(' ', tried), StringComparison.Ordinal);

@@ -22,7 +22,7 @@ public sealed class DeletedSecretTests
         deleter.IsArmed = true;
         harness.Registry.Change(
             BuiltInTypes.Secrets, "default", name, s => s["metadata"]!["annotations"]![Planning.Names.SpecHashAnnotation] = "other");
-        await deleter.Done.WaitAsync(TimeSpan.FromMinutes(1));
+        await Wait.ForAsync("the operator to apply the Secret", deleter.Done);
         await harness.UntilAsync(() => Key() is not null, () => "the Secret is there again");
         Assert.NotEqual(old, Key());
 

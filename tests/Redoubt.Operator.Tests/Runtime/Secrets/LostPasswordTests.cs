@@ -35,9 +35,9 @@ public sealed class LostPasswordTests
         var running = Task.WhenAll(caches.Clusters.RunAsync(stop.Token), caches.Secrets.RunAsync(stop.Token));
         try
         {
-            await Task.WhenAll(caches.Clusters.Synced, caches.Secrets.Synced).WaitAsync(TimeSpan.FromSeconds(90));
+            await Wait.ForAsync("the caches", Task.WhenAll(caches.Clusters.Synced, caches.Secrets.Synced));
             harness.Registry.Delete(BuiltInTypes.Secrets, "default", "demo-app", new DeleteOptions());
-            Assert.Equal("old", await found.Task.WaitAsync(TimeSpan.FromSeconds(90)));
+            Assert.Equal("old", await Wait.ForAsync("the cache to lack the Secret", found.Task));
         }
         finally
         {
