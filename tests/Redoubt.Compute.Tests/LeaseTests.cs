@@ -5,7 +5,7 @@ using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
 
-/// <summary>Two primaries of one volume: the old one, which cannot know of the new one, is believed no longer than the lease.</summary>
+/// <summary>A primary that storage does not hear is believed no longer than the lease. One whose storage is only slow keeps it.</summary>
 [Full]
 public sealed class LeaseTests
 {
@@ -48,7 +48,7 @@ public sealed class LeaseTests
         var next = volume.StartAgentAsync("compute-b");
         var (lastAnswered, ended) = await ReadUntilRefusedAsync(read, since);
         Assert.InRange(lastAnswered, 1, isolatedAt + LeaseMs + SlackMs);
-        Assert.InRange(ended, LeaseMs / 2, 60_000); // before the client's own timeout
+        Assert.InRange(ended, LeaseMs / 2, long.MaxValue);
 
         // The new one is open for all, and nothing that the old one waits for is ever acknowledged.
         var primary = await next;
@@ -65,7 +65,7 @@ public sealed class LeaseTests
         // When it hears of the other it ends.
         links.Mend();
         ProcessTree.Resume(old.Process.Id);
-        await old.Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the old primary to exit", old.Process.WaitForExitAsync(TestContext.Current.CancellationToken));
         Assert.Equal(3, old.Process.ExitCode);
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => writing);
         Assert.Equal("1,3", await primary.QueryAsync("SELECT string_agg(i::text, ',' ORDER BY i) FROM t"));
@@ -86,26 +86,57 @@ public sealed class LeaseTests
         Assert.InRange(clock.ElapsedMilliseconds, LeaseMs, long.MaxValue);
     }
 
+    [Fact]
+    public async Task A_disk_that_stalls_between_two_log_files_for_longer_than_the_lease_costs_no_connection()
+    {
+        var settings = new Dictionary<string, string> { ["REDOUBT_LOG_FILE_MB"] = "1", ["REDOUBT_SCRUB_MB_PER_S"] = "0" };
+        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), storageSettings: settings);
+        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_LEASE_MS"] = $"{LeaseMs}" });
+        await using var reader = await OpenAsync(agent);
+        await using var read = new NpgsqlCommand("SELECT 1", reader);
+        await agent.ExecuteAsync("CHECKPOINT");
+
+        // The index of a finished log file is written beside it, and a write to a FIFO waits until the FIFO has a reader.
+        string index = Directory.GetFiles(Path.Combine(volume.StorageFolder(0), "group-0", "log"), "*.log")
+            .Select(file => Path.ChangeExtension(file, ".frames")).Order(StringComparer.Ordinal).Last(file => !File.Exists(file));
+        using var mkfifo = Process.Start("mkfifo", [index]);
+        await Wait.ForAsync("mkfifo", mkfifo.WaitForExitAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(0, mkfifo.ExitCode);
+        var writing = agent.ExecuteAsync("SELECT pg_logical_emit_message(true, 'x', repeat('x', 65536)) FROM generate_series(1, 50)");
+        await Wait.UntilAsync("the stall", () => agent.Log.Contains("stopped responding", StringComparison.Ordinal));
+
+        // The stream was given up after 6 s of silence, so half a lease from now no acknowledgement can hold the lease any more.
+        var since = Stopwatch.StartNew();
+        await Wait.UntilAsync("a read after the lease's length", async () =>
+        {
+            long began = since.ElapsedMilliseconds;
+            Assert.Equal(1, await read.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            return began > LeaseMs / 2;
+        });
+        Assert.False(writing.IsCompleted);
+        using var release = File.OpenHandle(index, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        await Wait.ForAsync("the commit", writing);
+    }
+
     /// <summary>Reads until it is refused; when the last read that was answered began and when the refusal came, in milliseconds.</summary>
     private static async Task<(long LastAnswered, long Ended)> ReadUntilRefusedAsync(NpgsqlCommand read, Stopwatch since)
     {
         long lastAnswer = 0;
-        while (since.ElapsedMilliseconds < 60_000)
+        await Wait.UntilAsync("the old primary to refuse a read", async () =>
         {
             try
             {
                 long began = since.ElapsedMilliseconds;
                 Assert.Equal(1L, await read.ExecuteScalarAsync(TestContext.Current.CancellationToken));
                 lastAnswer = began;
-                await Task.Delay(20, TestContext.Current.CancellationToken);
+                return false;
             }
-            catch (NpgsqlException)
+            catch (NpgsqlException e) when (e.InnerException is not TimeoutException)
             {
-                return (lastAnswer, since.ElapsedMilliseconds);
+                return true;
             }
-        }
-
-        throw new TimeoutException("the old primary still answers after a minute");
+        });
+        return (lastAnswer, since.ElapsedMilliseconds);
     }
 
     private static async Task<NpgsqlConnection> OpenAsync(RealAgent agent)

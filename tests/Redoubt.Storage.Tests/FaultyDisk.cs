@@ -19,6 +19,9 @@ internal sealed class FaultyDisk : IDisk
     /// <summary>Is told of a folder whose names are about to be made durable, and may take its time.</summary>
     public Action<string>? Syncing { get; set; }
 
+    /// <summary>Is told of a file that is about to be written whole, and may take its time.</summary>
+    public Action<string>? Writing { get; set; }
+
     /// <summary>Writes that have failed.</summary>
     public int Failures => _failures;
 
@@ -53,6 +56,7 @@ internal sealed class FaultyDisk : IDisk
     public void WriteAll(string path, byte[] bytes)
     {
         Check();
+        Writing?.Invoke(path);
         _real.WriteAll(path, bytes);
     }
 

@@ -107,8 +107,10 @@ public sealed class QuorumTracker
     }
 
     /// <summary>Where the answer to a greeting counts: nowhere if the copy lacks log that it acknowledged, or is another copy's disk.</summary>
-    public Seat SeatOf(int group, int copy, SegmentState state) =>
-        state.Joined && _quorums[group].SeatOf(state.Vote) is var seat && seat.Copy == copy ? seat : default;
+    public Seat SeatOf(int group, int copy, SegmentState state) => state.Joined ? SeatOf(group, copy, state.Vote) : default;
+
+    /// <summary>Where a vote counts: nowhere if it is of another configuration or another copy's disk.</summary>
+    internal Seat SeatOf(int group, int copy, Vote? vote) => _quorums[group].SeatOf(vote) is var seat && seat.Copy == copy ? seat : default;
 
     /// <summary>False when the seat counts nowhere, or is of an older configuration.</summary>
     public bool IsCurrent(Seat seat) => seat.Counts && seat.Generation == Configuration?.Generation;

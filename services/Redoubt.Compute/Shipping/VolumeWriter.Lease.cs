@@ -41,7 +41,9 @@ public sealed partial class VolumeWriter
         {
             _askedAt = now;
             var stop = _stop.Token;
-            foreach (var stream in _streams.SelectMany(g => g).Where(s => s.IsConnected))
+
+            // Also copies without a stream: a stalled disk has ended it, and may hold up the greeting for the next one.
+            foreach (var stream in _streams.SelectMany(g => g))
             {
                 _ = Task.Run(() => ConfirmAsync(stream.Segment, stop), stop);
             }
@@ -60,7 +62,7 @@ public sealed partial class VolumeWriter
 
         lock (_gate)
         {
-            answer = _streams[weakest].Count(s => s.IsConnected && _quorum.Confirmed(weakest, s.Segment.Copy) + (ulong)LeaseMs > now);
+            answer = _streams[weakest].Count(s => _quorum.Confirmed(weakest, s.Segment.Copy) + (ulong)LeaseMs > now);
         }
 
         LeaseLost?.Invoke(
@@ -75,13 +77,10 @@ public sealed partial class VolumeWriter
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
             timeout.CancelAfter(ConfirmTimeout);
             ulong asked = BootClock.NowMs;
-            var state = await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
-            if (state.Epoch == Volume.Epoch)
+            var vote = await segment.ConfirmEpochAsync(Volume.Epoch, timeout.Token).ConfigureAwait(false);
+            lock (_gate)
             {
-                lock (_gate)
-                {
-                    _quorum.Confirm(segment.Group, _quorum.SeatOf(segment.Group, segment.Copy, state), asked);
-                }
+                _quorum.Confirm(segment.Group, _quorum.SeatOf(segment.Group, segment.Copy, vote), asked);
             }
         }
         catch (Exception)

@@ -64,6 +64,21 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) =>
         Call(0, process.Client.GetStateAsync(Id, cancellationToken: cancellationToken), cancellationToken);
 
+    /// <summary>The vote under which the copy still obeys an epoch; null: it does not, or it counts in no quorum.</summary>
+    /// <exception cref="SegmentUnavailableException">It does not answer, or is of a release without this call.</exception>
+    internal async Task<Vote?> ConfirmEpochAsync(ulong epoch, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new ConfirmEpochRequest { Segment = Id, Epoch = epoch };
+            return (await process.Client.ConfirmEpochAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false)).Vote;
+        }
+        catch (RpcException e)
+        {
+            throw Translate(e, epoch, cancellationToken);
+        }
+    }
+
     public Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken) => Call(
         epoch,
         process.Client.OpenEpochAsync(

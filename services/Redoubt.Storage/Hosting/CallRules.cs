@@ -17,7 +17,7 @@ internal static class CallRules
     /// <summary>Only computes make these.</summary>
     private static readonly FrozenSet<string> OfComputes = Names(
         Segments,
-        "OpenEpoch", "Truncate", "CatchUp", "EndEpoch", "GetBootstrap", "GetFreeSpace", "Attend", "Configure",
+        "OpenEpoch", "Truncate", "CatchUp", "EndEpoch", "ConfirmEpoch", "GetBootstrap", "GetFreeSpace", "Attend", "Configure",
         "PutSpill", "GetSpill", "TrimSpill", "PutWorkingSet").ToFrozenSet();
 
     /// <summary>Computes and peers make these.</summary>
@@ -69,6 +69,7 @@ internal static class CallRules
         TruncateRequest r => r.Segment?.Volume,
         CatchUpRequest r => r.Segment?.Volume,
         EndEpochRequest r => r.Segment?.Volume,
+        ConfirmEpochRequest r => r.Segment?.Volume,
         FetchLogRequest r => r.Segment?.Volume,
         AttendRequest r => r.Segment?.Volume,
         GetSlotRequest r => r.Segment?.Volume,

@@ -40,6 +40,9 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         return Task.FromResult(new EndEpochReply());
     }
 
+    public override Task<ConfirmEpochReply> ConfirmEpoch(ConfirmEpochRequest request, ServerCallContext context) =>
+        Task.FromResult(new ConfirmEpochReply { Vote = context.Segment(request.Segment).ConfirmEpoch(request.Epoch) });
+
     public override async Task FetchLog(FetchLogRequest request, IServerStreamWriter<LogChunk> stream, ServerCallContext context)
     {
         await foreach (var chunk in context.Segment(request.Segment).FetchLogAsync(request, context.CancellationToken).ConfigureAwait(false))

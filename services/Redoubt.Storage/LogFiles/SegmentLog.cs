@@ -26,6 +26,7 @@ internal sealed partial class SegmentLog : IDisposable
     private LogFile? _current;
     private Task<LogFile>? _next;
     private ulong _lastSequence;
+    private long _bytes;
 
     /// <param name="disk">Where it is.</param>
     /// <param name="folder">Folder of its own.</param>
@@ -54,16 +55,8 @@ internal sealed partial class SegmentLog : IDisposable
     public LogGrowth? Growth { get; set; }
 
     /// <summary>Bytes of all files, preallocated ones included.</summary>
-    public long Bytes
-    {
-        get
-        {
-            lock (_filesLock)
-            {
-                return _files.Values.Sum(f => (long)f.Size) + _retired.Sum(f => (long)f.Size);
-            }
-        }
-    }
+    /// <remarks>Takes no lock: the ledger asks under its gate, and files are indexed and renamed under the lock of the files.</remarks>
+    public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Sequence of the newest file; 0: there is none.</summary>
     public ulong Newest
@@ -181,6 +174,8 @@ internal sealed partial class SegmentLog : IDisposable
             _lastSequence = Math.Max(_lastSequence, file.Sequence);
         }
 
+        CountBytes();
+
         // Nor are names durable that such a process gave.
         _disk.SyncFolder(_folder);
 
@@ -270,11 +265,18 @@ internal sealed partial class SegmentLog : IDisposable
                 }
 
                 _files.Remove(file.Sequence);
-                if (_retired.Count < spares && file.Size == _fileSize)
+                try
                 {
-                    file.Retire();
-                    _retired.Enqueue(file);
-                    continue;
+                    if (_retired.Count < spares && file.Size == _fileSize)
+                    {
+                        file.Retire();
+                        _retired.Enqueue(file);
+                        continue;
+                    }
+                }
+                finally
+                {
+                    CountBytes();
                 }
             }
 
@@ -296,9 +298,13 @@ internal sealed partial class SegmentLog : IDisposable
     {
         lock (_filesLock)
         {
-            return _retired.Count > spares ? _retired.Dequeue() : null;
+            var file = _retired.Count > spares ? _retired.Dequeue() : null;
+            CountBytes();
+            return file;
         }
     }
+
+    private void CountBytes() => Volatile.Write(ref _bytes, _files.Values.Concat(_retired).Sum(f => (long)f.Size));
 
     /// <remarks>Under no lock: a file system may take long to free a file.</remarks>
     private void Remove(LogFile file)
@@ -437,6 +443,7 @@ internal sealed partial class SegmentLog : IDisposable
         lock (_filesLock)
         {
             _retired.TryDequeue(out old);
+            CountBytes();
         }
 
         if (old is not null && old.Size == size)
@@ -476,6 +483,7 @@ internal sealed partial class SegmentLog : IDisposable
 
             _files[file.Sequence] = file;
             _current = file;
+            CountBytes();
         }
 
         ulong following = _lastSequence + 1;

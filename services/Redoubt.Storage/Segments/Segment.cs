@@ -269,6 +269,19 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="SegmentLedger.EndEpoch"/>
     public void EndEpoch(EndEpochRequest request) => _ledger.EndEpoch(request);
 
+    /// <inheritdoc cref="SegmentLedger.ConfirmEpoch"/>
+    public Vote? ConfirmEpoch(ulong epoch)
+    {
+        var vote = _ledger.ConfirmEpoch(epoch);
+        if (vote is not null)
+        {
+            // It renews the lease, and silence is taken as proof that the lease has run out.
+            Silence.Heard();
+        }
+
+        return vote;
+    }
+
     /// <inheritdoc cref="Joining.Configure"/>
     public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
 

@@ -84,6 +84,12 @@ internal sealed partial class SegmentLedger
         }
     }
 
+    /// <summary>The vote under which a writer's epoch is still obeyed; null: it is not, or this copy counts in no quorum.</summary>
+    /// <remarks>Takes no lock, because the gate's holder may wait for the disk for longer than a lease lasts. None is needed: epochs and
+    /// generations only grow, and a new one takes effect before anybody is told of it.</remarks>
+    public Vote? ConfirmEpoch(ulong epoch) =>
+        _core.Epochs is { IsSettled: true } epochs && epochs.Epoch == epoch && CountsLocked ? VoteLocked : null;
+
     /// <summary>A writer has stopped for good. One that ran for less than its horizon's age has never moved the horizon.</summary>
     public void EndEpoch(EndEpochRequest request)
     {

@@ -12,7 +12,7 @@ internal sealed class WriterSilence(TimeProvider time)
 
     public TimeSpan Duration => Volatile.Read(ref _batches) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _heardAt));
 
-    /// <summary>A writer got an epoch or opened its stream.</summary>
+    /// <summary>A writer got an epoch, had it confirmed, or opened its stream.</summary>
     public void Heard() => Volatile.Write(ref _heardAt, time.GetTimestamp());
 
     /// <summary>Bytes of a writer have arrived; it counts as heard until the result is disposed of.</summary>

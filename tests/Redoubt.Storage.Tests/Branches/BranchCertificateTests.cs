@@ -17,8 +17,9 @@ public sealed class BranchCertificateTests
 
     private static readonly string[] ForBranches =
     [
-        "Attend", "CatchUp", "Configure", "EndEpoch", "FetchLog", "FetchPinnedPages", "GetBase", "GetBootstrap", "GetFreeSpace", "GetPages",
-        "GetPinnedPages", "GetSpill", "GetState", "GetWorkingSet", "OpenEpoch", "PutSpill", "PutWorkingSet", "TrimSpill", "Truncate",
+        "Attend", "CatchUp", "Configure", "ConfirmEpoch", "EndEpoch", "FetchLog", "FetchPinnedPages", "GetBase", "GetBootstrap",
+        "GetFreeSpace", "GetPages", "GetPinnedPages", "GetSpill", "GetState", "GetWorkingSet", "OpenEpoch", "PutSpill", "PutWorkingSet",
+        "TrimSpill", "Truncate",
     ];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
