@@ -60,6 +60,29 @@ public sealed class ScriptedScheduleTests
     });
 
     [Fact]
+    public void A_writer_finds_a_moved_copy_whose_address_the_others_had_lost() => Run(copies: 3, groups: 2, seeds: 3, (schedule, old) =>
+    {
+        var (left, moved) = (schedule.Nodes[0], schedule.StartSuccessor(copy: 0));
+        Assert.True(schedule.RunUntil(() => schedule.Issuer.Names(moved) && schedule.Issuer.IsSettled, seconds: 10), schedule.Violation);
+        schedule.Issuer.IsPaused = true;
+        old.Die();
+        left.Crash(power: false);
+        List<StorageNode> members = [moved, .. schedule.Nodes.Skip(1)];
+        members.ForEach(node => node.Stop());
+        schedule.RunFor(3);
+        members.ForEach(node => node.Start());
+
+        // The next writer knows the configured addresses, and has greeted the others before the issuer tells them the new one.
+        Open(schedule);
+        schedule.RunFor(2);
+        Assert.DoesNotContain(moved.Groups, group => group.Ledger.HasWriter);
+        schedule.Issuer.IsPaused = false;
+        Assert.True(
+            schedule.RunUntil(() => moved.Groups.All(group => group.Ledger.HasWriter), seconds: 10),
+            schedule.Violation ?? "the moved copy gets no WAL");
+    });
+
+    [Fact]
     public void A_successor_is_no_part_of_a_snapshots_quorum() => Run(copies: 3, groups: 1, seeds: 5, (schedule, old) =>
     {
         var successor = CopyEverything(schedule, copy: 1);

@@ -57,17 +57,16 @@ public sealed class LedgerMembershipTests
         Assert.Equal(2UL, test.Ledger.Grant(2, "test", joint.Generation).Epoch);
     }
 
-    [Theory]
-    [InlineData("http://127.0.0.1:2", false)]
-    [InlineData("http://127.0.0.1:99", true)]
-    public void A_writer_greets_again_when_a_copy_hears_that_a_member_has_moved(string address, bool isMoved)
+    [Fact]
+    public void A_copy_passes_on_where_a_member_has_moved_and_keeps_its_writer()
     {
+        const string Address = "http://127.0.0.1:99";
         using var test = new TestLedger();
         test.OpenWriter(1);
         var writer = new TestLedger.Writer(1);
         test.Ledger.Enter(writer, test.Ledger.Vote);
-        test.Ledger.Configure(test.Configuration.WithAddresses(member => member.Copy == 1 ? address : ""));
-        Assert.Equal((isMoved, address), (writer.HasFailed, test.Ledger.State().Configuration.Members[1].Address));
+        test.Ledger.Configure(test.Configuration.WithAddresses(member => member.Copy == 1 ? Address : ""));
+        Assert.Equal((false, Address), (writer.HasFailed, test.Ledger.State().Configuration.Members[1].Address));
     }
 
     [Fact]

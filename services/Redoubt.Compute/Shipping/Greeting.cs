@@ -1,4 +1,5 @@
 using Redoubt.Compute.Volume;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Shipping;
@@ -6,6 +7,9 @@ namespace Redoubt.Compute.Shipping;
 /// <summary>What a writer does before it opens a log stream: it brings the copy to its configuration, epoch and truncations.</summary>
 public static class Greeting
 {
+    /// <summary>How often <see cref="LocateAsync"/> is called for a copy that cannot be greeted, at most.</summary>
+    public static readonly TimeSpan LocateEvery = TimeSpan.FromSeconds(1);
+
     /// <summary>Greets one copy.</summary>
     /// <param name="segment">The copy.</param>
     /// <param name="volume">As the writer has opened it.</param>
@@ -33,5 +37,24 @@ public static class Greeting
         }
 
         return state;
+    }
+
+    /// <summary>
+    /// Asks another copy where one is that cannot be greeted. Copies do not store addresses, so one that has restarted may hear of a
+    /// member's only after the writer has greeted it.
+    /// </summary>
+    /// <param name="lost">Is called at its member's address from now on, if the other copy knows that.</param>
+    /// <param name="other">A copy that has a log stream.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public static async Task LocateAsync(ISegment lost, ISegment other, CancellationToken cancellationToken)
+    {
+        try
+        {
+            lost.Follow((await other.GetStateAsync(cancellationToken).ConfigureAwait(false)).Configuration);
+        }
+        catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException)
+        {
+            // It is asked again after the next greeting that fails.
+        }
     }
 }

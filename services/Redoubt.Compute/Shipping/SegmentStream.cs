@@ -75,6 +75,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         bool told = false;
+        long locatesAt = 0;
         while (!cancellationToken.IsCancellationRequested)
         {
             try
@@ -99,6 +100,12 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
                 {
                     logger.SegmentLost(segment.Name, segment.Group, e.Message);
                     told = true;
+                }
+
+                if (Environment.TickCount64 >= locatesAt)
+                {
+                    locatesAt = Environment.TickCount64 + (long)Greeting.LocateEvery.TotalMilliseconds;
+                    _ = LocateAsync(cancellationToken);
                 }
             }
             finally
@@ -409,6 +416,14 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         Applied = state.Applied;
         writer.Acknowledge(this, seat, new Lsn(state.Scl), asked);
         return true;
+    }
+
+    private async Task LocateAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(CallTimeout);
+        var others = writer.Streams[segment.Group].Where(s => s.IsConnected);
+        await Task.WhenAll(others.Select(other => Greeting.LocateAsync(segment, other.Segment, timeout.Token))).ConfigureAwait(false);
     }
 
     /// <summary>Gives the stream up; who holds the copy now is greeted next.</summary>

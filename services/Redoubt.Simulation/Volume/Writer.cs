@@ -352,6 +352,7 @@ internal sealed class Writer : IVolumeOpenerEvents
 
     private async Task StreamAsync(int g, int c)
     {
+        var locatesAt = TimeSpan.Zero;
         while (!IsDead)
         {
             try
@@ -397,7 +398,14 @@ internal sealed class Writer : IVolumeOpenerEvents
             }
             catch (Exception e) when (e is RpcException or StaleEpochException or SegmentUnavailableException or OperationCanceledException)
             {
-                // It is tried again.
+                if (!IsDead && _time.Now >= locatesAt)
+                {
+                    locatesAt = _time.Now + Greeting.LocateEvery;
+                    foreach (int other in Enumerable.Range(0, _shape.Copies).Where(other => _streams[g][other].Connection is not null))
+                    {
+                        _ = Greeting.LocateAsync(Segment(g, c), Segment(g, other), _stop.Token);
+                    }
+                }
             }
 
             try

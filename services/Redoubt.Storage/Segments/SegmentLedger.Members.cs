@@ -1,4 +1,3 @@
-using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Members;
@@ -143,7 +142,7 @@ internal sealed partial class SegmentLedger
     {
         lock (_gate)
         {
-            var (before, vote) = (_configuration, VoteLocked);
+            var vote = VoteLocked;
             _voice = _context.Seat!.Voice();
             _configuration = _voice.Root.Configuration;
             if (OutOfService is { } why)
@@ -153,10 +152,6 @@ internal sealed partial class SegmentLedger
             else if (!Equals(vote, VoteLocked))
             {
                 EndOlderVotes();
-            }
-            else if (before is not null)
-            {
-                TellNewAddresses(before);
             }
 
             if (!Joined)
@@ -209,17 +204,7 @@ internal sealed partial class SegmentLedger
             _configuration = mine.WithAddresses(m => m.Address.Length > 0
                 ? m.Address
                 : heard.Members.Concat(heard.Next).FirstOrDefault(h => h.Disks.Equals(m.Disks))?.Address ?? "");
-            TellNewAddresses(mine);
             TellBranches();
-        }
-    }
-
-    /// <summary>Writers hear addresses only when they greet, and would go on calling a member where it was before it moved.</summary>
-    private void TellNewAddresses(VolumeConfiguration before)
-    {
-        if (_configuration!.Members.Except(before.Members).Any(m => m.Address != Membership.AddressOf(_context.Options.Segments[(int)m.Copy])))
-        {
-            _writers.FindAll(_greeted.Contains).ForEach(w => w.Fail(new GenerationRefusedException($"{_context.Name} has learned a member's new address")));
         }
     }
 
