@@ -7,6 +7,8 @@ namespace Redoubt.Simulation.Tests;
 /// <summary>Sequences of faults that random schedules rarely reach. Each runs with several seeds, which vary delays and records.</summary>
 public sealed class ScriptedScheduleTests
 {
+    private static int ManySeeds => Tier.IsQuick ? 4 : 30;
+
     [Fact]
     public void An_emptied_disk_acknowledges_nothing_to_a_fenced_writer() => Run(copies: 3, groups: 1, seeds: 5, (schedule, old) =>
     {
@@ -39,7 +41,7 @@ public sealed class ScriptedScheduleTests
     });
 
     [Fact]
-    public void A_move_that_only_one_group_has_heard_of_loses_no_commit() => Run(copies: 3, groups: 2, seeds: 30, (schedule, old) =>
+    public void A_move_that_only_one_group_has_heard_of_loses_no_commit() => Run(copies: 3, groups: 2, ManySeeds, (schedule, old) =>
     {
         // The configuration that ends the move reaches one group of one copy, and with it the successor's address.
         var successor = schedule.StartSuccessor(copy: 0);

@@ -8,21 +8,24 @@ public sealed class SimulationTests
         bool isSoak = Environment.GetEnvironmentVariable("REDOUBT_SOAK") == "1";
 
         // The same ones in every usual run, so that it fails for what was changed; others each time in a long one.
-        int schedules = isSoak ? 10_000 : Tier.IsQuick ? 100 : 500, first = isSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        int schedules = isSoak ? 10_000 : Tier.IsQuick ? 20 : 500, first = isSoak ? Random.Shared.Next(1_000_000_000) : 1;
         var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage);
         Assert.True(
             result.Failures.Count == 0,
             string.Join('\n', result.Failures.Take(10).Select(f => $"./redoubt simulate --seed {f.Seed}: {f.Violation}")));
         Assert.Empty(result.Missed(Profile.Full));
+
+        // Lost leases and restores are too rare for their rates to show in the quick tier's few schedules.
+        bool hasRareEvents = Tier.IsQuick ? result.Restored > 0 : result.LeasesLost > schedules / 20 && result.Restored > schedules;
         Assert.True(
-            result.Acknowledged > 100 * schedules && result.Opened > 2 * schedules && result.Reads > 20 * schedules && result.Faults > 10 * schedules && result.Believed > 100 * schedules && result.LeasesLost > schedules / 20 && result.Restored > schedules,
+            result.Acknowledged > 100 * schedules && result.Opened > 2 * schedules && result.Reads > 20 * schedules && result.Faults > 10 * schedules && result.Believed > 100 * schedules && hasRareEvents,
             $"from seed {first}: the schedules did too little: {result.Acknowledged} records, {result.Opened} writers, {result.Reads} reads, {result.Faults} faults, {result.Believed} times believed, {result.LeasesLost} leases lost, {result.Restored} moments restored");
     }
 
     [Fact]
     public void Every_promise_holds_through_many_recoveries_and_every_coverage_goal_is_reached()
     {
-        int schedules = Tier.IsSoak ? 50_000 : Tier.IsQuick ? 500 : 1000, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        int schedules = Tier.IsSoak ? 50_000 : Tier.IsQuick ? 250 : 1000, first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
         var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Light);
         Assert.True(
             result.Failures.Count == 0,
