@@ -23,10 +23,12 @@ public sealed class BackupTests(InstalledFixture installed)
 
         // A store that refuses stops nothing and is said; the right keys are taken up by the pods that run.
         await shop.SqlAsync("create table orders as select i, md5(i::text) h from generate_series(1, 20000) i");
-        await Wait.UntilAsync(async () => await shop.ConditionAsync("Archiving") is { Status: "False", Reason: "ArchiveBehind" }, TimeSpan.FromMinutes(2), shop.StoryAsync);
+        await shop.UntilAsync(
+            "the refusal to be reported",
+            async () => await shop.ConditionAsync("Archiving") is { Status: "False", Reason: "ArchiveBehind" });
         var pods = (await shop.PodsAsync()).Select(p => p.Metadata.Uid).ToList();
         await SecretAsync(shop, "backups", $"AWS_ACCESS_KEY_ID={S3Server.Key}", $"AWS_SECRET_ACCESS_KEY={S3Server.Key}");
-        await Wait.UntilAsync(async () => (await shop.ConditionAsync("Archiving")).Status == "True", TimeSpan.FromMinutes(2), shop.StoryAsync);
+        await shop.UntilAsync("archiving", async () => (await shop.ConditionAsync("Archiving")).Status == "True");
         Console.WriteLine($"archiving after {clock.Elapsed.TotalSeconds:0.0} s");
 
         await shop.ApplyAsync("""
@@ -36,26 +38,29 @@ public sealed class BackupTests(InstalledFixture installed)
             spec: {cluster: shop}
             """);
         var lsn = "";
-        await Wait.UntilAsync(async () => (lsn = await KubectlAsync(shop, "get", "dbsnap", "before", "-o", "jsonpath={.status.lsn}")).Contains('/'), TimeSpan.FromMinutes(2), shop.StoryAsync);
+        await shop.UntilAsync("the snapshot", async () => (lsn = (string?)(await shop.ReadAsync("databasesnapshots", "before"))["status"]?["lsn"] ?? "").Contains('/'));
         await shop.SqlAsync("update orders set h = 'too late'");
 
         // A trial of its own from the snapshot, whose object may go at once: storage keeps what is needed.
         var trial = new Database(Target, shop.Namespace, "trial");
         await trial.ApplyAsync(OrdinaryWeekTests.Small.Replace("name: small", "name: trial") + "\n  bootstrap: {snapshot: {name: before}}");
-        await Wait.UntilAsync(async () => (string?)(await trial.ReadAsync())["status"]?["restore"]?["lsn"] == lsn, TimeSpan.FromMinutes(2), trial.StoryAsync);
-        Assert.Contains("deleted", await KubectlAsync(shop, "delete", "dbsnap", "before", "--timeout=30s"));
-        await Wait.UntilAsync(
-            async () => (string?)(await shop.ReadAsync())["status"]?["archive"]?["lsn"] is { } archived && Number(archived) > Number(lsn), TimeSpan.FromMinutes(2), shop.StoryAsync);
+        await trial.UntilAsync(
+            "the restore to begin", async () => (string?)(await trial.ReadAsync())["status"]?["restore"]?["lsn"] == lsn);
+        await shop.DeleteAsync("databasesnapshots", "before");
+        await shop.UntilAsync(
+            "the archive to pass the snapshot",
+            async () => (string?)(await shop.ReadAsync())["status"]?["archive"]?["lsn"] is { } archived && Number(archived) > Number(lsn));
         Assert.Equal(pods, (await shop.PodsAsync()).Select(p => p.Metadata.Uid));
         Assert.DoesNotContain(S3Server.Key, await KubectlAsync(shop, "get", "dbc,dbsnap,pods,events,configmaps", "-o", "yaml"));
         Console.WriteLine($"archived after {clock.Elapsed.TotalSeconds:0.0} s");
 
         await trial.IsWholeAsync();
         Assert.Equal(20000L, await trial.SqlAsync("select count(*) from orders where h = md5(i::text)"));
-        await Wait.UntilAsync(async () => (bool?)(await trial.ReadAsync())["status"]?["restore"]?["copied"] == true, TimeSpan.FromMinutes(2), trial.StoryAsync);
+        await trial.UntilAsync(
+            "all pages to be copied", async () => (bool?)(await trial.ReadAsync())["status"]?["restore"]?["copied"] == true);
         Console.WriteLine($"a trial from the snapshot after {clock.Elapsed.TotalSeconds:0.0} s");
 
-        await KubectlAsync(shop, "delete", "dbc", "shop");
+        await shop.DeleteAsync("databaseclusters", "shop");
         await KubectlAsync(shop, "delete", "pvc,secret", "-l", "redoubt.dev/cluster=shop");
         Assert.Equal("", await KubectlAsync(shop, "get", "pvc", "-l", "redoubt.dev/cluster=shop", "-o", "name"));
         var restored = new Database(Target, shop.Namespace, "shop-restored");
@@ -64,10 +69,12 @@ public sealed class BackupTests(InstalledFixture installed)
         Console.WriteLine($"restored after {clock.Elapsed.TotalSeconds:0.0} s");
         Assert.Equal(20000L, await restored.SqlAsync("select count(*) from orders where h = md5(i::text)"));
         await restored.SqlAsync("insert into orders values (0, 'new')");
-        await Wait.UntilAsync(async () => (bool?)(await restored.ReadAsync())["status"]?["restore"]?["copied"] == true, TimeSpan.FromMinutes(2), restored.StoryAsync);
+        await restored.UntilAsync(
+            "all pages to be copied", async () => (bool?)(await restored.ReadAsync())["status"]?["restore"]?["copied"] == true);
 
         // A schedule whose cluster is gone, and clusters that live, hold up nothing.
-        Assert.Contains("deleted", await Target.KubectlAsync(null, "delete", "namespace", shop.Namespace, "--timeout=120s"));
+        await shop.DeleteNamespaceAsync();
+        await shop.NamespaceIsGoneAsync();
         Console.WriteLine($"all gone after {clock.Elapsed.TotalSeconds:0.0} s");
     }
 

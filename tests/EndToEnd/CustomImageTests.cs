@@ -28,14 +28,16 @@ public sealed class CustomImageTests(InstalledFixture installed)
                 """);
         var clock = Stopwatch.StartNew();
         Assert.Contains("created", await database.ApplyAsync(yaml + "  deletionPolicy: Delete\n"));
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.IsWholeAsync();
         Console.WriteLine($"{image}: {await database.SqlAsync("show server_version")}, from apply to ready: {clock.Elapsed.TotalSeconds:0.0} s");
         await database.SqlAsync("create table t as select i, md5(i::text) h from generate_series(1, 10000) i");
         Assert.NotNull((await database.PodsAsync("compute")).Single().Status.InitContainerStatuses.Single(s => s.Name == "beside").State.Running);
 
         clock.Restart();
         await target.Client.DeleteNamespacedPodAsync((await database.PodsAsync("compute")).Single().Name(), database.Namespace);
-        await Wait.UntilAsync(async () => (await database.PodsAsync("compute")).Any(p => p.Name() == "vectors-compute-2" && p.Serves()), TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "the next compute pod",
+            async () => (await database.PodsAsync("compute")).Any(p => p.Name() == "vectors-compute-2" && p.Serves()));
         await database.SqlAsync("insert into t values (0, md5('0'))");
         Console.WriteLine($"from delete of its pod to the next commit: {clock.Elapsed.TotalSeconds:0.0} s");
 
@@ -43,12 +45,11 @@ public sealed class CustomImageTests(InstalledFixture installed)
         var other = (await database.PodsAsync("storage"))[0].Spec.Containers[0].Image;
         using var steady = await target.KeepOperatorAsync();
         await database.PatchAsync($$$"""{"postgres":{"image":"{{{other}}}"}}""");
-        await Wait.UntilAsync(
-            async () => await database.ConditionAsync("Degraded") is { Status: "True", Message: { } m } && m.Contains($"keeps running on {image}") && (await database.ConditionAsync("Ready")).Status == "True",
-            TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "the fallback to be reported",
+            async () => await database.ConditionAsync("Degraded") is { Status: "True", Message: { } m } && m.Contains($"keeps running on {image}") && (await database.ConditionAsync("Ready")).Status == "True");
         Assert.Equal(10001L, await database.SqlAsync("select count(*) from t where h = md5(i::text) and similarity(h, h) = 1"));
-        await Wait.UntilAsync(
-            async () => (await target.KubectlAsync(null, "-n", database.Namespace, "describe", "dbc", database.Name)).Contains("this image has no PostgreSQL 17"), TimeSpan.FromMinutes(1), database.StoryAsync);
+        await database.IsDescribedAsync("this image has no PostgreSQL 17");
         await target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", database.Name, "--wait=false");
     }
 }

@@ -15,6 +15,7 @@ public sealed class Database(Target target, string ns, string name)
 {
     private static readonly ConcurrentDictionary<(string Address, string Authorities), NpgsqlDataSource> Sources = new();
     private readonly ConcurrentDictionary<string, V1Secret> _secrets = new();
+    private volatile string? _state;
 
     /// <summary>Its namespace.</summary>
     public string Namespace => ns;
@@ -34,8 +35,17 @@ public sealed class Database(Target target, string ns, string name)
         new V1Patch($$"""{"spec":{{spec}} }""", V1Patch.PatchType.MergePatch), "redoubt.dev", "v1alpha1", ns, "databaseclusters", name);
 
     /// <summary>The custom resource as it is.</summary>
-    public async Task<JsonNode> ReadAsync() =>
-        JsonSerializer.SerializeToNode(await target.Client.GetNamespacedCustomObjectAsync("redoubt.dev", "v1alpha1", ns, "databaseclusters", name))!;
+    public async Task<JsonNode> ReadAsync()
+    {
+        var cluster = await ReadAsync("databaseclusters", name);
+        var status = cluster["status"];
+        _state = $"{status?["phase"]}, {status?["segmentsReady"]} segments, {status?["replicasReady"]} replicas, primary {status?["primary"]}";
+        return cluster;
+    }
+
+    /// <summary>Another custom resource of its namespace.</summary>
+    public async Task<JsonNode> ReadAsync(string plural, string other) =>
+        JsonSerializer.SerializeToNode(await target.Client.GetNamespacedCustomObjectAsync("redoubt.dev", "v1alpha1", ns, plural, other))!;
 
     /// <summary>Status, reason and message of a condition.</summary>
     public async Task<(string? Status, string? Reason, string? Message)> ConditionAsync(string type)
@@ -47,6 +57,10 @@ public sealed class Database(Target target, string ns, string name)
     /// <summary>Its pods of a role, oldest first.</summary>
     public async Task<IReadOnlyList<V1Pod>> PodsAsync(string? role = null) =>
         [.. (await target.Client.ListNamespacedPodAsync(ns, labelSelector: $"redoubt.dev/cluster={name}{(role is null ? "" : $",redoubt.dev/role={role}")}")).Items.OrderBy(p => p.CreationTimestamp())];
+
+    /// <summary>Its pods, without a compute that an earlier test's fault has replaced and that is still going.</summary>
+    public async Task<IEnumerable<V1Pod>> LivingPodsAsync() => (await PodsAsync())
+        .Where(p => p.Metadata.DeletionTimestamp is null && p.Status.Phase is not ("Failed" or "Succeeded") && p.Status.ContainerStatuses?.Any(c => c.State.Terminated is not null) != true);
 
     /// <summary>Everything to look at when something is not as it should be.</summary>
     public async Task<string> StoryAsync()
@@ -69,14 +83,17 @@ public sealed class Database(Target target, string ns, string name)
 
     /// <summary>Waits for Ready with every segment complete, as of the newest spec.</summary>
     /// <remarks>The pods are asked too: for seconds after a kill, and while no operator leads, the status is that of before.</remarks>
-    public Task IsWholeAsync(TimeSpan? limit = null) => Wait.UntilAsync(async () =>
+    public Task IsWholeAsync(TimeSpan? patience = null) => UntilAsync($"{name} to be Ready and whole", async () =>
     {
         var cluster = await ReadAsync();
         bool Is(string type) => cluster["status"]?["conditions"]?.AsArray().Any(c => (string?)c!["type"] == type && (string?)c["status"] == "True" && c["observedGeneration"]?.ToString() == cluster["metadata"]!["generation"]!.ToString()) == true;
+        if (!(Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum")))
+        {
+            return false;
+        }
         var serving = (await PodsAsync()).Where(Pods.Serves).Select(p => p.Name()).ToHashSet();
-        return Is("Ready") && Is("StorageHealthy") && Is("WriteQuorum") && cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!))
-            && serving.Contains((string?)cluster["status"]!["primary"] ?? "");
-    }, limit ?? TimeSpan.FromMinutes(3), async () => $"{name} is Ready and whole; now:\n{await StoryAsync()}");
+        return cluster["status"]!["segments"]!.AsArray().All(s => serving.Contains((string)s!["name"]!)) && serving.Contains((string?)cluster["status"]!["primary"] ?? "");
+    }, patience);
 
     /// <summary>A connection as the application's user, with what the Secret says, encrypted and to a server of the cluster's authority.</summary>
     /// <param name="role">A declared role instead, with its password from the Secret for these.</param>
@@ -116,7 +133,7 @@ public sealed class Database(Target target, string ns, string name)
     public async Task<NpgsqlConnection> ConnectPatientlyAsync(string? role = null, string service = "rw", string? passwordOf = null, string? authorities = null)
     {
         NpgsqlConnection? connection = null;
-        await Wait.UntilAsync(async () => (connection = await ConnectAsync(role, service, passwordOf, authorities)) is not null, TimeSpan.FromMinutes(2), async () => $"{name} takes connections; now:\n{await StoryAsync()}");
+        await UntilAsync($"{name} to take connections", async () => (connection = await ConnectAsync(role, service, passwordOf, authorities)) is not null);
         return connection!;
     }
 
@@ -129,11 +146,45 @@ public sealed class Database(Target target, string ns, string name)
     }
 
     /// <summary>Waits until <c>kubectl describe</c> shows what matches: events are written after the status.</summary>
-    public Task IsDescribedAsync(string pattern) => Wait.UntilAsync(
-        async () => Regex.IsMatch(await target.KubectlAsync(null, "-n", ns, "describe", "dbc", name), pattern), TimeSpan.FromMinutes(1), async () => $"described as {pattern}; now:\n{await StoryAsync()}");
+    public Task IsDescribedAsync(string pattern) => UntilAsync($"{name} to be described as {pattern}", async () =>
+    {
+        // Starting kubectl costs much CPU time, so it is started only once there is something to show.
+        var events = (await EventsAsync(name)).Select(e => $"{e.Type} {e.Reason} {e.Message}");
+        return Regex.IsMatch($"{string.Join('\n', events)}\n{(await ReadAsync())["status"]}", pattern)
+            && Regex.IsMatch(await target.KubectlAsync(null, "-n", ns, "describe", "dbc", name), pattern);
+    });
+
+    /// <summary>The events of the objects of that name in its namespace.</summary>
+    public async Task<IList<Corev1Event>> EventsAsync(string of) => (await target.Client.CoreV1.ListNamespacedEventAsync(ns, fieldSelector: $"involvedObject.name={of}")).Items;
+
+    /// <summary>Waits for a condition. Each new state of the cluster that the condition reads is progress, and a failure tells its story.</summary>
+    public Task UntilAsync(string what, Func<Task<bool>> condition, TimeSpan? patience = null) => ClusterWait.UntilAsync(what, condition, StoryAsync, () => _state, patience);
+
+    /// <summary>Waits until another object of its namespace has the condition Ready.</summary>
+    public Task IsReadyAsync(string plural, string other) => UntilAsync($"{other} to be Ready", async () =>
+        (await ReadAsync(plural, other))["status"]?["conditions"]?.AsArray().Any(c => (string?)c!["type"] == "Ready" && (string?)c["status"] == "True") == true);
+
+    /// <summary>Deletes an object of its namespace, and waits until its finalizers have let it go.</summary>
+    public async Task DeleteAsync(string plural, string other)
+    {
+        await target.Client.DeleteNamespacedCustomObjectAsync("redoubt.dev", "v1alpha1", ns, plural, other);
+        await ClusterWait.UntilAsync($"{other} to be gone", async () => !(await NamesAsync(plural)).Contains(other), () => target.DescribeNamespaceAsync(ns));
+    }
+
+    /// <summary>The names of the custom resources of one kind in its namespace.</summary>
+    public async Task<IReadOnlyList<string>> NamesAsync(string plural) =>
+        [.. JsonSerializer.SerializeToNode(await target.Client.ListNamespacedCustomObjectAsync("redoubt.dev", "v1alpha1", ns, plural))!["items"]!.AsArray().Select(i => (string)i!["metadata"]!["name"]!)];
+
+    /// <summary>The names of the claims in its namespace that have these labels, or of all.</summary>
+    public async Task<IReadOnlyList<string>> ClaimsAsync(string? labels = null) =>
+        [.. (await target.Client.ListNamespacedPersistentVolumeClaimAsync(ns, labelSelector: labels)).Items.Select(c => c.Name())];
 
     /// <summary>Deletes its namespace, and does not wait for that.</summary>
     public Task DeleteNamespaceAsync() => target.Client.DeleteNamespaceAsync(ns);
+
+    /// <summary>Waits until its namespace is gone.</summary>
+    public Task NamespaceIsGoneAsync() => ClusterWait.UntilAsync(
+        $"namespace {ns} to be gone", async () => (await target.Client.ListNamespaceAsync(fieldSelector: $"metadata.name={ns}")).Items.Count == 0, () => target.DescribeNamespaceAsync(ns));
 
     /// <summary>A Secret as it is, or as it was last while the API server is away.</summary>
     private async Task<V1Secret> SecretAsync(string secret)

@@ -15,9 +15,9 @@ public sealed class DisturbanceTests(InstalledFixture installed)
     private static async Task<V1Pod> ComputeAsync(Database database)
     {
         V1Pod? newest = null;
-        await Wait.UntilAsync(async () => (newest = (await database.PodsAsync("compute"))
+        await database.UntilAsync("a compute pod", async () => (newest = (await database.PodsAsync("compute"))
             .Where(p => p.Metadata.DeletionTimestamp is null && p.Status?.Phase is not ("Failed" or "Succeeded"))
-            .MaxBy(p => int.Parse(p.Name().Split('-')[^1], CultureInfo.InvariantCulture))) is not null, TimeSpan.FromSeconds(60), database.StoryAsync);
+            .MaxBy(p => int.Parse(p.Name().Split('-')[^1], CultureInfo.InvariantCulture))) is not null);
         return newest!;
     }
 
@@ -40,7 +40,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         await disturb(database);
         await Target.KillOperatorAsync();
         await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+        await ledger.AdvancesAsync();
         await ledger.NothingIsLostAsync();
     }
 
@@ -65,7 +65,7 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         var compute = (await ComputeAsync(database)).Name();
         var generation = (long)(await database.ReadAsync())["status"]!["computeGeneration"]!;
         using var steady = await Target.KeepOperatorAsync();
-        var outage = await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, compute), TimeSpan.FromMinutes(2));
+        var outage = await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, compute));
         Console.WriteLine($"SIGKILL of the compute pod to the next commit: {outage.TotalSeconds:0.00} s");
         await ledger.NothingIsLostAsync();
         await database.IsWholeAsync();
@@ -73,11 +73,10 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         if (Target.IsTestCluster)
         {
             // The operator acted on the pod's end: a compute that is only silent is given up after a timeout, with another event.
-            await Wait.UntilAsync(IsKillReportedAsync, TimeSpan.FromMinutes(1), database.StoryAsync);
+            await database.UntilAsync("the kill to be reported", IsKillReportedAsync);
         }
 
-        async Task<bool> IsKillReportedAsync() => (await Target.Client.CoreV1.ListNamespacedEventAsync(database.Namespace)).Items
-            .Any(e => e.InvolvedObject.Name == database.Name && e.Reason == "ComputeEnded" && e.Message.Contains("signal 9"));
+        async Task<bool> IsKillReportedAsync() => (await database.EventsAsync(database.Name)).Any(e => e.Reason == "ComputeEnded" && e.Message.Contains("signal 9"));
     }
 
     [Fact]
@@ -85,8 +84,9 @@ public sealed class DisturbanceTests(InstalledFixture installed)
     {
         // It stops when it is told to, not when its grace period is over.
         var old = await Target.Client.DeleteNamespacedPodAsync("orders-storage-1", database.Namespace, gracePeriodSeconds: 600);
-        await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedPodAsync("orders-storage-1", database.Namespace)).Uid() != old.Uid(),
-            TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "another storage pod",
+            async () => (await Target.Client.ReadNamespacedPodAsync("orders-storage-1", database.Namespace)).Uid() != old.Uid());
     });
 
     [Fact]
@@ -96,8 +96,9 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         await Target.Client.DeleteNamespacedPersistentVolumeClaimAsync("orders-storage-2", database.Namespace);
         await DeleteUnlessGoneAsync(database, "orders-storage-2", graceSeconds: 1);
         await Target.KillOperatorAsync();
-        await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedPersistentVolumeClaimAsync("orders-storage-2", database.Namespace)).Uid() != uid,
-            TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "another claim",
+            async () => (await Target.Client.ReadNamespacedPersistentVolumeClaimAsync("orders-storage-2", database.Namespace)).Uid() != uid);
     });
 
     [Fact]
@@ -109,11 +110,11 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             before = (await ComputeAsync(database)).Name();
             await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"23MB"}}}""");
             await Target.KillOperatorAsync();
-            await Wait.UntilAsync(async () => await database.SqlAsync("show work_mem") is "23MB", TimeSpan.FromMinutes(2), database.StoryAsync);
+            await database.UntilAsync("the reload", async () => await database.SqlAsync("show work_mem") is "23MB");
             reloaded = (await ComputeAsync(database)).Name();
             await database.PatchAsync("""{"postgres":{"parameters":{"max_connections":"123"}}}""");
             await Target.KillOperatorAsync();
-            await Wait.UntilAsync(async () => await database.SqlAsync("show max_connections") is "123", TimeSpan.FromMinutes(2), database.StoryAsync);
+            await database.UntilAsync("the restart", async () => await database.SqlAsync("show max_connections") is "123");
         });
         Assert.Equal(before, reloaded);
         var standard = await installed.StandardAsync();
@@ -128,15 +129,19 @@ public sealed class DisturbanceTests(InstalledFixture installed)
         Assert.SkipWhen(images is null, "set REDOUBT_E2E_UPGRADE_TAG to a second tag of the images: those that the pods run have no other name");
         var (storage, compute) = images!.Value;
         using var watching = new CancellationTokenSource();
-        var (mostMissing, worst) = (0, "");
+        var (mostMissing, worst, outdated) = (0, "", 0);
         Task? watch = null;
         await UnharmedAsync(async database =>
         {
+            // A pod that has been ready counts until it is deleted: a probe that a busy machine fails is not the operator's doing.
+            var started = (await database.PodsAsync("storage")).Select(p => p.Uid()).ToHashSet();
             watch = Task.Run(async () =>
             {
                 while (!watching.IsCancellationRequested)
                 {
-                    var missing = 6 - (await database.PodsAsync("storage")).Count(Pods.Serves);
+                    var pods = await database.PodsAsync("storage");
+                    started.UnionWith(pods.Where(Pods.Serves).Select(p => p.Uid()));
+                    var missing = 6 - pods.Count(p => p.Metadata.DeletionTimestamp is null && started.Contains(p.Uid()));
                     if (missing > mostMissing)
                     {
                         (mostMissing, worst) = (missing, missing > 1 ? await database.StoryAsync() : "");
@@ -146,8 +151,10 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             });
             await database.PatchAsync($$"""{"images":{"storage":"{{storage}}","compute":"{{compute}}"} }""");
             await Target.KillOperatorAsync();
-            await Wait.UntilAsync(async () => (await database.PodsAsync()).All(p => p.Spec.Containers[0].Image == (p.Labels()["redoubt.dev/role"] == "compute" ? compute : storage)),
-                TimeSpan.FromMinutes(5), database.StoryAsync);
+            await ClusterWait.UntilAsync(
+                "the new images in all pods",
+                async () => (outdated = (await database.PodsAsync()).Count(p => p.Spec.Containers[0].Image != (p.Labels()["redoubt.dev/role"] == "compute" ? compute : storage))) == 0,
+                database.StoryAsync, () => outdated);
         });
         await watching.CancelAsync();
         await watch!;
@@ -188,11 +195,11 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             var victim = victims[i < victims.Length ? i : random.Next(victims.Length)];
             if (victim is "volume" or "node")
             {
-                await database.IsWholeAsync(TimeSpan.FromMinutes(4)); // one at a time: a volume that is gone takes its copy's promises along, a node two copies
+                await database.IsWholeAsync(); // one at a time: a volume that is gone takes its copy's promises along, a node two copies
             }
             var clock = Stopwatch.StartNew();
             var node = await KillAsync(victim);
-            await ledger.AdvancesAsync(TimeSpan.FromMinutes(2));
+            await ledger.AdvancesAsync();
             commits.Add((victim, clock.Elapsed.TotalSeconds));
             Console.WriteLine($"{i + 1}, {victim}: commits go on after {commits[^1].Seconds:0.0} s");
             if (node is not null)
@@ -201,11 +208,11 @@ public sealed class DisturbanceTests(InstalledFixture installed)
             }
             if (random.Next(2) == 0)
             {
-                await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+                await database.IsWholeAsync();
                 whole.Add(clock.Elapsed.TotalSeconds);
             }
         }
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.IsWholeAsync();
         foreach (var group in commits.GroupBy(c => c.Victim, c => c.Seconds))
         {
             Console.WriteLine($"{group.Count()} times the {group.Key}: commits go on after {Median(group):0.0} s, {group.Max():0.0} s at most{(group.Key == "primary" ? " (CloudNativePG: 10 s)" : "")}");

@@ -25,14 +25,14 @@ public sealed class ExampleTests(InstalledFixture installed)
         await HasReplicasAsync();
         Console.WriteLine($"two replicas after {clock.Elapsed.TotalSeconds:0.0} s");
         await shop.SqlAsync("create table orders as select i from generate_series(1, 1000) i");
-        await Wait.UntilAsync(
+        await shop.UntilAsync(
+            "the rows on a replica",
             async () =>
             {
                 await using var connection = await shop.ConnectAsync(service: "ro");
                 await using var command = new Npgsql.NpgsqlCommand("select count(*) from orders where pg_is_in_recovery()", connection);
                 return await command.ExecuteScalarAsync() is 1000L;
-            },
-            TimeSpan.FromMinutes(1), shop.StoryAsync);
+            });
 
         var before = (string)(await shop.ReadAsync())["status"]!["primary"]!;
         clock.Restart();
@@ -50,7 +50,8 @@ public sealed class ExampleTests(InstalledFixture installed)
         Assert.Contains("shop-report/operator-redoubt-", files);
         await shop.DeleteNamespaceAsync();
 
-        Task HasReplicasAsync() => Wait.UntilAsync(async () => (string?)(await shop.ReadAsync())["status"]!["replicasReady"] == "2/2", TimeSpan.FromMinutes(3), shop.StoryAsync);
+        Task HasReplicasAsync() => shop.UntilAsync(
+            "two replicas", async () => (string?)(await shop.ReadAsync())["status"]!["replicasReady"] == "2/2");
     }
 
     /// <summary>There is no cert-manager here: the test signs what is asked for.</summary>
@@ -60,7 +61,7 @@ public sealed class ExampleTests(InstalledFixture installed)
         await using var store = await Target.StartS3Async();
         var ledger = new Database(Target, $"{installed.Namespace}-authority", "ledger");
         await Target.MakeNamespaceAsync(ledger.Namespace);
-        using var authority = Authority("Example Corporation");
+        using var authority = Authority.Create("Example Corporation");
         await Target.KubectlAsync("""
             apiVersion: apiextensions.k8s.io/v1
             kind: CustomResourceDefinition
@@ -76,86 +77,19 @@ public sealed class ExampleTests(InstalledFixture installed)
         await ledger.ApplyAsync(BackupTests.Example("own-authority.yaml", store).Replace("https://minio.example.com:9000", store.Endpoint));
 
         V1Secret? signed = null;
-        await Wait.UntilAsync(
+        await ledger.UntilAsync(
+            "the request for a certificate",
             async () =>
             {
                 var asked = System.Text.Json.JsonSerializer.SerializeToNode(await Target.Client.GetNamespacedCustomObjectAsync("cert-manager.io", "v1", ledger.Namespace, "certificates", "ledger-server"))!["spec"]!;
                 signed = Sign(authority, asked);
                 return true;
-            },
-            TimeSpan.FromMinutes(1), ledger.StoryAsync);
+            });
         await Target.Client.CreateNamespacedSecretAsync(signed!, ledger.Namespace);
         await ledger.IsWholeAsync();
         await using var connection = await ledger.ConnectPatientlyAsync(authorities: authority.ExportCertificatePem());
-        await Wait.UntilAsync(async () => (await ledger.ConditionAsync("Archiving")).Status == "True", TimeSpan.FromMinutes(2), ledger.StoryAsync);
+        await ledger.UntilAsync("archiving", async () => (await ledger.ConditionAsync("Archiving")).Status == "True");
         await ledger.DeleteNamespaceAsync();
-    }
-
-    [Fact]
-    public async Task Clients_show_psql_certificates_of_the_authority_that_the_spec_names()
-    {
-        var psql = Tool.OnPath("psql");
-        Assert.SkipWhen(psql is null, "psql is not installed: apt-get install postgresql-client");
-        var database = new Database(Target, $"{installed.Namespace}-staff", "small");
-        await Target.MakeNamespaceAsync(database.Namespace);
-        using var staff = Authority("Staff");
-        await Target.KubectlAsync(null, "-n", database.Namespace, "create", "secret", "generic", "staff", $"--from-literal=ca.crt={staff.ExportCertificatePem()}");
-        Assert.Contains("created", await database.ApplyAsync(OrdinaryWeekTests.Small + """
-
-              tls: {clientCASecretName: staff}
-              postgres: {pgHBA: [hostssl all gauss 0.0.0.0/0 cert]}
-              roles: [{name: gauss}]
-            """));
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
-        await database.SqlAsync("select 1"); // the Service leads there a moment after the pod is ready
-        var folder = Directory.CreateTempSubdirectory("redoubt-e2e-clients").FullName;
-        try
-        {
-            await File.WriteAllBytesAsync(Path.Combine(folder, "ca.crt"), (await Target.Client.ReadNamespacedSecretAsync("small-app", database.Namespace)).Data["ca.crt"]);
-            Assert.Equal("gauss|t|/CN=gauss\n", await AskAsync(staff, "gauss"));
-            Assert.Contains("certificate authentication failed", await AskAsync(staff, "euler"));
-            using var stranger = Authority("Stranger");
-            Assert.Contains("unknown ca", await AskAsync(stranger, "gauss"));
-            Assert.Contains("requires a valid client certificate", await AskAsync(null, "gauss"));
-
-            // Another authority for clients is in force without a restart.
-            var pods = string.Join(' ', (await database.PodsAsync()).Select(p => p.Uid()));
-            await Target.Client.PatchNamespacedSecretAsync(
-                new V1Patch($$$"""{"data":{"ca.crt":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(stranger.ExportCertificatePem()))}}}"}}""", V1Patch.PatchType.MergePatch), "staff", database.Namespace);
-            await Wait.UntilAsync(async () => await AskAsync(stranger, "gauss") == "gauss|t|/CN=gauss\n", TimeSpan.FromMinutes(3), database.StoryAsync);
-            Assert.Equal(pods, string.Join(' ', (await database.PodsAsync()).Select(p => p.Uid())));
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
-        await database.DeleteNamespaceAsync();
-
-        async Task<string> AskAsync(X509Certificate2? signer, string name)
-        {
-            var (host, port) = await Target.ReachAsync(database.Namespace, "small-rw") ?? throw new InvalidOperationException("small-rw leads nowhere");
-            var address = $"host={host} port={port} dbname=app user=gauss sslmode=verify-ca sslrootcert={folder}/ca.crt";
-            if (signer is not null)
-            {
-                using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-                using var certificate = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256).Create(signer, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddDays(1), RandomNumberGenerator.GetBytes(8));
-                await File.WriteAllTextAsync(Path.Combine(folder, "client.crt"), certificate.ExportCertificatePem());
-                await File.WriteAllTextAsync(Path.Combine(folder, "client.key"), key.ExportPkcs8PrivateKeyPem());
-                File.SetUnixFileMode(Path.Combine(folder, "client.key"), UnixFileMode.UserRead);
-                address += $" sslcert={folder}/client.crt sslkey={folder}/client.key";
-            }
-            var answer = await Tool.RunAsync(psql!, [address, "-wXAtc", "select current_user, ssl, client_dn from pg_stat_ssl where pid = pg_backend_pid()"], mayFail: true);
-            File.Delete(Path.Combine(folder, "client.key"));
-            return answer;
-        }
-    }
-
-    private static X509Certificate2 Authority(string name)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(2));
     }
 
     private static V1Secret Sign(X509Certificate2 authority, System.Text.Json.Nodes.JsonNode asked)
@@ -187,6 +121,6 @@ public sealed class ExampleTests(InstalledFixture installed)
 
     private static Task<string> ReadAsync(string file) => File.ReadAllTextAsync(Path.Combine(Repository.Root, "examples", file));
 
-    private static string Small(string yaml) => yaml.Replace("requests: {cpu: 500m, memory: 1Gi}", "requests: {cpu: 50m, memory: 256Mi}")
+    private static string Small(string yaml) => yaml.Replace("copies: 3", "copies: 1").Replace("requests: {cpu: 500m, memory: 1Gi}", "requests: {cpu: 50m, memory: 256Mi}")
         .Replace("requests: {cpu: 250m, memory: 512Mi}", "requests: {cpu: 50m, memory: 128Mi}").Replace("size: 10Gi", "size: 1Gi");
 }

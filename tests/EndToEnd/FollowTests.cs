@@ -23,34 +23,34 @@ public sealed class FollowTests(InstalledFixture installed)
             + $"\n  objectStore: {{url: \"s3://{S3Server.Bucket}/shop\", endpoint: \"{store.Endpoint}\", secretName: backups, encryptionSecretName: backups-key}}");
         await home.IsWholeAsync();
         await home.SqlAsync("create table orders as select i, md5(i::text) h from generate_series(1, 20000) i");
-        await Wait.UntilAsync(async () => (await home.ConditionAsync("Archiving")).Status == "True", TimeSpan.FromMinutes(2), home.StoryAsync);
+        await home.UntilAsync("archiving", async () => (await home.ConditionAsync("Archiving")).Status == "True");
         await away.ApplyAsync(BackupTests.Example("another-region.yaml", store));
         await away.IsWholeAsync();
         Console.WriteLine($"following after {clock.Elapsed.TotalSeconds:0.0} s");
 
         await home.SqlAsync("insert into orders values (0, 'written at home')");
-        await Wait.UntilAsync(async () => await ReadAsync("select count(*) from orders") is 20001L, TimeSpan.FromMinutes(1), away.StoryAsync);
+        await away.UntilAsync("the new row", async () => await ReadAsync("select count(*) from orders") is 20001L);
         Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => ReadAsync("delete from orders"))).SqlState);
         Assert.Equal("", await KubectlAsync("get", "endpointslices", "-l", "kubernetes.io/service-name=shop-elsewhere-rw", "-o", "jsonpath={.items[*].endpoints[*].addresses}"));
 
         // The pod is ready before the operator has asked it how far it is.
-        await Wait.UntilAsync(async () => (await away.ReadAsync())["status"]!["follow"] is not null, TimeSpan.FromMinutes(1), away.StoryAsync);
+        await away.UntilAsync("a lag of a minute at most", async () => (int?)(await away.ReadAsync())["status"]!["follow"]?["lagSeconds"] is >= 0 and <= 60);
         var status = (await away.ReadAsync())["status"]!;
         Assert.Equal(("Following", true), ((string?)status["phase"], (bool?)status["restore"]!["follows"]));
-        Assert.InRange((int)status["follow"]!["lagSeconds"]!, 0, 60);
         Console.WriteLine($"read there after {clock.Elapsed.TotalSeconds:0.0} s");
 
         // The pod that follows is lost, and so is the operator in the middle of the promotion; what was committed last comes along.
         await Target.KillAsync(away.Namespace, (string)status["primary"]!);
         await home.SqlAsync("insert into orders values (-1, 'the last one')");
-        await KubectlAsync("delete", "dbc", "home", "--timeout=60s");
+        await home.DeleteAsync("databaseclusters", "home");
         var told = away.PluginAsync("promote", "shop-elsewhere");
-        await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["spec"]!["promote"] == "Complete", TimeSpan.FromMinutes(1), away.StoryAsync);
+        await away.UntilAsync(
+            "the promotion to be asked for", async () => (string?)(await away.ReadAsync())["spec"]!["promote"] == "Complete");
         await Target.KillOperatorAsync();
         Assert.Contains("shop-elsewhere is promoted and no longer follows an archive", await told);
         Assert.Equal(20002L, await away.SqlAsync("select count(*) from orders"));
         await away.SqlAsync("insert into orders values (-2, 'written there')");
-        await Wait.UntilAsync(async () => (string?)(await away.ReadAsync())["status"]!["phase"] == "Ready", TimeSpan.FromMinutes(1), away.StoryAsync);
+        await away.UntilAsync("the phase Ready", async () => (string?)(await away.ReadAsync())["status"]!["phase"] == "Ready");
         Console.WriteLine($"promoted after {clock.Elapsed.TotalSeconds:0.0} s");
         await home.DeleteNamespaceAsync();
 

@@ -45,9 +45,10 @@ public sealed class InstalledFixture : IAsyncLifetime
         {
             throw new InvalidOperationException($"not run, as an earlier test has left the cluster broken: {_broken}");
         }
+        _ = Target; // skips in the test's own context
         try
         {
-            _standard ??= await MakeStandardAsync();
+            _standard ??= await SharedSetup.RunAsync(MakeStandardAsync);
             await _standard.IsWholeAsync();
             return _standard;
         }
@@ -66,7 +67,7 @@ public sealed class InstalledFixture : IAsyncLifetime
         yaml = yaml.Replace("requests: {cpu: \"1\", memory: 2Gi}", "requests: {cpu: 50m, memory: 256Mi}").Replace("requests: {cpu: 250m, memory: 512Mi}", "requests: {cpu: 50m, memory: 128Mi}")
             .Replace("size: 20Gi", "size: 1Gi").Replace("cacheSize: 20Gi", "cacheSize: 2Gi").Replace("deletionPolicy: Retain", "deletionPolicy: Delete");
         Assert.Contains("created", await database.ApplyAsync(yaml));
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.IsWholeAsync();
         Console.WriteLine($"six copies, from apply to ready: {clock.Elapsed.TotalSeconds:0.0} s");
         return database;
     }

@@ -29,7 +29,7 @@ internal sealed class Ledger : IAsyncDisposable
         var ledger = new Ledger(database);
         await database.SqlAsync($"create table {ledger._table} (id bigint primary key, filler text)");
         ledger._clients.AddRange(Enumerable.Range(0, clients).Select(_ => Task.Run(ledger.RunAsync)));
-        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
+        await ledger.AdvancesAsync();
         return ledger;
     }
 
@@ -57,22 +57,22 @@ internal sealed class Ledger : IAsyncDisposable
     }
 
     /// <summary>Waits until commits that start from now on are acknowledged.</summary>
-    public async Task AdvancesAsync(TimeSpan limit)
+    public Task AdvancesAsync()
     {
         var before = Count;
-        await Wait.UntilAsync(() => Task.FromResult(Count >= before + 5), limit, async () => $"commits go on ({Count} so far); now:\n{await _database.StoryAsync()}");
+        return ClusterWait.UntilAsync("further commits", () => Task.FromResult(Count >= before + 5), _database.StoryAsync, () => Count);
     }
 
     /// <summary>Time from a moment to the first acknowledgement after it that has had no other in the gap before.</summary>
-    public async Task<TimeSpan> OutageAfterAsync(Func<Task> breakIt, TimeSpan limit)
+    public async Task<TimeSpan> OutageAfterAsync(Func<Task> breakIt)
     {
         var at = _clock.Elapsed;
         await breakIt();
         // Answers on their way when it broke are not the next commit: it is the first after the longest gap since.
-        await AdvancesAsync(limit);
-        await Wait.UntilAsync(
-            () => Task.FromResult(Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at).Length > TimeSpan.FromMilliseconds(200)),
-            limit, async () => $"commits stop and go on; now:\n{await _database.StoryAsync()}");
+        await AdvancesAsync();
+        await _database.UntilAsync(
+            "commits to stop and go on",
+            () => Task.FromResult(Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at).Length > TimeSpan.FromMilliseconds(200)));
         var gap = Gap([.. _acknowledged.Where(a => a.At > at).Select(a => a.At)], at);
         return gap.End - at;
     }

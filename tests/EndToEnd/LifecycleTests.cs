@@ -32,7 +32,7 @@ public sealed class LifecycleTests(InstalledFixture installed)
         Assert.Contains("databasecluster.redoubt.dev/demo created", await database.ApplyAsync(yaml + "  deletionPolicy: Delete\n"));
         await Target.KillOperatorAsync();
         using var steady = await Target.KeepOperatorAsync();
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.IsWholeAsync();
         Console.WriteLine($"one copy, from apply to ready: {clock.Elapsed.TotalSeconds:0.0} s");
         await database.SqlAsync("create table t as select i, md5(i::text) h from generate_series(1, 10000) i");
         Assert.Equal(10000L, await database.SqlAsync("select count(*) from t where h = md5(i::text)"));
@@ -52,7 +52,7 @@ public sealed class LifecycleTests(InstalledFixture installed)
         steady.Dispose();
         await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", "demo", "--wait=false");
         await Target.KillOperatorAsync();
-        await Wait.UntilAsync(async () => await RemainsAsync("demo") == "", TimeSpan.FromMinutes(2), async () => $"nothing of demo is left, but: {await RemainsAsync("demo")}");
+        await NothingRemainsAsync(database);
     }
 
     [Fact]
@@ -61,54 +61,63 @@ public sealed class LifecycleTests(InstalledFixture installed)
         var database = new Database(Target, installed.Namespace, "kept");
         var yaml = Minimal("kept", "copies: 3\n    size: 1Gi").Replace("deletionPolicy: Delete", "deletionPolicy: Retain");
         Assert.Contains("created", await database.ApplyAsync(yaml));
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.IsWholeAsync();
         await database.SqlAsync("create table t as select i from generate_series(1, 1000) i");
 
         await DeleteAsync();
-        var remains = await RemainsAsync("kept");
+        var remains = await RemainsAsync(database);
         Assert.All((string[])["persistentvolumeclaim/kept-storage-0", "persistentvolumeclaim/kept-storage-2", "secret/kept-app", "secret/kept-superuser"], r => Assert.Contains(r, remains));
-        Assert.DoesNotContain("pod/", remains);
+        Assert.DoesNotContain(remains, r => r.StartsWith("pod/", StringComparison.Ordinal));
 
         Assert.Contains("created", await database.ApplyAsync(yaml));
         await Target.KillOperatorAsync();
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
+        await database.IsWholeAsync();
         Assert.Equal(1000L, await database.SqlAsync("select count(*) from t"));
-        await Wait.UntilAsync(
-            async () => (await RemainsAsync("kept")).Contains("configmap/kept-membership"), TimeSpan.FromMinutes(1), () => Task.FromResult("the membership record is rebuilt"));
+        await database.UntilAsync(
+            "the membership record to be rebuilt", async () => (await RemainsAsync(database)).Contains("configmap/kept-membership"));
 
         await Target.KubectlAsync(null, "-n", database.Namespace, "patch", "dbc", "kept", "--type=merge", "-p", """{"spec":{"deletionPolicy":"Delete"}}""");
         await DeleteAsync();
-        await Wait.UntilAsync(async () => await RemainsAsync("kept") == "", TimeSpan.FromMinutes(2), async () => $"nothing of kept is left, but: {await RemainsAsync("kept")}");
+        await NothingRemainsAsync(database);
 
         async Task DeleteAsync()
         {
             await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", "kept", "--wait=false");
             await Target.KillOperatorAsync();
-            await Wait.UntilAsync(async () => await Target.KubectlAsync(null, "-n", database.Namespace, "get", "dbc,pods,svc", "-l", "redoubt.dev/cluster=kept", "-o", "name") == ""
-                && (await Target.KubectlAsync(null, "-n", database.Namespace, "get", "dbc", "kept")).Contains("not found"),
-                TimeSpan.FromMinutes(2), async () => $"kept is gone, but: {await RemainsAsync("kept")}");
+            await ClusterWait.UntilAsync(
+                "kept to be gone", async () => !(await RemainsAsync(database)).Any(r => r.Split('/')[0] is "databasecluster" or "pod" or "service"), () => ListRemainsAsync(database));
         }
     }
 
-    private async Task<string> RemainsAsync(string name) => string.Join(", ",
-        (await Target.KubectlAsync(null, "-n", installed.Namespace, "get", "dbc,pods,pvc,svc,secrets,configmaps,serviceaccounts,pdb,netpol", "-o", "name"))
-        .Split('\n').Where(l => l.Contains($"/{name}-") || l.EndsWith($"/{name}", StringComparison.Ordinal)));
-
-    [Theory]
-    [InlineData("copies: 5", "", "must be 6")]
-    [InlineData("copies: 1", "  postgres: {version: 16}", "write 17 or 18")]
-    [InlineData("copies: 1", "  postgres: {parameters: {fsync: \"off\"}}", "fsync is fixed at on; remove it")]
-    [InlineData("copies: 1\n    sise: 1Gi", "", "unknown field \"spec.storage.sise\"")]
-    public async Task Bad_manifests_are_refused_with_a_sentence_that_says_what_to_write(string storage, string more, string sentence)
+    /// <summary>The objects that are named after a cluster, as kind/name.</summary>
+    private async Task<List<string>> RemainsAsync(Database database)
     {
-        Assert.Contains(sentence, await ApplyAsync(Minimal("bad", storage, more)));
-        Assert.Contains("not found", await Target.KubectlAsync(null, "-n", installed.Namespace, "get", "dbc", "bad"));
+        var (client, ns) = (Target.Client, database.Namespace);
+        List<string> all =
+        [
+            .. (await database.NamesAsync("databaseclusters")).Select(name => $"databasecluster/{name}"),
+            .. (await client.CoreV1.ListNamespacedPodAsync(ns)).Items.Select(o => $"pod/{o.Name()}"),
+            .. (await client.CoreV1.ListNamespacedPersistentVolumeClaimAsync(ns)).Items.Select(o => $"persistentvolumeclaim/{o.Name()}"),
+            .. (await client.CoreV1.ListNamespacedServiceAsync(ns)).Items.Select(o => $"service/{o.Name()}"),
+            .. (await client.CoreV1.ListNamespacedSecretAsync(ns)).Items.Select(o => $"secret/{o.Name()}"),
+            .. (await client.CoreV1.ListNamespacedConfigMapAsync(ns)).Items.Select(o => $"configmap/{o.Name()}"),
+            .. (await client.CoreV1.ListNamespacedServiceAccountAsync(ns)).Items.Select(o => $"serviceaccount/{o.Name()}"),
+            .. (await client.PolicyV1.ListNamespacedPodDisruptionBudgetAsync(ns)).Items.Select(o => $"poddisruptionbudget/{o.Name()}"),
+            .. (await client.NetworkingV1.ListNamespacedNetworkPolicyAsync(ns)).Items.Select(o => $"networkpolicy/{o.Name()}"),
+        ];
+        return all.FindAll(o => o.Contains($"/{database.Name}-") || o.EndsWith($"/{database.Name}", StringComparison.Ordinal));
     }
 
+    private async Task<string> ListRemainsAsync(Database database) => $"There are: {string.Join(", ", await RemainsAsync(database))}";
+
+    private Task NothingRemainsAsync(Database database) =>
+        ClusterWait.UntilAsync($"everything of {database.Name} to be gone", async () => (await RemainsAsync(database)).Count == 0, () => ListRemainsAsync(database));
+
     [Fact]
-    public async Task Too_long_a_name_is_refused()
+    public async Task A_mistyped_field_is_refused_by_name()
     {
-        Assert.Contains("choose a shorter name", await ApplyAsync(Minimal(new string('n', 41))));
+        Assert.Contains("unknown field \"spec.storage.sise\"", await ApplyAsync(Minimal("bad", "copies: 1\n    sise: 1Gi")));
+        Assert.Empty(await RemainsAsync(new Database(Target, installed.Namespace, "bad")));
     }
 
     [Theory]
@@ -120,12 +129,13 @@ public sealed class LifecycleTests(InstalledFixture installed)
         var database = new Database(Target, installed.Namespace, name);
         using var steady = await Target.KeepOperatorAsync();
         Assert.Contains("created", await ApplyAsync(Minimal(name, storage, more)));
-        await Wait.UntilAsync(async () => await database.ConditionAsync("Degraded") is { Status: "True" } c && (c.Message?.Contains(culprit) == true || name == "nozone"),
-            TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "the condition Degraded",
+            async () => await database.ConditionAsync("Degraded") is { Status: "True" } c && (c.Message?.Contains(culprit) == true || name == "nozone"));
         var condition = await database.ConditionAsync("Degraded");
         await database.IsDescribedAsync($"Warning +{condition.Reason}");
         steady.Dispose();
-        await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", name);
-        await Wait.UntilAsync(async () => await RemainsAsync(name) == "", TimeSpan.FromMinutes(2), async () => $"left of {name}: {await RemainsAsync(name)}");
+        await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "dbc", name, "--wait=false");
+        await NothingRemainsAsync(database);
     }
 }

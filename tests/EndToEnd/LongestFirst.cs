@@ -3,14 +3,17 @@ using Xunit.v3;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>Starts <see cref="Collections.Standard"/> first: it takes as long as the other classes take beside it.</summary>
+/// <summary>Starts the longest collections first, so that none of them runs by itself at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
+    private static readonly string[] Longest = [Collections.Standard, Collections.Small, nameof(RestoreInPlaceTests)];
+
     /// <inheritdoc />
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : ITestCollection =>
     [
-        .. testCollections.OrderBy(c => c.TestCollectionDisplayName != Collections.Standard)
+        .. testCollections
+            .OrderBy(c => Longest.TakeWhile(name => !c.TestCollectionDisplayName.Contains(name, StringComparison.Ordinal)).Count())
             .ThenBy(c => c.TestCollectionDisplayName, StringComparer.Ordinal),
     ];
 }

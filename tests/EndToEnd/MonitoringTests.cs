@@ -38,12 +38,13 @@ public sealed class MonitoringTests(InstalledFixture installed)
         await File.WriteAllTextAsync(config, await ConfigurationAsync(database));
         using var prometheus = Process.Start(new ProcessStartInfo(
             program, ["--config.file", config, "--storage.tsdb.path", Path.Combine(folder, "data"), "--web.listen-address", $"127.0.0.1:{port}", "--log.level", "error"]))!;
-        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}"), Timeout = TimeSpan.FromSeconds(10) };
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         try
         {
             var left = Panels().ToList();
             Assert.NotEmpty(left);
-            await Wait.UntilAsync(
+            await ClusterWait.UntilAsync(
+                "data in every panel",
                 async () =>
                 {
                     foreach (var panel in left.ToList())
@@ -58,7 +59,7 @@ public sealed class MonitoringTests(InstalledFixture installed)
 
                     return left.Count == 0;
                 },
-                TimeSpan.FromMinutes(2), () => Task.FromResult($"every panel has data; these have none: {string.Join('\n', left)}"));
+                () => Task.FromResult($"These have none: {string.Join('\n', left)}"), () => left.Count);
             var rules = (await AskAsync(http, "/api/v1/rules"))["data"]!["groups"]!.AsArray().SelectMany(g => g!["rules"]!.AsArray()).ToList();
             Assert.NotEmpty(rules);
             Assert.All(rules, r => Assert.True((string?)r!["health"] == "ok" && (string?)r["state"] != "firing", r.ToJsonString()));
@@ -84,19 +85,20 @@ public sealed class MonitoringTests(InstalledFixture installed)
         const string Statement = "select 1 /\n\t0 -- two lines";
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => database.SqlAsync(Statement));
         var primary = (string)(await database.ReadAsync())["status"]!["primary"]!;
-        await Wait.UntilAsync(async () => (await Target.LogAsync(database.Namespace, primary)).Contains("two lines"), TimeSpan.FromMinutes(1), database.StoryAsync);
+        await database.UntilAsync(
+            "the statement in the log", async () => (await Target.WholeLogAsync(database.Namespace, primary)).Contains("two lines"));
         using var steady = await Target.KeepOperatorAsync();
         await Target.OperatorIsReadyAsync();
 
         // An operator that another test has just killed may still have looked ready.
         List<V1Pod> pods = [];
-        await Wait.UntilAsync(
-            async () => (pods = [.. (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running" && p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses.All(c => c.State.Running is not null))]).Count >= 9,
-            TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "nine running pods",
+            async () => (pods = [.. (await database.PodsAsync()).Concat((await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items).Where(p => p.Status?.Phase == "Running" && p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses.All(c => c.State.Running is not null))]).Count >= 9);
         var statements = new List<string?>();
         foreach (var pod in pods)
         {
-            var log = await Target.KubectlAsync(null, "-n", pod.Namespace(), "logs", pod.Name());
+            var log = await Target.WholeLogAsync(pod.Namespace(), pod.Name());
             foreach (var line in log.Split('\n', StringSplitOptions.RemoveEmptyEntries))
             {
                 try
@@ -130,7 +132,8 @@ public sealed class MonitoringTests(InstalledFixture installed)
     private static async Task ScaleAsync(Database database, int replicas)
     {
         await database.PatchAsync($$"""{"replicas":{{replicas}}}""");
-        await Wait.UntilAsync(async () => (await database.PodsAsync("replica")).Count(Pods.Serves) == replicas, TimeSpan.FromMinutes(3), database.StoryAsync);
+        await database.UntilAsync(
+            $"{replicas} replicas", async () => (await database.PodsAsync("replica")).Count(Pods.Serves) == replicas);
     }
 
     /// <summary>Minutes of a shop's day, in the middle of which the primary dies, as pictures for the documentation.</summary>

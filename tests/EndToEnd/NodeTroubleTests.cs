@@ -1,36 +1,54 @@
 using System.Diagnostics;
+using System.Net.Http.Json;
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Status;
+using Redoubt.EndToEnd.Failover;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>What befalls nodes and the control plane while clients write: a drain, no CPU time, no DNS, no API server.</summary>
+/// <summary>What befalls nodes and the control plane while clients write: a drain, no CPU time, no DNS.</summary>
 [Collection(Collections.Alone)]
 public sealed class NodeTroubleTests(InstalledFixture installed)
 {
     private Target Target => installed.Target;
 
     [Fact]
-    public async Task A_starved_node_is_told_and_a_silent_compute_on_it_is_not_replaced_again_and_again()
+    public async Task A_starved_node_is_told_and_a_silent_compute_on_it_is_not_replaced_when_its_lease_is_over()
     {
-        var nodes = Target.Local;
+        _ = Target.Local;
         var database = await installed.StandardAsync();
         await using var ledger = await Ledger.StartAsync(database);
-        var node = (await database.PodsAsync("compute")).Last(p => p.Status.Phase == "Running").Spec.NodeName;
+        var (leader, follower) = await new OperatorPlacement(Target).PodsAsync();
+        var compute = await Target.Client.ReadNamespacedPodAsync((string)(await database.ReadAsync())["status"]!["primary"]!, database.Namespace);
+        var node = compute.Spec.NodeName;
+        var copies = (await database.PodsAsync("storage")).ToLookup(p => p.Spec.NodeName == node);
+        Assert.NotEmpty(copies[true]);
         var generation = await GenerationAsync(database);
-        await nodes.StarveAsync(node, 0.03);
-        try
+        using var http = new HttpClient();
+
+        await using (new Starvation(compute, copies[true], [leader, follower]))
         {
-            await Task.Delay(TimeSpan.FromSeconds(45)); // a span that is observed: longer than a silence is suffered on a node that is well
-            Assert.InRange(await GenerationAsync(database) - generation, 0, 1);
-        }
-        finally
-        {
-            await nodes.RestoreAsync();
+            await database.UntilAsync($"{node} to be reported", async () => await IsReportedAsync() || await IsReplacedAsync());
+
+            // On a node that is well, a compute is replaced as soon as its lease of 10 s is over.
+            await database.UntilAsync("15 s of silence at the other nodes' copies", async () => await SilenceAsync() >= 15_000 || await IsReplacedAsync());
+            if (await IsReplacedAsync() || !await IsReportedAsync())
+            {
+                Assert.Fail($"{compute.Name()} was replaced, or {node} is not reported:\n{await database.StoryAsync()}");
+            }
         }
         await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+        await ledger.AdvancesAsync();
         await ledger.NothingIsLostAsync();
+
+        async Task<bool> IsReplacedAsync() => await GenerationAsync(database) != generation;
+
+        async Task<bool> IsReportedAsync() =>
+            await database.ConditionAsync("Degraded") is ("True", "NodeStarved", { } message) && message.Contains($"node {node} answer slowly");
+
+        async Task<long> SilenceAsync() => (await Task.WhenAll(copies[false].Select(p => http.GetFromJsonAsync($"http://{p.Status.PodIP}:{p.HttpPort()}/status", StatusJson.Storage))))
+            .SelectMany(report => report!.Segments).Min(segment => segment.WriterSilentMs ?? 0);
     }
 
     [Fact]
@@ -44,7 +62,9 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
         try
         {
             Assert.Contains("created", await database.ApplyAsync(OrdinaryWeekTests.Small));
-            await Wait.UntilAsync(async () => ((string?)(await database.ReadAsync())["status"]?["message"])?.Contains($"small-storage-0.small-storage.{ns}.svc") == true, TimeSpan.FromMinutes(2), database.StoryAsync);
+            await database.UntilAsync(
+                "the name in the status",
+                async () => ((string?)(await database.ReadAsync())["status"]?["message"])?.Contains($"small-storage-0.small-storage.{ns}.svc") == true);
         }
         finally
         {
@@ -65,50 +85,22 @@ public sealed class NodeTroubleTests(InstalledFixture installed)
         try
         {
             var clock = Stopwatch.StartNew();
-            var output = await Target.KubectlAsync(null, "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=180s");
+
+            // The timeout only ends a kubectl that the test has given up.
+            var draining = Target.KubectlAsync(null, "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=30m");
+            var output = await Wait.ForAsync("the drain to end", draining, ClusterWait.Patience, database.StoryAsync);
             Assert.True(output.Contains($"node/{node} drained"), output);
             Console.WriteLine($"drained in {clock.Elapsed.TotalSeconds:0.0} s");
-            await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+            await ledger.AdvancesAsync();
         }
         finally
         {
             await Target.KubectlAsync(null, "uncordon", node);
         }
         await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+        await ledger.AdvancesAsync();
         await ledger.NothingIsLostAsync();
         Assert.DoesNotContain("CalculateExpectedPodCountFailed", await Target.KubectlAsync(null, "-n", database.Namespace, "get", "events"));
-    }
-
-    [Fact]
-    public async Task An_API_server_that_is_away_stops_neither_the_database_nor_an_operator()
-    {
-        var cluster = Target.Local;
-        var database = await installed.StandardAsync();
-        await using var ledger = await Ledger.StartAsync(database);
-
-        // One that another test has killed may be waiting for its next start.
-        await Target.OperatorIsReadyAsync();
-        var before = await OperatorsAsync();
-        await cluster.StopAsync(Component.ApiServer);
-        try
-        {
-            await Task.Delay(TimeSpan.FromSeconds(12)); // a span that is observed: longer than the operator's Lease
-            await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
-        }
-        finally
-        {
-            await cluster.StartAsync(Component.ApiServer);
-        }
-        await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"17MB"}}}""");
-        var generation = (long)(await database.ReadAsync())["metadata"]!["generation"]!;
-        await Wait.UntilAsync(async () => (long?)(await database.ReadAsync())["status"]?["observedGeneration"] == generation, TimeSpan.FromMinutes(2), database.StoryAsync);
-        Assert.Equal(before, await OperatorsAsync());
-        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
-        await ledger.NothingIsLostAsync();
-
-        async Task<string> OperatorsAsync() => string.Join(", ", (await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.Where(p => p.Metadata.DeletionTimestamp is null)
-            .OrderBy(p => p.Name(), StringComparer.Ordinal).Select(p => $"{p.Name()} {p.Status.ContainerStatuses?.Sum(c => c.RestartCount)}"));
     }
 
     private static async Task<long> GenerationAsync(Database database) => (long)(await database.ReadAsync())["status"]!["computeGeneration"]!;

@@ -51,19 +51,23 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     }
 
     [Fact]
-    public async Task A_quota_that_refuses_pods_is_told_and_gives_way_when_it_is_raised()
+    public async Task A_quota_that_refuses_pods_is_told_and_gives_way_and_the_namespace_is_deleted_with_its_live_cluster()
     {
         var database = await NewNamespaceAsync("quota");
         Assert.Contains("created", await database.ApplyAsync("---\n{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {pods: '1'}}}"));
-        await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedResourceQuotaAsync("q", database.Namespace)).Status?.Used is not null, TimeSpan.FromMinutes(1), () => Task.FromResult("the quota is in force"));
+        await ClusterWait.UntilAsync(
+            "the quota to be in force",
+            async () => (await Target.Client.ReadNamespacedResourceQuotaAsync("q", database.Namespace)).Status?.Used is not null,
+            () => Target.DescribeNamespaceAsync(database.Namespace));
         Assert.Contains("created", await database.ApplyAsync(Small));
-        await Wait.UntilAsync(async () => await PhaseAsync(database) is "Waiting: quota", TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync("the quota to be reported", async () => await PhaseAsync(database) is "Waiting: quota");
         Assert.Contains("raise the quota", (await database.ConditionAsync("Degraded")).Message);
         Assert.All((await Target.KubectlAsync(null, "-n", database.Namespace, "get", "dbc")).Split('\n'), l => Assert.InRange(l.Length, 0, 120));
         await Target.KubectlAsync(null, "-n", database.Namespace, "delete", "quota", "q");
         await database.IsWholeAsync();
         Assert.Equal("small-compute-1", (await database.PodsAsync("compute")).Single().Name());
-        await Target.KubectlAsync(null, "delete", "namespace", database.Namespace, "--wait=false");
+        await database.DeleteNamespaceAsync();
+        await database.NamespaceIsGoneAsync();
     }
 
     [Fact]
@@ -71,7 +75,10 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
     {
         var ns = (await NewNamespaceAsync("uid")).Namespace;
         var image = (await (await installed.StandardAsync()).PodsAsync("compute"))[0].Spec.Containers[0].Image;
-        await Wait.UntilAsync(async () => await Target.Client.ReadNamespacedServiceAccountAsync("default", ns) is not null, TimeSpan.FromMinutes(1), () => Task.FromResult("the namespace has its service account"));
+        await ClusterWait.UntilAsync(
+            "the namespace's service account",
+            async () => await Target.Client.ReadNamespacedServiceAccountAsync("default", ns) is not null,
+            () => Target.DescribeNamespaceAsync(ns));
         Assert.Contains("created", await Target.KubectlAsync($$"""
             apiVersion: v1
             kind: Pod
@@ -89,20 +96,13 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
                   volumeMounts: [{name: tmp, mountPath: /tmp}, {name: shm, mountPath: /dev/shm}]
               volumes: [{name: tmp, emptyDir: { } }, {name: shm, emptyDir: {medium: Memory} }]
             """, "-n", ns, "apply", "-f", "-"));
-        await Wait.UntilAsync(async () => (await Target.Client.ReadNamespacedPodAsync("nameless", ns)).Status?.Phase is "Succeeded" or "Failed", TimeSpan.FromMinutes(2), () => Target.LogAsync(ns, "nameless"));
+        await ClusterWait.UntilAsync(
+            "initdb to end",
+            async () => (await Target.Client.ReadNamespacedPodAsync("nameless", ns)).Status?.Phase is "Succeeded" or "Failed",
+            () => Target.LogAsync(ns, "nameless"));
         var log = await Target.LogAsync(ns, "nameless");
         Assert.True((await Target.Client.ReadNamespacedPodAsync("nameless", ns)).Status.Phase == "Succeeded", log);
         await Target.KubectlAsync(null, "delete", "namespace", ns, "--wait=false");
-    }
-
-    [Fact]
-    public async Task A_namespace_with_a_live_cluster_is_deleted()
-    {
-        var database = await NewNamespaceAsync("going");
-        Assert.Contains("created", await database.ApplyAsync(Small));
-        await database.IsWholeAsync(TimeSpan.FromMinutes(4));
-        await Target.KubectlAsync(null, "delete", "namespace", database.Namespace, "--wait=false");
-        await Wait.UntilAsync(async () => (await Target.KubectlAsync(null, "get", "namespace", database.Namespace)).Contains("not found"), TimeSpan.FromMinutes(3), database.StoryAsync);
     }
 
     [Fact]
@@ -113,15 +113,17 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
         var pods = string.Join(',', (await database.PodsAsync("compute")).Select(p => p.Uid()));
         using var steady = await Target.KeepOperatorAsync();
         await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"4XB","max_connections":2}}}""");
-        await Wait.UntilAsync(async () => await PhaseAsync(database) is "Degraded: parameters", TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync("the parameters to be rejected", async () => await PhaseAsync(database) is "Degraded: parameters");
         Assert.Contains("work_mem", (await database.ConditionAsync("ParametersValid")).Message);
         await database.IsDescribedAsync("ParametersInvalid");
         steady.Dispose();
-        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
+        await ledger.AdvancesAsync();
         Assert.Equal(pods, string.Join(',', (await database.PodsAsync("compute")).Select(p => p.Uid())));
 
         await database.PatchAsync("""{"postgres":{"parameters":{"work_mem":"19MB","max_connections":200}}}""");
-        await Wait.UntilAsync(async () => (await database.ConditionAsync("ParametersValid")).Status == "True" && await database.SqlAsync("select current_setting('work_mem') || ' ' || current_setting('max_connections')") is "19MB 200", TimeSpan.FromMinutes(2), database.StoryAsync);
+        await database.UntilAsync(
+            "the corrected parameters",
+            async () => (await database.ConditionAsync("ParametersValid")).Status == "True" && await database.SqlAsync("select current_setting('work_mem') || ' ' || current_setting('max_connections')") is "19MB 200");
         await database.IsWholeAsync();
         await ledger.NothingIsLostAsync();
     }
@@ -137,18 +139,19 @@ public sealed class OrdinaryWeekTests(InstalledFixture installed)
         await Target.Client.PatchNamespacedSecretAsync(
             new V1Patch($$$"""{"data":{"password":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(password))}}}"}}""", V1Patch.PatchType.MergePatch), name, database.Namespace);
         var clock = Stopwatch.StartNew();
-        await Wait.UntilAsync(async () =>
+        await ClusterWait.UntilAsync("the new password to be in force", async () =>
         {
             await using var connection = await database.ConnectAsync(); // with the new password
             return true;
-        }, TimeSpan.FromSeconds(60), database.StoryAsync);
+        }, database.StoryAsync, patience: TimeSpan.FromMinutes(1));
         Console.WriteLine($"a changed password is in force after {clock.Elapsed.TotalSeconds:0.0} s");
-        await Wait.UntilAsync(async () => (await ValueAsync("uri")).Contains("p%40ss%2Fw%23rd%2520%3Ax%3Fy"), TimeSpan.FromSeconds(60), database.StoryAsync);
+        await database.UntilAsync(
+            "the new password in the URI", async () => (await ValueAsync("uri")).Contains("p%40ss%2Fw%23rd%2520%3Ax%3Fy"));
 
         await Target.Client.DeleteNamespacedSecretAsync(name, database.Namespace);
-        await Wait.UntilAsync(async () => await ValueAsync("password") == password, TimeSpan.FromSeconds(60), database.StoryAsync);
+        await database.UntilAsync("the Secret to come back", async () => await ValueAsync("password") == password);
         steady.Dispose();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+        await ledger.AdvancesAsync();
         await ledger.NothingIsLostAsync();
 
         async Task<string> ValueAsync(string key) =>

@@ -104,10 +104,10 @@ public sealed partial class RealCluster : Target
             })!;
             process.ErrorDataReceived += (_, _) => { }; // it complains of every connection that a killed pod breaks
             process.BeginErrorReadLine();
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+            var limit = Wait.Token(TimeSpan.FromSeconds(20));
             try
             {
-                while (await process.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+                while (await process.StandardOutput.ReadLineAsync(limit) is { } line)
                 {
                     if (Ready().Match(line) is { Success: true } match)
                     {

@@ -14,9 +14,9 @@ public sealed class ReplicaTests(InstalledFixture installed)
         await HasAsync(database, count);
     }
 
-    private static Task HasAsync(Database database, int count, string? primary = null) => Wait.UntilAsync(
-        async () => (await database.ReadAsync())["status"] is { } s && (string?)s["replicasReady"] == $"{count}/{count}" && (int?)s["replicas"] == count && (primary is null || (string?)s["primary"] == primary),
-        TimeSpan.FromMinutes(3), async () => $"{count} replicas are ready{(primary is null ? "" : $" beside {primary}")}; now:\n{await database.StoryAsync()}");
+    private static Task HasAsync(Database database, int count, string? primary = null) => database.UntilAsync(
+        $"{count} ready replicas{(primary is null ? "" : $" beside {primary}")}",
+        async () => (await database.ReadAsync())["status"] is { } s && (string?)s["replicasReady"] == $"{count}/{count}" && (int?)s["replicas"] == count && (primary is null || (string?)s["primary"] == primary));
 
     private static async Task<object?> ReadAsync(Database database, string service, string sql)
     {
@@ -31,17 +31,18 @@ public sealed class ReplicaTests(InstalledFixture installed)
         var database = await installed.StandardAsync();
         await using var ledger = await Ledger.StartAsync(database);
         await database.SqlAsync("create table seen (one int)"); // before the replicas, so that each has it
-        await ScaleAsync(database, 3);
+        await ScaleAsync(database, 2);
 
         // What is committed shows on a replica soon, and nobody writes there.
         await database.SqlAsync("insert into seen values (1)");
-        await Wait.UntilAsync(async () => await ReadAsync(database, "ro", "select one from seen where pg_is_in_recovery()") is 1, TimeSpan.FromMinutes(1), database.StoryAsync);
+        await database.UntilAsync(
+            "the row on a replica", async () => await ReadAsync(database, "ro", "select one from seen where pg_is_in_recovery()") is 1);
         Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => ReadAsync(database, "ro", "insert into seen values (2) returning one"))).SqlState);
         await ScaleAsync(database, 1);
 
         var replica = (await database.PodsAsync("replica")).Single(p => p.Metadata.DeletionTimestamp is null).Metadata.Name;
         var primary = (string)(await database.ReadAsync())["status"]!["primary"]!;
-        var outage = await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, primary), TimeSpan.FromMinutes(2));
+        var outage = await ledger.OutageAfterAsync(() => Target.KillAsync(database.Namespace, primary));
         Console.WriteLine($"SIGKILL of the primary's pod to the next commit on a replica that took over: {outage.TotalSeconds:0.00} s");
         await HasAsync(database, 1, replica);
         Assert.NotEqual(replica, (await database.PodsAsync("replica")).Single(p => p.Metadata.DeletionTimestamp is null).Metadata.Name);

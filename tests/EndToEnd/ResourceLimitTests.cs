@@ -4,10 +4,12 @@ using k8s.Models;
 namespace Redoubt.EndToEnd;
 
 /// <summary>A compute pod that exceeds its limits is ended by the kernel or by its kubelet, while clients write.</summary>
-public sealed class ResourceLimitTests(InstalledFixture installed)
+[Collection(Collections.Small)]
+public sealed class ResourceLimitTests(InstalledFixture installed, SmallFixture shared)
 {
     /// <summary>
-    /// Processes of 4 MiB each, until the container ends. On cgroup v1 the kernel kills only the largest process, which must be the agent.
+    /// Processes of 4 MiB each, until the container ends. On cgroup v2 the kernel kills all of its processes at once. On cgroup v1 it
+    /// kills only the largest, which has to be the agent for the same result.
     /// </summary>
     private const string ManySmallProcesses = """
         n=0
@@ -17,19 +19,13 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
         done
         """;
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
-
     private Target Target => installed.Target;
 
     [Fact]
     public async Task A_compute_that_is_killed_for_its_memory_or_evicted_is_replaced_and_the_kubelets_reason_is_told()
     {
         var cluster = Target.Local;
-        var database = new Database(Target, $"{installed.Namespace}-limits", "small");
-        await Target.MakeNamespaceAsync(database.Namespace);
-        await database.ApplyAsync(OrdinaryWeekTests.Small.Replace(
-            "compute: {resources: {", "compute: {cacheSize: 1Gi, resources: {limits: {memory: 384Mi}, ", StringComparison.Ordinal));
-        await database.IsWholeAsync();
+        var database = await shared.DatabaseAsync();
         await using var ledger = await Ledger.StartAsync(database);
 
         var first = await PrimaryAsync(database);
@@ -40,7 +36,7 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
         }
 
         await database.IsWholeAsync();
-        await ledger.AdvancesAsync(Deadline);
+        await ledger.AdvancesAsync();
 
         var second = await PrimaryAsync(database);
         Assert.NotEqual(first.Name(), second.Name());
@@ -55,24 +51,21 @@ public sealed class ResourceLimitTests(InstalledFixture installed)
             string reason = $"Usage of EmptyDir volume \"{cache.Name}\" exceeds the limit";
             await IsToldAsync(database, $"terminated by its node (Evicted: {reason}", $"kubectl events --for pod/{second.Name()}");
             string[] events = ["-n", database.Namespace, "events", "--for", $"pod/{second.Name()}"];
-            await Wait.UntilAsync(
-                async () => (await Target.KubectlAsync(null, events)).Contains(reason, StringComparison.Ordinal),
-                Deadline,
-                database.StoryAsync);
+            await database.UntilAsync("the reason in the pod's events", async () =>
+                (await database.EventsAsync(second.Name())).Any(e => e.Message.Contains(reason, StringComparison.Ordinal)));
+            Assert.Contains(reason, await Target.KubectlAsync(null, events), StringComparison.Ordinal);
         }
 
         await database.IsWholeAsync();
-        await ledger.AdvancesAsync(Deadline);
+        await ledger.AdvancesAsync();
         await ledger.NothingIsLostAsync();
-        await database.DeleteNamespaceAsync();
     }
 
     private async Task<V1Pod> PrimaryAsync(Database database) =>
         await Target.Client.ReadNamespacedPodAsync((string)(await database.ReadAsync())["status"]!["primary"]!, database.Namespace);
 
-    private Task IsToldAsync(Database database, params string[] anyOf) => Wait.UntilAsync(
-        async () => (await Target.Client.CoreV1.ListNamespacedEventAsync(database.Namespace)).Items
-            .Any(e => e.Reason == "ComputeEnded" && anyOf.Any(words => e.Message.Contains(words, StringComparison.Ordinal))),
-        Deadline,
-        database.StoryAsync);
+    private static Task IsToldAsync(Database database, params string[] anyOf) => database.UntilAsync(
+        $"an event that says {anyOf[0]}",
+        async () => (await database.EventsAsync(database.Name))
+            .Any(e => e.Reason == "ComputeEnded" && anyOf.Any(words => e.Message.Contains(words, StringComparison.Ordinal))));
 }

@@ -27,7 +27,8 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
 
         // Back to the snapshot, while the operator dies; the last commit before is in what is kept.
         var told = shop.PluginAsync("restore", "shop", "--snapshot", "good");
-        await Wait.UntilAsync(async () => (await shop.ReadAsync())["status"]?["restoring"] is not null || told.IsCompleted, TimeSpan.FromMinutes(1), shop.StoryAsync);
+        await shop.UntilAsync(
+            "the restore to begin", async () => (await shop.ReadAsync())["status"]?["restoring"] is not null || told.IsCompleted);
         await Target.KillOperatorAsync();
         Assert.Contains("To undo: kubectl redoubt restore shop --snapshot shop-until-", await told);
         Assert.Equal(20000L, await shop.SqlAsync("select count(*) from orders where h = md5(i::text)"));
@@ -47,7 +48,7 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
         // A time, from the archive that the cluster of now writes.
         if (store is not null)
         {
-            await Wait.UntilAsync(async () => (await shop.ReadAsync())["status"]?["archive"]?["lsn"] is not null, TimeSpan.FromMinutes(2), shop.StoryAsync);
+            await shop.UntilAsync("archiving", async () => (await shop.ReadAsync())["status"]?["archive"]?["lsn"] is not null);
             var time = (DateTime)(await shop.SqlAsync("select clock_timestamp()"))!;
             await shop.SqlAsync("drop table later");
             var text = time.ToString("yyyy-MM-ddTHH:mm:ss.ffffffZ", System.Globalization.CultureInfo.InvariantCulture);
@@ -70,38 +71,13 @@ public sealed class RestoreInPlaceTests(InstalledFixture installed)
 
         // With their last snapshots the earlier volumes go.
         await KubectlAsync(shop, "delete", "dbsnap", "--all");
-        await Wait.UntilAsync(
-            async () => await KubectlAsync(shop, "get", "pvc", "-l", "redoubt.dev/cluster=shop", "-o", "jsonpath={.items[*].metadata.name}") == $"shop-storage-v{(store is null ? 3 : 4)}-0", TimeSpan.FromMinutes(1), shop.StoryAsync);
+        await shop.UntilAsync("the earlier volumes to go", async () => (await shop.ClaimsAsync("redoubt.dev/cluster=shop")).SequenceEqual([$"shop-storage-v{(store is null ? 3 : 4)}-0"]));
         await shop.DeleteNamespaceAsync();
     }
 
-    [Fact]
-    public async Task Pages_are_spread_over_more_groups_while_clients_write()
-    {
-        var wide = new Database(Target, $"{installed.Namespace}-wide", "wide");
-        await Target.MakeNamespaceAsync(wide.Namespace);
-        await wide.ApplyAsync(OrdinaryWeekTests.Small.Replace("name: small", "name: wide"));
-        await wide.IsWholeAsync();
-        await wide.SqlAsync("create table orders as select i, md5(i::text) h from generate_series(1, 20000) i");
-        await using var ledger = await Ledger.StartAsync(wide);
-        var clock = Stopwatch.StartNew();
-        await wide.PatchAsync("""{"storage": {"groups": 3}}""");
-        await Wait.UntilAsync(async () => (int?)(await wide.ReadAsync())["status"]?["restore"]?["groups"] == 3, TimeSpan.FromMinutes(2), wide.StoryAsync);
-        await ledger.AdvancesAsync(TimeSpan.FromMinutes(2));
-        Console.WriteLine($"commits go on after {clock.Elapsed.TotalSeconds:0.0} s");
-        await CopiedAsync(wide);
-        await wide.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromMinutes(1));
-        await ledger.NothingIsLostAsync();
-        Assert.Equal(20000L, await wide.SqlAsync("select count(*) from orders where h = md5(i::text)"));
-        Assert.Equal("3/3", (string?)(await wide.ReadAsync())["status"]!["segmentsReady"]);
-        await Wait.UntilAsync(
-            async () => await KubectlAsync(wide, "get", "pvc,dbsnap", "-o", "jsonpath={.items[*].metadata.name}") == "wide-storage-v2-0", TimeSpan.FromMinutes(1), wide.StoryAsync);
-        await wide.DeleteNamespaceAsync();
-    }
-
-    private static Task CopiedAsync(Database database) =>
-        Wait.UntilAsync(async () => (bool?)(await database.ReadAsync())["status"]?["restore"]?["copied"] == true, TimeSpan.FromMinutes(2), database.StoryAsync);
+    internal static Task CopiedAsync(Database database) =>
+        database.UntilAsync(
+            "all pages to be copied", async () => (bool?)(await database.ReadAsync())["status"]?["restore"]?["copied"] == true);
 
     private Task<string> KubectlAsync(Database database, params string[] arguments) => Target.KubectlAsync(null, ["-n", database.Namespace, .. arguments]);
 }

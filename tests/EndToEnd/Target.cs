@@ -10,7 +10,8 @@ public abstract class Target : IAsyncDisposable
     /// <summary>Namespace of the operator.</summary>
     public const string OperatorNamespace = "redoubt-system";
 
-    private readonly SemaphoreSlim _operatorIsSpared = new(1);
+    private readonly SemaphoreSlim _killing = new(1);
+    private int _keepers;
 
     /// <summary>A client with an administrator's rights.</summary>
     public required Kubernetes Client { get; init; }
@@ -94,49 +95,79 @@ public abstract class Target : IAsyncDisposable
     }
 
     /// <summary>Waits until all pods that the operator's Deployment asks for are up to date and ready.</summary>
-    public Task OperatorIsReadyAsync() => Wait.UntilAsync(
+    public Task OperatorIsReadyAsync() => ClusterWait.UntilAsync(
+        "ready operator pods",
         async () => (await Client.ListNamespacedDeploymentAsync(OperatorNamespace)).Items is [var d]
             && d.Status.ObservedGeneration == d.Metadata.Generation && (d.Status.UpdatedReplicas ?? 0) == d.Spec.Replicas && (d.Status.Replicas ?? 0) == d.Spec.Replicas
             && (await Client.ListNamespacedPodAsync(OperatorNamespace)).Items.Count(Pods.Serves) == d.Spec.Replicas,
-        TimeSpan.FromMinutes(3), async () => "ready operator pods; now:\n" + await KubectlAsync(null, "-n", OperatorNamespace, "get", "pods,events"));
+        () => KubectlAsync(null, "-n", OperatorNamespace, "get", "pods,events"));
 
     /// <summary>Makes a namespace that only takes pods of the restricted profile.</summary>
     public async Task MakeNamespaceAsync(string ns)
     {
-        var output = await KubectlAsync($$"""
-            apiVersion: v1
-            kind: Namespace
-            metadata:
-              name: {{ns}}
-              labels: {pod-security.kubernetes.io/enforce: restricted}
-            """, "apply", "-f", "-");
-        Assert.True(output.Contains("created") || output.Contains("configured") || output.Contains("unchanged"), output);
+        var metadata = new V1ObjectMeta { Name = ns, Labels = new Dictionary<string, string> { ["pod-security.kubernetes.io/enforce"] = "restricted" } };
+        try
+        {
+            await Client.CreateNamespaceAsync(new V1Namespace { Metadata = metadata });
+        }
+        catch (k8s.Autorest.HttpOperationException e) when (e.Response.StatusCode == System.Net.HttpStatusCode.Conflict)
+        {
+            await Client.PatchNamespaceAsync(new V1Patch(new { metadata = new { labels = metadata.Labels } }, V1Patch.PatchType.MergePatch), ns);
+        }
+    }
+
+    /// <summary>What a namespace holds, for the message of a test that fails.</summary>
+    public Task<string> DescribeNamespaceAsync(string ns) => KubectlAsync(null, "-n", ns, "get", "dbc,dbsnap,dbsched,dbb,dbstream,pods,pvc,events", "-o", "wide");
+
+    /// <summary>The whole log of a pod that has one container.</summary>
+    public async Task<string> WholeLogAsync(string ns, string pod)
+    {
+        using var log = new StreamReader(await Client.ReadNamespacedPodLogAsync(pod, ns));
+        return await log.ReadToEndAsync();
     }
 
     /// <summary>Kills the operator that leads, once no test holds <see cref="KeepOperatorAsync"/>.</summary>
     public async Task KillOperatorAsync()
     {
-        using var turn = await KeepOperatorAsync();
-        foreach (var lease in (await Client.ListNamespacedLeaseAsync(OperatorNamespace)).Items.Where(l => l.Spec.HolderIdentity is { Length: > 0 }))
+        await _killing.WaitAsync();
+        try
         {
-            await KillAsync(OperatorNamespace, lease.Spec.HolderIdentity);
+            // Those who keep it wait for Kubernetes meanwhile, several times over, and fail by themselves.
+            await Wait.UntilAsync("other tests to let the operator go", () => Volatile.Read(ref _keepers) == 0, patience: 10 * ClusterWait.Patience);
+            foreach (var lease in (await Client.ListNamespacedLeaseAsync(OperatorNamespace)).Items.Where(l => l.Spec.HolderIdentity is { Length: > 0 }))
+            {
+                await KillAsync(OperatorNamespace, lease.Spec.HolderIdentity);
+            }
+        }
+        finally
+        {
+            _killing.Release();
         }
     }
 
     /// <summary>No other test kills the operator until the result is disposed: an event that it has yet to write would die with it.</summary>
+    /// <remarks>Several tests may keep it at once. One that waits to kill it goes before those that come later.</remarks>
     public async Task<IDisposable> KeepOperatorAsync()
     {
-        await _operatorIsSpared.WaitAsync();
-        return new Turn(_operatorIsSpared);
+        await _killing.WaitAsync();
+        Interlocked.Increment(ref _keepers);
+        _killing.Release();
+        return new Keeper(this);
     }
 
     /// <inheritdoc />
     public abstract ValueTask DisposeAsync();
 
-    private sealed class Turn(SemaphoreSlim gate) : IDisposable
+    private sealed class Keeper(Target target) : IDisposable
     {
-        private SemaphoreSlim? _gate = gate;
+        private Target? _target = target;
 
-        public void Dispose() => Interlocked.Exchange(ref _gate, null)?.Release();
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _target, null) is { } kept)
+            {
+                Interlocked.Decrement(ref kept._keepers);
+            }
+        }
     }
 }

@@ -23,10 +23,12 @@ public sealed class UpkeepTests(InstalledFixture installed)
             {
                 var before = (await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.Select(p => p.Name()).ToList();
                 await Target.InstallAsync(chart, "--set", $"podAnnotations.release={release},image.tag={version},computeImage.tag={version}");
-                await Wait.UntilAsync(
-                    async () => !(await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.Select(p => p.Name()).Intersect(before).Any(), TimeSpan.FromMinutes(3), database.StoryAsync);
+                await database.UntilAsync(
+                    "the earlier operator pods to go",
+                    async () => !(await Target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.Select(p => p.Name()).Intersect(before).Any());
                 await database.PatchAsync($$"""{"postgres":{"parameters":{"work_mem":"{{memory}}"} } }""");
-                await Wait.UntilAsync(async () => await database.SqlAsync("show work_mem") is string now && now == memory, TimeSpan.FromMinutes(2), database.StoryAsync);
+                await database.UntilAsync(
+                    $"work_mem to be {memory}", async () => await database.SqlAsync("show work_mem") is string now && now == memory);
             }
         });
     }
@@ -39,8 +41,9 @@ public sealed class UpkeepTests(InstalledFixture installed)
             var before = await ShownUntilAsync(database);
             var clock = Stopwatch.StartNew();
             await Target.Client.DeleteNamespacedSecretAsync($"{database.Name}-tls", database.Namespace);
-            await Wait.UntilAsync(
-                async () => await ShownUntilAsync(database) is { } now && now.Count == before.Count && now.All(p => p.Value > before[p.Key]), TimeSpan.FromMinutes(4), database.StoryAsync);
+            await database.UntilAsync(
+                "new certificates in all processes",
+                async () => await ShownUntilAsync(database) is { } now && now.Count == before.Count && now.All(p => p.Value > before[p.Key]));
             Console.WriteLine($"{before.Count} processes show new certificates after {clock.Elapsed.TotalSeconds:0.0} s");
         });
     }
@@ -50,20 +53,15 @@ public sealed class UpkeepTests(InstalledFixture installed)
     {
         _ = Target.Local;
         const string Metric = "redoubt_tls_certificate_expires_timestamp_seconds";
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(60) };
+        using var http = new HttpClient();
         var shown = new Dictionary<string, double>();
-        foreach (var pod in (await LivingAsync(database)).Where(p => p.Status.Phase == "Running"))
+        foreach (var pod in (await database.LivingPodsAsync()).Where(p => p.Status.Phase == "Running"))
         {
-            var port = pod.Spec.Containers[0].Ports.Single(p => p.Name == "http").ContainerPort;
-            var line = (await http.GetStringAsync($"http://{pod.Status.PodIP}:{port}/metrics")).Split('\n').Single(l => l.StartsWith(Metric, StringComparison.Ordinal));
+            var line = (await http.GetStringAsync($"http://{pod.Status.PodIP}:{pod.HttpPort()}/metrics")).Split('\n').Single(l => l.StartsWith(Metric, StringComparison.Ordinal));
             shown[pod.Name()] = double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
         }
         return shown;
     }
-
-    /// <summary>Its pods, without a compute that an earlier test's fault has replaced and that is still going.</summary>
-    private static async Task<IEnumerable<V1Pod>> LivingAsync(Database database) => (await database.PodsAsync())
-        .Where(p => p.Metadata.DeletionTimestamp is null && p.Status.ContainerStatuses?.Any(c => c.State.Terminated is not null) != true);
 
     private async Task UntouchedAsync(Func<Database, Task> renew)
     {
@@ -72,10 +70,10 @@ public sealed class UpkeepTests(InstalledFixture installed)
         var before = await LivesAsync();
         await renew(database);
         await database.IsWholeAsync();
-        await ledger.AdvancesAsync(TimeSpan.FromSeconds(60));
+        await ledger.AdvancesAsync();
         await ledger.NothingIsLostAsync();
         Assert.Equal(before, await LivesAsync());
 
-        async Task<List<string>> LivesAsync() => [.. (await LivingAsync(database)).Select(p => $"{p.Name()} {p.Uid()} {p.Status.ContainerStatuses.Sum(s => s.RestartCount)}").Order(StringComparer.Ordinal)];
+        async Task<List<string>> LivesAsync() => [.. (await database.LivingPodsAsync()).Select(p => $"{p.Name()} {p.Uid()} {p.Status.ContainerStatuses.Sum(s => s.RestartCount)}").Order(StringComparer.Ordinal)];
     }
 }

@@ -6,7 +6,7 @@ namespace Redoubt.EndToEnd.Archiving;
 /// <summary><c>spec.objectStore.verify</c> with real pods and a real S3 server. It waits up to a minute for the schedule.</summary>
 public sealed class TestRestoreSoak(InstalledFixture installed)
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RestorePatience = TimeSpan.FromMinutes(5);
 
     [Fact]
     [Soak]
@@ -33,26 +33,25 @@ public sealed class TestRestoreSoak(InstalledFixture installed)
             await shop.IsWholeAsync();
             await shop.SqlAsync("create table orders as select i, md5(i::text) from generate_series(1, 20000) i");
             var committed = Lsn.Parse((string)(await shop.SqlAsync("select pg_current_wal_flush_lsn()::text"))!);
-            await Wait.UntilAsync(
-                async () => Lsn.TryParse((string?)(await StatusAsync("archive"))?["lsn"], out var archived) && archived >= committed,
-                Deadline,
-                shop.StoryAsync);
+            await shop.UntilAsync(
+                "the archive to have the last commit",
+                async () => Lsn.TryParse((string?)(await StatusAsync("archive"))?["lsn"], out var archived) && archived >= committed);
 
             await shop.PatchAsync("""{"objectStore":{"verify":"* * * * *"}}""");
-            await Wait.UntilAsync(async () => (string?)(await StatusAsync("verify"))?["phase"] == "Running", Deadline, shop.StoryAsync);
+            await shop.UntilAsync("the test restore to begin", async () => (string?)(await StatusAsync("verify"))?["phase"] == "Running");
             await shop.PatchAsync("""{"objectStore":{"verify":"@yearly"}}""");
             JsonNode? last = null;
-            await Wait.UntilAsync(async () => (last = (await StatusAsync("verify"))?["last"]) is not null, Deadline, shop.StoryAsync);
+            await shop.UntilAsync("its result", async () => (last = (await StatusAsync("verify"))?["last"]) is not null, RestorePatience);
             Assert.True((string?)last!["result"] == "Succeeded", last.ToJsonString());
             Assert.True(Lsn.Parse((string)last["lsn"]!) >= committed, $"{last.ToJsonString()} ends before {committed}");
             TestContext.Current.TestOutputHelper?.WriteLine((string)last["message"]!);
 
             string left = "";
-            await Wait.UntilAsync(
+            await ClusterWait.UntilAsync(
+                "the scratch cluster to be gone",
                 async () => !(left = await target.KubectlAsync(null, "-n", shop.Namespace, "get", "dbc,all,pvc,secret,cm,sa", "-o", "name"))
                     .Contains("shop-verify", StringComparison.Ordinal),
-                Deadline,
-                () => Task.FromResult($"the scratch cluster is gone; now:\n{left}"));
+                () => Task.FromResult(left));
             Assert.Contains("/shop\n", left, StringComparison.Ordinal);
             Assert.Equal(20000L, await shop.SqlAsync("select count(*) from orders"));
         }

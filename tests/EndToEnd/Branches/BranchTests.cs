@@ -61,9 +61,7 @@ public sealed class BranchTests(InstalledFixture installed)
               cluster: shop
               script: {sql: "UPDATE users SET email = 'masked' || id"}
             """);
-        Assert.Contains(
-            "condition met",
-            await Target.KubectlAsync(null, "-n", shop.Namespace, "wait", "--for=condition=Ready", "--timeout=2m", "dbb/pr-1"));
+        await shop.IsReadyAsync("databasebranches", "pr-1");
         Assert.Empty(await BranchPodsAsync(shop));
 
         // The Service leads to a gateway a moment after that is ready.
@@ -90,7 +88,7 @@ public sealed class BranchTests(InstalledFixture installed)
             Assert.Contains("masked1,mine,last", await shop.PluginAsync("psql", "--branch", "child", "--", "-Atc", Emails));
         }
 
-        await shop.PluginAsync("branch", "detach", "child", "--as", "own", "--timeout", "3m");
+        await shop.PluginAsync("branch", "detach", "child", "--as", "own");
         Assert.Equal("masked1,mine,last", await new Database(Target, shop.Namespace, "own").SqlAsync(Emails));
         Assert.DoesNotContain("child", await shop.PluginAsync("branch", "list"));
         Assert.Equal("ada@example.com,bob@example.com", await shop.SqlAsync(Emails));

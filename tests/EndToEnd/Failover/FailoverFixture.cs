@@ -16,6 +16,10 @@ public sealed class FailoverFixture(InstalledFixture installed) : IAsyncDisposab
     }
 
     /// <summary>Creates it on first use; skips the test on any but the test cluster.</summary>
-    internal Task<ReplicatedDatabase> DatabaseAsync() =>
-        _database ??= ReplicatedDatabase.CreateAsync(installed.Target.Local, $"failover-{Guid.NewGuid().ToString("N")[..6]}", copies: 3);
+    internal Task<ReplicatedDatabase> DatabaseAsync()
+    {
+        var cluster = installed.Target.Local;
+        string ns = $"failover-{Guid.NewGuid().ToString("N")[..6]}";
+        return _database ??= SharedSetup.RunAsync(() => ReplicatedDatabase.CreateAsync(cluster, ns, copies: 3));
+    }
 }

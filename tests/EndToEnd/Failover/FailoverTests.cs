@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s;
+using k8s.Autorest;
 using k8s.Models;
 
 namespace Redoubt.EndToEnd.Failover;
@@ -64,19 +65,25 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         },
         stays: false);
 
-    /// <summary>The API server ends at whatever step the operator has reached by then.</summary>
+    /// <summary>The API server ends at whatever step the operator has reached by then. A second database has no failover.</summary>
     [Fact]
-    public async Task A_failover_that_loses_the_API_server_ends_with_the_same_replica_when_it_returns()
+    public async Task Without_API_server_commits_go_on_no_operator_ends_and_a_failover_that_has_begun_ends_with_the_same_replica()
     {
         var database = await shared.DatabaseAsync();
+        await using var bystander = await Ledger.StartAsync(await installed.StandardAsync());
         var (primary, replica) = await database.HealthyAsync();
         await KeepNodesReadyAsync();
         await using var writer = await database.WriteAsync();
         var before = await database.NextCommitAsync(writer);
+        var operators = new OperatorPlacement(Target);
+        var (leader, follower) = await operators.PodsAsync();
+        var began = DateTime.UtcNow;
 
         await Target.Client.DeleteNamespacedPodAsync(primary.Name(), primary.Namespace());
         await Cluster.StopAsync(Component.ApiServer);
-        await Task.Delay(Observation); // the fault itself
+        await database.UntilAsync("the operator to give up its Lease", async () =>
+            !await OperatorPlacement.LeadsAsync(leader) && !await OperatorPlacement.LeadsAsync(follower));
+        await bystander.AdvancesAsync();
         await Cluster.StartAsync(Component.ApiServer);
         var back = RowWriter.Now;
 
@@ -85,6 +92,12 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         TestContext.Current.TestOutputHelper?.WriteLine($"next commit {seconds:0.0} s after the API server's return");
         Assert.Equal(replica.Uid(), (await database.HealthyAsync()).Primary.Uid());
         await database.VerifyAsync(writer);
+        await bystander.AdvancesAsync();
+        await bystander.NothingIsLostAsync();
+
+        var now = await operators.PodsAsync();
+        Assert.All([now.Leader, now.Follower], pod => Assert.True(
+            pod.Status.ContainerStatuses.Single().State.Running?.StartedAt <= began, $"{pod.Name()} has been started again."));
     }
 
     [Fact]
@@ -137,17 +150,21 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         try
         {
             Assert.Contains("created", await Target.KubectlAsync(PolicyManifest(ns), "apply", "-f", "-"), StringComparison.Ordinal);
-            await database.UntilAsync("the policy is in force", async () => Names(
-                await Target.KubectlAsync(null, "-n", ns, "annotate", "pod", replica.Name(), "trial=1", "--dry-run=server")));
+            await database.UntilAsync("the policy to be in force", async () => Names(await RefusalOfChangeAsync(replica)));
             await Target.Client.DeleteNamespacedPodAsync(primary.Name(), ns);
-            await database.UntilAsync("the status names the policy", async () => Names((string?)(await database.StatusAsync())["message"]));
+            await database.UntilAsync("the status to name the policy", async () =>
+                Names((string?)(await database.StatusAsync())["message"]));
 
-            long refusals = await RefusalsAsync();
+            var began = RowWriter.Now;
+            long earlier = await RefusalsAsync();
             var versions = new HashSet<string>();
             await ObserveAsync(async () => versions.Add((string)(await database.Database.ReadAsync())["metadata"]!["resourceVersion"]!));
-            double seconds = Observation.TotalSeconds;
-            Assert.True(versions.Count <= seconds, $"The status was written {versions.Count} times in {seconds} s.");
-            Assert.InRange(await RefusalsAsync() - refusals, 0, seconds);
+            long refusals = await RefusalsAsync() - earlier;
+
+            // The time that has really passed: a busy machine stretches the observation, and cannot raise the rates.
+            double seconds = (RowWriter.Now - began).TotalSeconds;
+            Assert.True(versions.Count <= seconds, $"The status was written {versions.Count} times in {seconds:0} s.");
+            Assert.InRange(refusals, 0, seconds);
             Assert.InRange(await GenerationAsync() - generation, 0, 1);
             Assert.True(Names((string?)(await database.StatusAsync())["message"]), await database.Database.StoryAsync());
         }
@@ -216,6 +233,21 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         }
     }
 
+    /// <summary>Why the API server would refuse to change the pod; null if it would not.</summary>
+    private async Task<string?> RefusalOfChangeAsync(V1Pod pod)
+    {
+        try
+        {
+            var change = new V1Patch("""{"metadata": {"annotations": {"trial": "1"}}}""", V1Patch.PatchType.MergePatch);
+            await Target.Client.PatchNamespacedPodAsync(change, pod.Name(), pod.Namespace(), dryRun: "All");
+            return null;
+        }
+        catch (HttpOperationException e)
+        {
+            return e.Response.Content;
+        }
+    }
+
     /// <summary>How many requests the policy has refused, by the API server's own count.</summary>
     private async Task<long> RefusalsAsync()
     {
@@ -248,7 +280,7 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         var first = await database.CommitOnNewPrimaryAsync(writer, before);
         Assert.Contains(node, await Target.ReadyNodesAsync());
         TestContext.Current.TestOutputHelper?.WriteLine($"next commit after {(first.Acknowledged - lost).TotalSeconds:0.0} s");
-        await database.UntilAsync("the status names the new primary and the lost copy", async () =>
+        await database.UntilAsync("the status to name the new primary and the lost copy", async () =>
             await database.StatusAsync() is var status
             && (string?)status["primary"] == replica.Name() && (string?)status["segmentsReady"] == "2/3"
             && (await database.Database.ConditionAsync("Ready")).Status == "True");
@@ -272,7 +304,7 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         await using var writer = await database.WriteAsync();
 
         await fault();
-        await database.UntilAsync("no node and no pod is Ready", async () => await Target.ReadyNodesAsync() is var ready
+        await database.UntilAsync("no node and no pod to be Ready", async () => await Target.ReadyNodesAsync() is var ready
             && (!stays || (ready.Count == 0 && !(await database.Database.PodsAsync()).Any(Pods.Serves))));
         await ObserveAsync(async () =>
         {

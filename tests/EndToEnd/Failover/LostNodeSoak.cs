@@ -11,7 +11,7 @@ public sealed class LostNodeSoak(InstalledFixture installed)
         int.Parse(Environment.GetEnvironmentVariable("REDOUBT_E2E_LOST_SECONDS") ?? "600", CultureInfo.InvariantCulture));
 
     /// <summary>The operator waits five minutes for a deleted node, and then rebuilds its copies one by one.</summary>
-    private static readonly TimeSpan RebuildDeadline = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan RebuildPatience = TimeSpan.FromMinutes(20);
 
     [Fact]
     [Soak]
@@ -44,7 +44,7 @@ public sealed class LostNodeSoak(InstalledFixture installed)
 
             await cluster.DeleteNodeAsync(node);
             var deleted = RowWriter.Now;
-            Assert.Equal(replica.Uid(), (await database.HealthyAsync(RebuildDeadline)).Primary.Uid());
+            Assert.Equal(replica.Uid(), (await database.HealthyAsync(RebuildPatience)).Primary.Uid());
             Assert.Equal(6, (await database.Database.PodsAsync("storage")).Count(pod => pod.Serves() && pod.Spec.NodeName != node));
             var last = await database.NextCommitAsync(writer);
             Assert.Equal(first.Server, last.Server);

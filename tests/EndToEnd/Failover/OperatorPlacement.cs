@@ -30,11 +30,17 @@ internal sealed class OperatorPlacement(Target target)
         Assert.Fail($"The leading operator could not be moved {(leaderOnNode ? "to" : "off")} {node}.");
     }
 
+    /// <summary>Whether an operator's process says that it leads. This needs no API server.</summary>
+    public static async Task<bool> LeadsAsync(V1Pod pod) =>
+        (await Http.GetStringAsync(new Uri($"http://{pod.Status.PodIP}:8080/metrics"))).Split('\n')
+            .Single(line => line.StartsWith("redoubt_operator_leader ", StringComparison.Ordinal)) != "redoubt_operator_leader 0";
+
     /// <summary>Waits for both pods. They are asked themselves: after a node's restart their status is old for a while.</summary>
-    private async Task<(V1Pod Leader, V1Pod Follower)> PodsAsync()
+    public async Task<(V1Pod Leader, V1Pod Follower)> PodsAsync()
     {
         (V1Pod Leader, V1Pod Follower) found = default;
-        await Wait.UntilAsync(
+        await ClusterWait.UntilAsync(
+            "two operators of which one leads",
             async () =>
             {
                 var pods = (await target.Client.ListNamespacedPodAsync(Target.OperatorNamespace)).Items.Where(Pods.Serves).ToList();
@@ -48,9 +54,7 @@ internal sealed class OperatorPlacement(Target target)
                 found = (leader, pods.Single(p => p != leader));
                 return true;
             },
-            ReplicatedDatabase.Deadline,
-            async () => "two operators of which one leads; now:\n"
-                + await target.KubectlAsync(null, "-n", Target.OperatorNamespace, "get", "pods,leases", "-o", "wide"));
+            () => target.KubectlAsync(null, "-n", Target.OperatorNamespace, "get", "pods,leases", "-o", "wide"));
         return found;
     }
 

@@ -9,9 +9,6 @@ namespace Redoubt.EndToEnd.Failover;
 /// <summary>A DatabaseCluster with one replica, in a namespace of its own, and the clients that write to it.</summary>
 internal sealed class ReplicatedDatabase : IAsyncDisposable
 {
-    /// <summary>For anything that takes seconds on an idle machine.</summary>
-    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
-
     private readonly Target _target;
     private readonly NpgsqlConnectionStringBuilder _address = new()
     {
@@ -53,9 +50,9 @@ internal sealed class ReplicatedDatabase : IAsyncDisposable
     }
 
     /// <summary>Waits for complete storage, a primary, and a ready replica on another node; no other compute pod is left.</summary>
-    public async Task<(V1Pod Primary, V1Pod Replica)> HealthyAsync(TimeSpan? limit = null)
+    public async Task<(V1Pod Primary, V1Pod Replica)> HealthyAsync(TimeSpan? patience = null)
     {
-        await Database.IsWholeAsync(limit);
+        await Database.IsWholeAsync(patience);
         (V1Pod Primary, V1Pod Replica) pods = default;
         await UntilAsync("a primary and a ready replica on another node", async () =>
         {
@@ -100,8 +97,7 @@ internal sealed class ReplicatedDatabase : IAsyncDisposable
     public async Task<JsonNode> StatusAsync() => (await Database.ReadAsync())["status"]!;
 
     /// <summary>Waits for a condition; a timeout shows the cluster's status, events and logs.</summary>
-    public Task UntilAsync(string what, Func<Task<bool>> condition, TimeSpan? limit = null) =>
-        Wait.UntilAsync(condition, limit ?? Deadline, async () => $"{what}; now:\n{await Database.StoryAsync()}");
+    public Task UntilAsync(string what, Func<Task<bool>> condition) => Database.UntilAsync(what, condition);
 
     /// <summary>Starts a client of the Service -rw, and waits for its first commit.</summary>
     public async Task<RowWriter> WriteAsync()
@@ -163,10 +159,10 @@ internal sealed class ReplicatedDatabase : IAsyncDisposable
     private async Task<Commit> CommitAsync(RowWriter writer, string what, Func<Commit, bool> wanted)
     {
         Commit? found = null;
-        await Wait.UntilAsync(
+        await ClusterWait.UntilAsync(
+            what,
             () => Task.FromResult((found = writer.Commits.FirstOrDefault(wanted)) is not null),
-            Deadline,
-            async () => $"{what}; the client was told: {string.Join("; ", writer.Errors)}; now:\n{await Database.StoryAsync()}");
+            async () => $"The client was told: {string.Join("; ", writer.Errors)}\n{await Database.StoryAsync()}");
         return found!;
     }
 }

@@ -21,8 +21,6 @@ public sealed class SessionTests(InstalledFixture installed)
           deletionPolicy: Delete
         """;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     /// <summary>Switchovers, and as many sleeps: <c>REDOUBT_GATEWAY_ROUNDS</c>, else by the tier.</summary>
     private static readonly int Rounds = Environment.GetEnvironmentVariable("REDOUBT_GATEWAY_ROUNDS") is { Length: > 0 } rounds
         ? int.Parse(rounds, CultureInfo.InvariantCulture) : Tier.IsSoak ? 10 : 2;
@@ -91,7 +89,7 @@ public sealed class SessionTests(InstalledFixture installed)
     private static async Task SleepAndWakeAsync(Database database, TenantClient client, bool hasPod)
     {
         await database.PluginAsync("sleep");
-        await Wait.UntilAsync(async () => hasPod || (await database.PodsAsync("compute")).Count == 0, Limit, database.StoryAsync);
+        await database.UntilAsync("the pod to be released", async () => hasPod || (await database.PodsAsync("compute")).Count == 0);
         Assert.Equal("Sleeping", (string?)(await database.ReadAsync())["status"]!["phase"]);
         long began = Stopwatch.GetTimestamp();
         await client.OrderAsync();
@@ -121,7 +119,6 @@ public sealed class SessionTests(InstalledFixture installed)
     private static void Print(string what, TimeSpan time) =>
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what}: {time.TotalSeconds:0.00} s"));
 
-    private static Task UntilAsync(Database database, string what, Func<JsonNode, bool> holds) => Wait.UntilAsync(
-        async () => (await database.ReadAsync())["status"] is { } status && holds(status), Limit,
-        async () => $"{what}; now:\n{await database.StoryAsync()}");
+    private static Task UntilAsync(Database database, string what, Func<JsonNode, bool> holds) =>
+        database.UntilAsync(what, async () => (await database.ReadAsync())["status"] is { } status && holds(status));
 }

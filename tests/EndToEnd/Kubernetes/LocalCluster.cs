@@ -18,13 +18,12 @@ public sealed class LocalCluster : Target
     public const string Address = "172.30.0.1";
 
     private static readonly string Tag = Control.Values.ProductVersion.Current;
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
     private readonly VolumeProvisioner _volumes;
     private readonly ConcurrentDictionary<(string Namespace, string Name), (string Host, int Port)> _services = new();
 
-    /// <summary>The arguments of the script that undo each fault in force.</summary>
-    private readonly ConcurrentDictionary<(string Verb, string Name), bool> _undo = new();
+    /// <summary>The arguments of the script that undo each fault in force, and those that caused it.</summary>
+    private readonly ConcurrentDictionary<(string Verb, string Name), string[]> _undo = new();
 
     /// <summary>Takes up the cluster whose state is in that folder.</summary>
     [SetsRequiredMembers]
@@ -116,11 +115,17 @@ public sealed class LocalCluster : Target
     /// <summary>Kills a part of the control plane, which stays down.</summary>
     public Task StopAsync(Component component) => InjectAsync(("start", Name(component)), "stop", Name(component));
 
-    /// <summary>Starts or restarts a part of the control plane with further flags. Waits until the API server is ready.</summary>
+    /// <summary>Starts or restarts a part of the control plane, unless it has these further flags. Waits for the API server.</summary>
     public async Task StartAsync(Component component, params string[] flags)
     {
         var plain = ("start", Name(component));
-        await (flags.Length == 0 ? UndoAsync(plain) : InjectAsync(plain, ["start", Name(component), .. flags]));
+        string[] arguments = ["start", Name(component), .. flags];
+        if (_undo.TryGetValue(plain, out string[]? inForce) && inForce.SequenceEqual(arguments))
+        {
+            return;
+        }
+
+        await (flags.Length == 0 ? UndoAsync(plain) : InjectAsync(plain, arguments));
         if (component == Component.ApiServer)
         {
             await ApiServerIsReadyAsync();
@@ -154,11 +159,11 @@ public sealed class LocalCluster : Target
 
         // For some time after a fault a node's conditions are those of before, so its kubelet must also have renewed its Lease.
         var since = DateTime.UtcNow;
-        await Wait.UntilAsync(
+        await ClusterWait.UntilAsync(
+            "all nodes to be ready",
             async () => (await Client.ListNamespacedLeaseAsync("kube-node-lease")).Items.Count(l => l.Spec.RenewTime > since) == Nodes.Count
                 && (await Client.ListNodeAsync()).Items.Count(IsReady) == Nodes.Count,
-            Deadline,
-            async () => $"all nodes are ready; now:\n{await KubectlAsync(null, "describe", "nodes")}");
+            () => KubectlAsync(null, "describe", "nodes"));
         await OperatorIsReadyAsync();
 
         static bool IsReady(V1Node node) => node.Status.Conditions?.Any(c => c is { Type: "Ready", Status: "True" }) == true
@@ -186,7 +191,7 @@ public sealed class LocalCluster : Target
 
     private async Task InjectAsync((string Verb, string Name) undo, params string[] arguments)
     {
-        _undo[undo] = true;
+        _undo[undo] = arguments;
         await RunAsync(arguments);
     }
 
@@ -196,8 +201,8 @@ public sealed class LocalCluster : Target
         _undo.TryRemove(undo, out _);
     }
 
-    private Task ApiServerIsReadyAsync() => Wait.UntilAsync(
-        async () => await KubectlAsync(null, "get", "--raw", "/readyz") == "ok",
-        Deadline,
-        async () => $"the API server is ready; now: {await KubectlAsync(null, "get", "--raw", "/readyz")}");
+    private Task ApiServerIsReadyAsync() => ClusterWait.UntilAsync(
+        "the API server to be ready",
+        async () => await Client.HttpClient.GetStringAsync(new Uri(Client.BaseUri, "readyz")) == "ok",
+        () => KubectlAsync(null, "get", "--raw", "/readyz"));
 }

@@ -19,7 +19,8 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
           storage: {copies: 1, size: 1Gi, resources: {requests: {cpu: 50m, memory: 128Mi}}}
         """;
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
+    private static readonly (string, string) Snapshot = ("databasesnapshots", "kept");
+    private static readonly (string, string) Schedule = ("snapshotschedules", "yearly");
 
     private Target Target => installed.Target;
 
@@ -58,7 +59,7 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
         Assert.Equal("0\n", await PluginAsync(shop, "psql", "-qXAt", "-c", @"\connect", "-c", @"\connect", "-c", Left));
 
         var bench = PluginAsync(shop, "bench", "--time=600");
-        await UntilAsync(shop, "bench has its database", async () => await shop.SqlAsync(Left) is 1L);
+        await shop.UntilAsync("the database of bench", async () => await shop.SqlAsync(Left) is 1L);
         await Target.KillAsync(shop.Namespace, (await shop.PodsAsync("compute")).Single().Name());
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => bench);
         Assert.DoesNotContain("left behind", failure.Message, StringComparison.Ordinal);
@@ -78,17 +79,17 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
             """);
 
         // The admission plugin has a cache of its own.
-        string[] probe = ["-n", shop.Namespace, "create", "--dry-run=server", "-o", "yaml", "-f", "-"];
-        const string Pod = """
+        var probe = KubernetesYaml.Deserialize<V1Pod>("""
             {apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, image: a, securityContext:
               {runAsNonRoot: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}, seccompProfile: {type: RuntimeDefault}}}]}}
-            """;
-        await Wait.UntilAsync(
-            async () => (await Target.KubectlAsync($"---\n{Pod}", probe)).Contains("memory: 100Mi", StringComparison.Ordinal),
-            Deadline,
-            () => Target.KubectlAsync($"---\n{Pod}", probe));
+            """);
+        await ClusterWait.UntilAsync(
+            "the LimitRange to be in force",
+            async () => (await Target.Client.CreateNamespacedPodAsync(probe, shop.Namespace, dryRun: "All")).Spec.Containers[0]
+                .Resources?.Limits?["memory"].ToString() == "100Mi",
+            () => GetAsync(shop, "limitranges", "yaml"));
         await shop.ApplyAsync(Manifest);
-        await UntilAsync(shop, "the LimitRange is named", async () => await shop.ConditionAsync("Degraded") is ("True", "LimitRange", _));
+        await shop.UntilAsync("the LimitRange to be named", async () => await shop.ConditionAsync("Degraded") is ("True", "LimitRange", _));
         Assert.Contains("default of the namespace's LimitRange", (await shop.ConditionAsync("Degraded")).Message, StringComparison.Ordinal);
 
         var phases = await PhasesUntilReadyAsync(shop, """
@@ -109,33 +110,31 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
             metadata: {name: yearly}
             spec: {cluster: shop, schedule: "@yearly"}
             """);
-        await SaysAsync(shop, "dbsnap/kept", "phase", "Ready");
-        await UntilAsync(shop, "all Secrets have their owner", async () => await OwnedSecretsAsync(shop) == (5, 5));
+        await SaysAsync(shop, Snapshot, "phase", "Ready");
+        await shop.UntilAsync("all Secrets to have their owner", async () => await OwnedSecretsAsync(shop) == (5, 5));
 
         // One write after the other: the operator may first hear of the policy when the cluster is being deleted.
         await Target.KubectlAsync(null, "-n", shop.Namespace, "delete", "limitrange", "small");
         await DeleteAsync(shop, "Retain");
         Assert.Equal((0, 5), await OwnedSecretsAsync(shop));
-        await SaysAsync(shop, "dbsnap/kept", "message", "retained volumes");
-        await SaysAsync(shop, "dbsched/yearly", "message", "There is no DatabaseCluster shop");
+        await SaysAsync(shop, Snapshot, "message", "retained volumes");
+        await SaysAsync(shop, Schedule, "message", "There is no DatabaseCluster shop");
 
         // Secrets that are created with an owner lose it too.
         await Target.Client.DeleteNamespacedSecretAsync("shop-roles", shop.Namespace);
         await shop.ApplyAsync(Manifest + "\n  deletionPolicy: Delete");
-        await UntilAsync(shop, "the Secrets are adopted", async () => await OwnedSecretsAsync(shop) == (5, 5));
-        await SaysAsync(shop, "dbsnap/kept", "phase", "Ready");
-        await SaysAsync(shop, "dbsched/yearly", "message", "Active");
+        await shop.UntilAsync("the Secrets to be adopted", async () => await OwnedSecretsAsync(shop) == (5, 5));
+        await SaysAsync(shop, Snapshot, "phase", "Ready");
+        await SaysAsync(shop, Schedule, "message", "Active");
         await shop.PatchAsync("""{"deletionPolicy": "Retain"}""");
-        await UntilAsync(shop, "no Secret has an owner", async () => await OwnedSecretsAsync(shop) == (0, 5));
+        await shop.UntilAsync("all Secrets to lose their owner", async () => await OwnedSecretsAsync(shop) == (0, 5));
 
         await DeleteAsync(shop, "Delete");
-        await SaysAsync(shop, "dbsnap/kept", "phase", "Gone");
-        await Wait.UntilAsync(async () => await OwnedSecretsAsync(shop) == (0, 0), Deadline, () => GetAsync(shop, "secrets", "name"));
+        await SaysAsync(shop, Snapshot, "phase", "Gone");
+        await ClusterWait.UntilAsync(
+            "the Secrets to be gone", async () => await OwnedSecretsAsync(shop) == (0, 0), () => GetAsync(shop, "secrets", "name"));
         await shop.DeleteNamespaceAsync();
     }
-
-    private static Task UntilAsync(Database shop, string what, Func<Task<bool>> condition) =>
-        Wait.UntilAsync(condition, Deadline, async () => $"{what}; now:\n{await shop.StoryAsync()}");
 
     private async Task<Database> NamespaceAsync(string suffix)
     {
@@ -157,11 +156,10 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
         const string Format = @"jsonpath={.status.phase}{'\n'}";
         string[] watch = ["--kubeconfig", Target.Kubeconfig, "-n", shop.Namespace, "get", "dbc/shop", "--watch", "-o", Format];
         using var kubectl = Process.Start(new ProcessStartInfo(await Tool.KubectlAsync(), watch) { RedirectStandardOutput = true })!;
-        using var deadline = new CancellationTokenSource(Deadline);
         try
         {
             List<string> phases = [];
-            while (await kubectl.StandardOutput.ReadLineAsync(deadline.Token) is { } phase and not "Ready")
+            while (await NextPhaseAsync() is { } phase and not "Ready")
             {
                 phases.Add(phase);
                 if (phases.Count == 1)
@@ -176,13 +174,15 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
         {
             kubectl.Kill();
         }
+
+        Task<string?> NextPhaseAsync() =>
+            Wait.ForAsync("the next status", kubectl.StandardOutput.ReadLineAsync(), ClusterWait.Patience, shop.StoryAsync);
     }
 
     private async Task DeleteAsync(Database shop, string policy)
     {
         await shop.PatchAsync($$"""{"deletionPolicy": "{{policy}}"}""");
-        await Target.Client.DeleteNamespacedCustomObjectAsync("redoubt.dev", "v1alpha1", shop.Namespace, "databaseclusters", shop.Name);
-        await UntilAsync(shop, "the cluster is gone", async () => await GetAsync(shop, "dbc", "name") == "");
+        await shop.DeleteAsync("databaseclusters", shop.Name);
     }
 
     private async Task<(int Owned, int All)> OwnedSecretsAsync(Database shop)
@@ -191,10 +191,11 @@ public sealed class ClusterLifeTests(InstalledFixture installed)
         return (secrets.Count(s => s.Metadata.OwnerReferences is { Count: > 0 }), secrets.Count);
     }
 
-    private Task SaysAsync(Database shop, string resource, string field, string text) => Wait.UntilAsync(
-        async () => (await GetAsync(shop, resource, $"jsonpath={{.status.{field}}}")).Contains(text, StringComparison.Ordinal),
-        Deadline,
-        async () => $"{resource} says {text}; now:\n{await GetAsync(shop, resource, "yaml")}");
+    private Task SaysAsync(Database shop, (string Plural, string Name) resource, string field, string text) => ClusterWait.UntilAsync(
+        $"{resource.Name} to say {text}",
+        async () => (string?)(await shop.ReadAsync(resource.Plural, resource.Name))["status"]?[field] is { } said
+            && said.Contains(text, StringComparison.Ordinal),
+        () => GetAsync(shop, $"{resource.Plural}/{resource.Name}", "yaml"));
 
     private Task<string> GetAsync(Database shop, string resource, string output) =>
         Target.KubectlAsync(null, "-n", shop.Namespace, "get", resource, "-o", output);

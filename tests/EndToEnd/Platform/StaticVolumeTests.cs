@@ -8,15 +8,13 @@ namespace Redoubt.EndToEnd;
 [Collection(Collections.Alone)]
 public sealed class StaticVolumeTests(InstalledFixture installed)
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
-
     private Target Target => installed.Target;
 
     [Fact]
     public async Task A_class_that_binds_immediately_is_named_when_a_volume_is_in_another_zone_than_its_copy()
     {
         var shop = await StartAsync("immediate", "Immediate", ["node-2"], "copies: 1, zones: [a]");
-        await UntilAsync(shop, "the class is blamed", async () =>
+        await shop.UntilAsync("the class to be blamed", async () =>
             await shop.ConditionAsync("Degraded") is ("True", "Unschedulable", { } message)
             && message.Contains($"StorageClass {shop.Namespace} has volumeBindingMode: Immediate", StringComparison.Ordinal));
         await shop.DeleteNamespaceAsync();
@@ -44,7 +42,7 @@ public sealed class StaticVolumeTests(InstalledFixture installed)
         try
         {
             await cluster.DeleteNodeAsync(copy.Spec.NodeName);
-            await UntilAsync(shop, "the copy has another volume", async () =>
+            await shop.UntilAsync("another volume for the copy", async () =>
             {
                 await BackdateAsync(shop, copy.Name());
                 return (await Target.Client.ReadNamespacedPersistentVolumeClaimAsync(copy.Name(), shop.Namespace)).Uid() != claim.Uid();
@@ -58,9 +56,6 @@ public sealed class StaticVolumeTests(InstalledFixture installed)
             await cluster.RestoreAsync();
         }
     }
-
-    private static Task UntilAsync(Database shop, string what, Func<Task<bool>> condition) =>
-        Wait.UntilAsync(condition, Deadline, async () => $"{what}; now:\n{await shop.StoryAsync()}");
 
     /// <summary>The operator waits five minutes for a deleted node, counted from when the scheduler found no place for the pod.</summary>
     private async Task BackdateAsync(Database shop, string name)

@@ -14,7 +14,6 @@ public sealed class ChangeStreamTests(InstalledFixture installed)
     private const string EventFile = "/var/lib/redoubt/events/sales/sales.public.orders.jsonl";
     private const string Rows = "SELECT string_agg(id || '=' || total, ',' ORDER BY id) FROM orders";
     private const string Leftovers = "SELECT (SELECT count(*) FROM pg_replication_slots) + (SELECT count(*) FROM pg_publication)";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     private Target Target => installed.Target;
 
@@ -94,7 +93,7 @@ public sealed class ChangeStreamTests(InstalledFixture installed)
             """));
 
         // The primary restarts for wal_level first.
-        Assert.Contains("condition met", await KubectlAsync(shop, "wait", "--for=condition=Ready", "--timeout=3m", "dbstream/sales"));
+        await shop.IsReadyAsync("changestreams", "sales");
         await shop.IsWholeAsync();
         await WriteAsync(shop, 1);
         await EventsEqualTheTableAsync(shop);
@@ -104,9 +103,8 @@ public sealed class ChangeStreamTests(InstalledFixture installed)
         string primary = (string)(await shop.ReadAsync())["status"]!["primary"]!;
         await Target.KillAsync(shop.Namespace, primary);
         await Target.KillAsync(shop.Namespace, (await PodsAsync(shop)).Single().Name());
-        await Wait.UntilAsync(
-            async () => (string?)(await shop.ReadAsync())["status"]!["primary"] is { } next && next != primary,
-            Limit, () => Task.FromResult("another primary"));
+        await shop.UntilAsync(
+            "another primary", async () => (string?)(await shop.ReadAsync())["status"]!["primary"] is { } next && next != primary);
         await shop.IsWholeAsync();
         await WriteAsync(shop, 3);
         await EventsEqualTheTableAsync(shop);
@@ -114,22 +112,21 @@ public sealed class ChangeStreamTests(InstalledFixture installed)
         // The kubelet has restarted the containers; now the operator has to make a pod.
         await KubectlAsync(shop, "delete", "pod", (await PodsAsync(shop)).Single().Name(), "--wait=false");
         await WriteAsync(shop, 4);
-        await Wait.UntilAsync(
-            async () => await PodsAsync(shop) is [var pod] && pod.Serves(), Limit, () => Task.FromResult("another pod of the stream"));
+        await shop.UntilAsync("another pod of the stream", async () => await PodsAsync(shop) is [var pod] && pod.Serves());
         await WriteAsync(shop, 5);
         await EventsEqualTheTableAsync(shop);
         Assert.Equal(0, (int?)(await shop.ReadAsync())["status"]!["replicas"] ?? 0);
 
         await KubectlAsync(shop, "delete", "pvc", "events", "--wait=false");
-        await KubectlAsync(shop, "delete", "dbstream", "sales", "--timeout=3m");
-        Assert.Contains("NotFound", await KubectlAsync(shop, "get", "dbstream", "sales"));
+        await shop.DeleteAsync("changestreams", "sales");
         Assert.Equal(0L, await shop.SqlAsync(Leftovers));
     }
 
     private async Task EventsEqualTheTableAsync(Database shop)
     {
         string table = (string)(await shop.SqlAsync(Rows))!, said = "";
-        await Wait.UntilAsync(
+        await ClusterWait.UntilAsync(
+            $"the events to equal {table}",
             async () =>
             {
                 if ((await PodsAsync(shop)).FirstOrDefault(Pods.Serves) is not { } pod)
@@ -141,7 +138,7 @@ public sealed class ChangeStreamTests(InstalledFixture installed)
                 said = await KubectlAsync(shop, "exec", pod.Name(), "-c", "stream", "--", "cat", EventFile);
                 return Fold(said.Split('\n').SkipLast(1).TakeWhile(l => l.StartsWith('{') && l.EndsWith('}'))) == table;
             },
-            Limit, () => Task.FromResult($"the events equal {table}; they end with: {said[Math.Max(0, said.Length - 1000)..]}"));
+            () => Task.FromResult($"They end with: {said[Math.Max(0, said.Length - 1000)..]}"));
     }
 
     private Task<string> KubectlAsync(Database shop, params string[] arguments) =>
