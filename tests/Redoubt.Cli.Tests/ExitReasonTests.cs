@@ -23,16 +23,10 @@ public sealed class ExitReasonTests : IDisposable
         var definition = new ManagedProcess.Definition(
             "test", "storage", null, _folder, "", null, "/bin/sh", ["-c", $"exec >&2; {script}"], new Dictionary<string, string>());
         var process = new ManagedProcess(definition, new Spawner(), log);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await process.StartAsync();
         try
         {
-            while (process.Failure is null)
-            {
-                await Task.Delay(10, deadline.Token);
-            }
-
-            Assert.Equal(reason, process.Failure);
+            Assert.Equal(reason, await Wait.ForAsync("a failure", () => Task.FromResult(process.Failure), failure => failure is not null));
             Assert.InRange(process.Restarts, restarts, restarts == 0 ? 0 : int.MaxValue);
         }
         finally

@@ -36,12 +36,7 @@ public sealed class LocalTests : IDisposable
     {
         string pids = Path.Combine(_folder, "pids");
         using var shell = Process.Start("/bin/sh", ["-c", $"setsid sh -c 'echo $$ >> {pids}; sleep 600' & sh -c 'echo $$ >> {pids}; sleep 600; true' & wait"])!;
-        var end = DateTime.UtcNow.AddSeconds(30);
-        while (!File.Exists(pids) || (await File.ReadAllLinesAsync(pids)).Length < 2)
-        {
-            Assert.True(DateTime.UtcNow < end);
-            await Task.Delay(10);
-        }
+        await Wait.UntilAsync("both children", () => File.Exists(pids) && File.ReadAllLines(pids).Length == 2);
 
         ProcessTree.Kill(shell.Id);
         Assert.All(await File.ReadAllLinesAsync(pids), pid => Assert.False(ProcessTree.IsAlive(int.Parse(pid, System.Globalization.CultureInfo.InvariantCulture))));
@@ -52,7 +47,7 @@ public sealed class LocalTests : IDisposable
     {
         string file = Path.Combine(_folder, "000001.log");
         byte[] before = new byte[100_000];
-        Random.Shared.NextBytes(before);
+        new Random(1).NextBytes(before);
         File.WriteAllBytes(file, before);
         Assert.StartsWith("flipped a bit in 24 bytes", Corruption.Flip(_folder, 24), StringComparison.Ordinal);
         byte[] after = File.ReadAllBytes(file);

@@ -5,7 +5,6 @@ namespace Redoubt.Cli.Tests;
 /// <summary>A process that ends by itself is started again, whatever else is asked of it meanwhile.</summary>
 public sealed class ManagedProcessTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly string _folder = Directory.CreateTempSubdirectory("redoubt-managed-").FullName;
 
     [Theory]
@@ -22,7 +21,7 @@ public sealed class ManagedProcessTests : IDisposable
             var process = new ManagedProcess(Shell(data, "[ -e again ] && exec sleep 1000; true >again"), spawner, log);
             await process.StartAsync();
             await Task.Delay(delay, TestContext.Current.CancellationToken);
-            await (kill ? process.KillAsync(stay: true, wipe: false) : process.StopAsync(Patience)).WaitAsync(Patience, TestContext.Current.CancellationToken);
+            await Wait.ForAsync("the end", kill ? process.KillAsync(stay: true, wipe: false) : process.StopAsync(TimeSpan.FromHours(1)));
             Assert.Equal(("stopped", null), (process.State, process.Pid));
         }
     }

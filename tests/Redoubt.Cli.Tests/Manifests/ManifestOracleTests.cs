@@ -32,6 +32,7 @@ public sealed class ManifestOracleTests : IDisposable
 
     private async Task CompareAsync(ulong seed)
     {
+        TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
         var texts = ManifestGenerator.Spec.Array[Manifests].Generate(new PCG(1, seed), null, out _).Index().ToDictionary(
             spec => $"m{spec.Index}", spec => $"{ManifestReaderTests.Head($"m{spec.Index}")}spec: {spec.Item}\n");
         var stored = await StoreAsync(texts);

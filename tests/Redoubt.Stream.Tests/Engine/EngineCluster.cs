@@ -21,13 +21,13 @@ public sealed class EngineCluster : ICollectionFixture<EngineCluster>, IAsyncDis
     /// <summary>A stream that does not run yet. Without <paramref name="tables"/> it has all.</summary>
     internal async Task<TestStream> StreamAsync(string database, params string[] tables)
     {
-        _cluster ??= await TestCluster.StartAsync(copies: 1, parameters: new Dictionary<string, string>
+        _cluster ??= await SharedSetup.RunAsync(() => TestCluster.StartAsync(copies: 1, parameters: new Dictionary<string, string>
         {
             ["wal_level"] = "logical",
             ["max_replication_slots"] = $"{Slots}",
             ["autovacuum"] = "off",
-        });
-        _reader ??= new ReaderProcess(_cluster, "reader");
+        }));
+        _reader ??= await SharedSetup.RunAsync(() => Task.FromResult(new ReaderProcess(_cluster, "reader")));
         return new TestStream(_cluster, _reader, database, tables);
     }
 }

@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Redoubt.Cli.Bench;
-using Redoubt.Cluster.Tests;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Sinks;
 using Redoubt.Streaming.Status;
@@ -39,23 +37,12 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
         return MetricsText.Parse(System.Text.Encoding.UTF8.GetString(text.ToArray()));
     }
 
-    public async Task<ChangeStreamReport> UntilAsync(string what, Func<ChangeStreamReport, bool> condition)
-    {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(20))
-        {
-            var report = Report;
-            if (condition(report))
-            {
-                return report;
-            }
-
-            if (_hasErred || clock.Elapsed > TestCluster.Patience)
-            {
-                Assert.Fail(
-                    $"Waited in vain for {what}: {JsonSerializer.Serialize(report, StreamJson.Default.ChangeStreamReport)}\n{Lines}");
-            }
-        }
-    }
+    public Task<ChangeStreamReport> UntilAsync(string what, Func<ChangeStreamReport, bool> condition) => Wait.ForAsync(
+        what,
+        () => Task.FromResult(Report),
+        report => condition(report) || (_hasErred ? throw new InvalidOperationException($"An error before {what}: {Describe()}") : false),
+        report => report.State,
+        describe: () => Task.FromResult(Describe()));
 
     /// <returns>The sentence.</returns>
     public async Task<string> StoppedAsync(string reason) =>
@@ -64,7 +51,7 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _running.WaitAsync(TestCluster.Patience);
+        await Wait.ForAsync("the engine to stop", _running, describe: () => Task.FromResult(Describe()));
         _stop.Dispose();
         Assert.False(_hasErred, Lines);
     }
@@ -79,4 +66,6 @@ internal sealed class RunningEngine : ILogger, IAsyncDisposable
         _log.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {formatter(state, exception)} {exception}");
         _hasErred |= logLevel >= LogLevel.Error;
     }
+
+    private string Describe() => $"{JsonSerializer.Serialize(Report, StreamJson.Default.ChangeStreamReport)}\n{Lines}";
 }

@@ -1,4 +1,3 @@
-using Redoubt.Cluster.Tests;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Tests.Sinks;
 
@@ -25,7 +24,7 @@ public sealed class StopTests(EngineCluster cluster)
             // A quiet table holds no WAL, and a transaction that waits for the destination holds all of its own.
             await stream.ExecuteAsync("INSERT INTO unrelated SELECT generate_series(1, 200)");
             var quiet = await stream.FlushAsync();
-            await TestCluster.UntilAsync(async () => await stream.SlotAsync("restart_lsn") >= quiet, "the slot to let go");
+            await Wait.UntilAsync("the slot to let go", async () => await stream.SlotAsync("restart_lsn") >= quiet);
             await stream.ExecuteAsync("INSERT INTO unrelated SELECT generate_series(201, 400)");
             var before = await stream.FlushAsync();
             await stream.CatchUpAsync(engine, "followed");
@@ -33,7 +32,7 @@ public sealed class StopTests(EngineCluster cluster)
             await stream.ExecuteAsync("INSERT INTO followed VALUES (2)");
             var after = await stream.FlushAsync();
             await stream.ExecuteAsync("INSERT INTO unrelated SELECT generate_series(401, 600)");
-            await TestCluster.UntilAsync(async () => await stream.SlotAsync("confirmed_flush_lsn") >= before, "an advance");
+            await Wait.UntilAsync("an advance", async () => await stream.SlotAsync("confirmed_flush_lsn") >= before);
             await engine.UntilAsync("more rounds", report => report.LagSeconds > 2);
             Assert.True(await stream.SlotAsync("confirmed_flush_lsn") < after);
         }

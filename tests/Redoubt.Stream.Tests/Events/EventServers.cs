@@ -32,7 +32,8 @@ public sealed class EventServers : IAsyncDisposable
         }
     }
 
-    internal Task<StockPostgres> GetAsync(int major) => _servers.GetOrAdd(major, key => new(() => StartAsync(key))).Value;
+    internal Task<StockPostgres> GetAsync(int major) =>
+        _servers.GetOrAdd(major, key => new(() => SharedSetup.RunAsync(() => StartAsync(key)))).Value;
 
     private static async Task<StockPostgres> StartAsync(int major)
     {

@@ -120,8 +120,10 @@ public sealed class RobustnessTests(EventServers servers, ITestOutputHelper outp
         var (encoder, batch) = (new EventEncoder(), new EventBatch());
 
         // The first rounds grow the buffers, and code that is not optimized yet may box.
-        long allocated = 1;
-        for (var giveUp = DateTime.UtcNow.AddSeconds(30); allocated > 0 && DateTime.UtcNow < giveUp;)
+        Wait.Until("a round that allocates nothing", () => Enumerable.Range(0, 100).Any(_ => AllocatedByRound() == 0));
+        Assert.Equal(11, batch.Events.Count);
+
+        long AllocatedByRound()
         {
             long before = GC.GetAllocatedBytesForCurrentThread();
             batch.Clear();
@@ -133,10 +135,8 @@ public sealed class RobustnessTests(EventServers servers, ITestOutputHelper outp
                 encoder.WriteChange(table, change, 1, 0, batch);
             }
 
-            allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            return GC.GetAllocatedBytesForCurrentThread() - before;
         }
-
-        Assert.Equal((0, 11), (allocated, batch.Events.Count));
     }
 
     private static byte[] Damage(byte[] original, Random random)

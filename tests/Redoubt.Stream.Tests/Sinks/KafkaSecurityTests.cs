@@ -116,7 +116,7 @@ public sealed class KafkaSecurityTests : IAsyncDisposable, ILogger
             string? line;
             do
             {
-                line = await server.StandardOutput.ReadLineAsync();
+                line = await Wait.ForAsync("OpenSSL to listen", server.StandardOutput.ReadLineAsync());
                 Assert.NotNull(line);
             }
             while (!line.StartsWith("ACCEPT 127.0.0.1:", StringComparison.Ordinal));
