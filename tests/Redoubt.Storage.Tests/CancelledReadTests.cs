@@ -15,7 +15,7 @@ public sealed class CancelledReadTests
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 
     /// <remarks>Kestrel gives who writes to a stream that was reset no memory, and Protobuf's writer asks for ever.</remarks>
-    [Fact]
+    [Fact, Full]
     public async Task A_read_that_is_cancelled_while_it_is_answered_ends()
     {
         long active = 0;

@@ -56,7 +56,7 @@ public sealed class HostileBytesTests
         await GoesOnAsync(volume, served, frames);
     }
 
-    [Fact]
+    [Fact, Full]
     public async Task Whatever_a_process_of_the_volume_says_after_the_handshake_the_others_go_on()
     {
         await using var volume = await OpenAsync(tls: true);

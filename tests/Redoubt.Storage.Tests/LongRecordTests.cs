@@ -12,7 +12,7 @@ public sealed class LongRecordTests
     private static readonly int[] All = [0, 1, 2];
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 
-    [Fact]
+    [Fact, Full]
     public async Task A_record_of_200_MiB_passes_through_little_memory_and_a_restart_in_its_middle()
     {
         const long Bound = 48 << 20;

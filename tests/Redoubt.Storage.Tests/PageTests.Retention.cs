@@ -15,16 +15,14 @@ public sealed partial class PageTests
     /// <summary>More than the archiver takes to find that a volume is at rest and a base is due.</summary>
     private const int QuietTurns = 12;
 
-    public static TheoryData<int, int, int, bool> Months => Tier.IsQuick
-        ? [(1000, 200, 200, true)]
-        : [(1000, 200, 200, true), (4000, 4000, 800, false), (4000, 4000, 4000, false)];
-
     /// <param name="pages">Pages of the volume.</param>
     /// <param name="changes">So many a day.</param>
     /// <param name="among">So many pages are changed: most changes are in a small part of the volume, as in most databases, or they are anywhere.</param>
     /// <param name="areWhole">A change writes the page anew, as a load does; otherwise some bytes of it, as an update does.</param>
-    [Theory]
-    [MemberData(nameof(Months))]
+    [Theory, Full]
+    [InlineData(1000, 200, 200, true)]
+    [InlineData(4000, 4000, 800, false)]
+    [InlineData(4000, 4000, 4000, false)]
     public async Task An_archive_of_a_month_is_hardly_larger_than_what_its_retention_has_to_keep(int pages, int changes, int among, bool areWhole)
     {
         double ratio = await StoredOfNeededAsync(pages, changes, among, areWhole);

@@ -245,8 +245,9 @@ public sealed partial class PageTests
     [Fact]
     public async Task A_snapshot_needs_a_write_quorum_a_name_of_its_own_and_something_in_it()
     {
-        await using var volume = await TestVolume.StartAsync(3);
-        var empty = await Assert.ThrowsAsync<RpcException>(async () => await volume.Snapshots(0).CreateAsync(new CreateSnapshotRequest { Volume = volume.Volume, Name = "a" }));
+        var time = new SkippedTime();
+        await using var volume = await TestVolume.StartAsync(3, change: o => o with { Time = time });
+        var empty = await GivenUpAsync("a");
         await using var writer = await OpenAsync(volume, All);
         await WorkAsync(writer, All, seed: 25, records: 20);
         await MakeSnapshotAsync(volume, writer, "a");
@@ -256,8 +257,22 @@ public sealed partial class PageTests
         Assert.Equal(StatusCode.NotFound, unknown.StatusCode);
         await volume.StopAsync(1);
         await volume.StopAsync(2);
-        await Assert.ThrowsAsync<RpcException>(async () => await volume.Snapshots(0).CreateAsync(new CreateSnapshotRequest { Volume = volume.Volume, Name = "c" }));
+        Assert.Contains("write quorum", (await GivenUpAsync("c")).Status.Detail, StringComparison.Ordinal);
         Assert.DoesNotContain("'", empty.Status.Detail, StringComparison.Ordinal);
+
+        // A copy tries for ten seconds before it refuses.
+        async Task<RpcException> GivenUpAsync(string name)
+        {
+            var making = volume.Snapshots(0).CreateAsync(new CreateSnapshotRequest { Volume = volume.Volume, Name = name }).ResponseAsync;
+            await Wait.UntilAsync("the refusal", () =>
+            {
+                time.Skip(TimeSpan.FromSeconds(1));
+                return making.IsCompleted;
+            });
+            var refused = await Assert.ThrowsAsync<RpcException>(() => making);
+            Assert.DoesNotContain("not taken within", refused.Status.Detail, StringComparison.Ordinal);
+            return refused;
+        }
     }
 
     private static async Task<Snapshot> MakeSnapshotAsync(TestVolume volume, TestWriter writer, string name)

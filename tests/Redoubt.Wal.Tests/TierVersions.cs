@@ -1,6 +1,6 @@
 namespace Redoubt.Wal.Tests;
 
-/// <summary>The versions for a test that runs servers of its own. The quick tier runs one; it reads the shared WAL of all.</summary>
+/// <summary>The PostgreSQL versions for an expensive test: one in the quick tier, all in the others.</summary>
 public static class TierVersions
 {
     public static PgVersion[] All => Tier.IsQuick ? [PgVersion.Pg17] : [PgVersion.Pg17, PgVersion.Pg18];

@@ -19,8 +19,7 @@ public sealed class HeapRedoTests
     }
 
     [Theory]
-    [InlineData(PgVersion.Pg17)]
-    [InlineData(PgVersion.Pg18)]
+    [MemberData(nameof(TierVersions.Rows), MemberType = typeof(TierVersions))]
     public async Task Damaged_changes_and_pages_end_in_an_error_with_a_name_or_a_page(PgVersion version)
     {
         HeapFollower follower = Follow(await RealLog.GetAsync(version), 7);
