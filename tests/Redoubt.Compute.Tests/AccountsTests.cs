@@ -15,7 +15,7 @@ public sealed class AccountsTests
     [Fact]
     public async Task Whatever_SQL_does_to_roles_and_databases_the_next_start_is_ready_and_the_passwords_hold()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var settings = Settings(volume);
         var agent = await volume.StartAgentAsync("compute", settings);
         await agent.AskAsync("CREATE ROLE dba SUPERUSER LOGIN", "postgres", First);
@@ -52,7 +52,7 @@ public sealed class AccountsTests
     [Fact]
     public async Task A_login_trigger_or_read_only_by_parameter_keeps_nobody_out()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var settings = Settings(volume, "default_transaction_read_only = 'on'\nlog_statement = 'all'\npassword_encryption = 'md5'\n");
         var agent = await volume.StartAgentAsync("compute", settings);
         await agent.AskAsync("CREATE ROLE dba SUPERUSER LOGIN", "postgres", First);
@@ -69,7 +69,7 @@ public sealed class AccountsTests
     [Fact]
     public async Task The_applications_role_and_database_are_made_once_and_a_new_password_holds_within_seconds()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var settings = Settings(volume);
         var agent = await volume.StartAgentAsync("compute", settings);
         Assert.Equal("app", await agent.AskAsync("SELECT datdba::regrole::text FROM pg_database WHERE datname = 'app'", "app", "geheim", "app"));
@@ -85,8 +85,10 @@ public sealed class AccountsTests
             string made = await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba");
             volume.WriteFile("app", password + "\n");
             volume.WriteFile("superuser", password + "!\n");
-            await WithinAsync(() => agent.AskAsync("SELECT 1", "dba", "", "shop"));
-            await WithinAsync(async () => Assert.NotEqual(made, await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba")));
+            Assert.Equal("1", await agent.AskAsync("SELECT 1", "dba", "", "shop"));
+            await Wait.UntilAsync(
+                "the new password", async () => made != await agent.AskAsync("SELECT rolpassword FROM pg_authid WHERE rolname = 'keeper'", "dba"),
+                patience: TimeSpan.FromMinutes(1));
 
             // PostgreSQL is the judge of what this password is: its own verifier and ours accept the same.
             await agent.AskAsync("DROP ROLE IF EXISTS twin", "dba");
@@ -110,7 +112,7 @@ public sealed class AccountsTests
     [Fact]
     public async Task Clients_that_take_every_slot_or_sit_in_template1_delay_nothing_and_nobody_gets_in_with_the_old_password()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var settings = Settings(volume, "max_connections = '5'\nsuperuser_reserved_connections = '0'\nmax_wal_senders = '0'\n");
         var agent = await volume.StartAgentAsync("compute", settings);
         await agent.AskAsync("CREATE ROLE dba SUPERUSER LOGIN", "postgres", First);
@@ -140,14 +142,20 @@ public sealed class AccountsTests
                 }
             }
         })).ToArray();
-        await agent.WhenReadyAsync(TimeSpan.FromMinutes(1));
+        await agent.WhenReadyAsync();
 
         // All slots are taken nearly always; a new password gets through all the same. One client alone would seldom get a slot to show that.
         volume.WriteFile("app", "newer");
-        await Task.WhenAny(gotIn.Task, Task.Delay(TimeSpan.FromMinutes(2), end.Token));
-        await end.CancelAsync();
+        try
+        {
+            await Wait.ForAsync("a login with the new password", gotIn.Task, TimeSpan.FromMinutes(2), () => Task.FromResult(agent.Log));
+        }
+        finally
+        {
+            await end.CancelAsync();
+        }
+
         await Task.WhenAll(crowd);
-        Assert.True(gotIn.Task.IsCompleted, agent.Log);
         Assert.Equal(0, oldLogins);
         Assert.True(refused > 0);
     }
@@ -166,22 +174,5 @@ public sealed class AccountsTests
     {
         agent.Kill();
         return await volume.StartAgentAsync("compute", settings);
-    }
-
-    /// <summary>Within a minute, as is promised.</summary>
-    private static async Task WithinAsync(Func<Task> attempt)
-    {
-        for (var clock = System.Diagnostics.Stopwatch.StartNew(); ;)
-        {
-            try
-            {
-                await attempt();
-                return;
-            }
-            catch (Exception e) when (e is NpgsqlException or Xunit.Sdk.XunitException && clock.Elapsed < TimeSpan.FromMinutes(1))
-            {
-                await Task.Delay(50, TestContext.Current.CancellationToken);
-            }
-        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
@@ -9,10 +8,10 @@ namespace Redoubt.Compute.Tests;
 /// <summary>Every start reads the catalog of files from one copy, and that may be any.</summary>
 public sealed class BootstrapReaderTests
 {
-    [Fact, Exclusive]
+    [Fact]
     public async Task A_copy_that_takes_the_question_and_says_nothing_does_not_hold_up_a_start()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         await volume.StartAgentAsync("compute");
         var state = await volume.WhenStorageAsync(0, 0, "its log", s => s.GroupVdl > 0 && s.Applied >= s.GroupVdl);
         using var silent = new FakeSegment();
@@ -21,9 +20,9 @@ public sealed class BootstrapReaderTests
         {
             Epoch = state.Epoch, At = new GroupPosition(state.Vdl, state.GroupVdl),
         };
-        long began = Stopwatch.GetTimestamp();
+        var began = FairClock.Now;
         var data = await new BootstrapReader(targets, 1, fetcher: null!, NullLogger.Instance).ReadAsync(TestContext.Current.CancellationToken);
         Assert.NotEmpty(data.Forks);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 6);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 6);
     }
 }

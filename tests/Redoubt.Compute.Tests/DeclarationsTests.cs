@@ -10,7 +10,7 @@ public sealed class DeclarationsTests
     [Fact]
     public async Task What_is_declared_is_made_kept_and_followed()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         string passwords = Path.GetDirectoryName(volume.WriteFile("roles/reporting", "first"))!;
         var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string>
         {
@@ -45,7 +45,7 @@ public sealed class DeclarationsTests
         var declared = new DeclaredObjects(
             [new(Odd, Login: false, ["nobody", "pg_monitor"]), new("member", Login: true, [Odd])],
             [new("orphan", "unknown", ["hstore"]), new(Odd, Odd, ["nix", Odd, "earthdistance", "cube"])]);
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var settings = new Dictionary<string, string>
         {
             ["REDOUBT_DECLARED_FILE"] = volume.WriteFile("declared", declared.ToJson()),

@@ -14,7 +14,7 @@ public sealed class EvictionTests
     [Fact]
     public async Task A_transaction_larger_than_the_disk_sees_its_own_commands_and_what_it_made_is_whole()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume);
         await agent.ExecuteAsync("create extension amcheck");
         long most = 0;
@@ -62,7 +62,7 @@ public sealed class EvictionTests
     [Fact]
     public async Task A_table_of_five_times_the_disk_is_loaded_and_read()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume);
 
         // Few rows a page: what takes time is rows, and what takes room pages.
@@ -80,24 +80,24 @@ public sealed class EvictionTests
     [Fact]
     public async Task The_cache_shrinks_and_grows_under_a_running_server()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume, Ample);
         await agent.ExecuteAsync("create table t with (fillfactor = 10) as select i, repeat('x', 100) pad from generate_series(1, 200000) i");
         string started = await agent.QueryAsync("select pg_postmaster_start_time()::text");
         Assert.InRange(Allocated(agent.Folder) >> 20, 2 * DiskMb, Ample);
         GiveDisk(volume, DiskMb);
-        await RealVolume.UntilAsync(() => Allocated(agent.Folder) >> 20 < DiskMb, "the cache to shrink");
-        await RealVolume.UntilAsync(
-            () => agent.QueryAsync("select setting || unit from pg_settings where name = 'max_wal_size'").Result == "32MB", "PostgreSQL to reload");
+        await Wait.UntilAsync("the cache to shrink", () => Allocated(agent.Folder) >> 20 < DiskMb);
+        await Wait.UntilAsync(
+            "PostgreSQL to reload", async () => await agent.QueryAsync("select setting || unit from pg_settings where name = 'max_wal_size'") == "32MB");
         GiveDisk(volume, Ample);
-        await RealVolume.UntilAsync(() => agent.QueryAsync("select sum(i) from t").Result == "20000100000" && Allocated(agent.Folder) >> 20 > 2 * DiskMb, "it to grow");
+        await Wait.UntilAsync("it to grow", async () => await agent.QueryAsync("select sum(i) from t") == "20000100000" && Allocated(agent.Folder) >> 20 > 2 * DiskMb);
         Assert.Equal(started, await agent.QueryAsync("select pg_postmaster_start_time()::text"));
     }
 
     [Fact]
     public async Task Sorts_and_temporary_tables_larger_than_the_disk_go_to_storage_and_come_back()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume);
         Assert.Equal("0 200000", await agent.QueryAsync("""
             set work_mem = '8MB';
@@ -116,7 +116,7 @@ public sealed class EvictionTests
     [Fact]
     public async Task What_finds_no_room_fails_alone_and_everything_else_goes_on()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume);
         await agent.ExecuteAsync("create table t as select i, repeat('x', 900) pad from generate_series(1, 20000) i; create unlogged table u (i int, pad text)");
         const string Checkpointer = "select pid from pg_stat_activity where backend_type = 'checkpointer'";
@@ -133,7 +133,7 @@ public sealed class EvictionTests
     [Fact]
     public async Task After_a_crash_in_place_only_pages_that_the_log_has_changed_come_from_storage()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await StartAsync(volume, Ample);
         await agent.ExecuteAsync("create table t as select i, repeat('x', 900) pad from generate_series(1, 40000) i");
         await agent.ExecuteAsync("vacuum t");

@@ -76,7 +76,7 @@ public sealed class FlushGateTests : IDisposable
             RandomAccess.Write(file, BitConverter.GetBytes(1), 64);
         }
 
-        var (end, error) = await follower.Ended.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        var (end, error) = await Wait.ForAsync("the follower's end", follower.Ended);
         Assert.Equal(LogEnd.Broken, end);
         Assert.IsAssignableFrom<WalFormatException>(error);
         Assert.Equal(0u, DurableWrites());

@@ -35,7 +35,7 @@ public sealed class FreeSpaceSourceTests
     public void A_map_that_no_group_knows_anything_of_stays_as_stored()
     {
         byte[] page = new byte[PageRedo.PageSize];
-        Random.Shared.NextBytes(page);
+        new Random(1).NextBytes(page);
         byte[] before = [.. page];
         FreeSpaceSource.Merge(0, [new GetFreeSpaceReply(), new GetFreeSpaceReply()], page);
         Assert.Equal(before, page);

@@ -12,7 +12,7 @@ public sealed partial class LeftoversTests
     [Fact]
     public async Task However_a_life_ends_its_shared_memory_is_gone_when_the_next_one_is_ready()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute");
         await agent.ExecuteAsync("CREATE TABLE t AS SELECT generate_series(1, 20000) AS i");
         foreach (string how in new[] { "agent", "postmaster", "agent", "postmaster", "stop" })
@@ -53,8 +53,8 @@ public sealed partial class LeftoversTests
     [Fact]
     public async Task Who_waits_for_a_quorum_that_nobody_can_tell_him_of_any_more_ends()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
-        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_LEASE_MS"] = "600000" });
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
+        var agent = await volume.StartAgentAsync("compute");
         await agent.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
         await using var session = new Npgsql.NpgsqlConnection(agent.ConnectionString);
         await session.OpenAsync(TestContext.Current.CancellationToken);
@@ -63,9 +63,9 @@ public sealed partial class LeftoversTests
         string backend = $"/proc/{session.ProcessID}";
         await volume.StopStorageAsync(0, cleanly: false);
         var inserting = insert.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
-        await RealVolume.UntilAsync(() => File.ReadAllText($"{backend}/wchan").Contains("futex", StringComparison.Ordinal), "the commit to wait");
+        await Wait.UntilAsync("the commit to wait", () => File.ReadAllText($"{backend}/wchan").Contains("futex", StringComparison.Ordinal));
         agent.Kill();
-        await RealVolume.UntilAsync(() => !Directory.Exists(backend), "the backend to end");
+        await Wait.UntilAsync("the backend to end", () => !Directory.Exists(backend));
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => inserting);
     }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Prometheus;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
+using Redoubt.Compute.Tests.Paging;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 
@@ -104,7 +105,7 @@ public sealed class PageServerTests : IDisposable
 
     private Socket Connect()
     {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { ReceiveTimeout = 20_000 };
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Connect(new UnixDomainSocketEndPoint(_path));
         return socket;
     }
@@ -122,6 +123,7 @@ public sealed class PageServerTests : IDisposable
         byte[] reply = new byte[8];
         for (int have = 0; have < reply.Length;)
         {
+            PagePath.AwaitReply(socket);
             int n = socket.Receive(reply.AsSpan(have));
             Assert.NotEqual(0, n);
             have += n;

@@ -11,6 +11,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Tests;
 
 /// <summary>Page reads while segments are silent, refuse, or are on machines that have gone.</summary>
+/// <remarks>Upper limits count on the <see cref="FairClock"/>. Beside other tests it would run too slowly to show a timeout that was waited for.</remarks>
 public sealed class PageSourceTests
 {
     [Theory, Exclusive]
@@ -21,9 +22,9 @@ public sealed class PageSourceTests
         using var first = new FakeSegment(hasGone: gone);
         using var second = new FakeSegment(hasGone: gone);
         using var well = new FakeSegment(isWell: true);
-        long began = Stopwatch.GetTimestamp();
+        var began = FairClock.Now;
         Assert.True(Read(30_000, first, second, well).All(b => b == 42));
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 5);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 5);
     }
 
     [Fact, Exclusive]
@@ -31,9 +32,9 @@ public sealed class PageSourceTests
     {
         using var gone = new FakeSegment(hasGone: true);
         using var well = new FakeSegment(isWell: true);
-        long began = Stopwatch.GetTimestamp();
+        var began = FairClock.Now;
         Assert.True(Read(30_000, gone, well).All(b => b == 42));
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 0.9);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 0.9);
     }
 
     /// <summary>After a handshake the server sends session tickets: they make the socket readable and are no answer.</summary>
@@ -43,9 +44,9 @@ public sealed class PageSourceTests
         using var silent = new FakeSegment(tls: true);
         using var well = new FakeSegment(isWell: true, tls: true);
         Read(30_000, well);
-        long began = Stopwatch.GetTimestamp();
+        var began = FairClock.Now;
         Assert.True(Read(30_000, silent, well).All(b => b == 42));
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 1.5);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 1.5);
     }
 
     [Fact]
@@ -56,10 +57,11 @@ public sealed class PageSourceTests
         using var well = new FakeSegment(isWell: true);
         Assert.True(Read(30_000, refusing, well).All(b => b == 42));
         using var gone = new FakeSegment(hasGone: true);
-        long began = Stopwatch.GetTimestamp();
+        var (began, clock) = (FairClock.Now, Stopwatch.StartNew());
         var failed = Assert.Throws<PageUnavailableException>(() => Read(1_500, refusing, gone));
         Assert.Contains("no connection within", failed.Message, StringComparison.Ordinal);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 1, 10);
+        Assert.InRange(clock.Elapsed.TotalSeconds, 1, double.MaxValue);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 10);
     }
 
     [Fact, Exclusive]
@@ -82,9 +84,10 @@ public sealed class PageSourceTests
 
         using (var dial = new StreamDial([gone.EndPoint], hello, 1_000, null))
         {
-            long began = Stopwatch.GetTimestamp();
+            var (began, clock) = (FairClock.Now, Stopwatch.StartNew());
             Assert.Equal(SocketError.TimedOut, Assert.Throws<SocketException>(() => dial.Finish(300)).SocketErrorCode);
-            Assert.InRange(Stopwatch.GetElapsedTime(began).TotalMilliseconds, 250, 2_000);
+            Assert.InRange(clock.ElapsedMilliseconds, 250, long.MaxValue);
+            Assert.InRange((FairClock.Now - began).TotalMilliseconds, 0, 2_000);
         }
 
         Assert.Throws<SocketException>(() =>

@@ -29,7 +29,7 @@ public sealed class ParameterEffectsTests
             parameters[$"my.text{index}"] = text;
         }
 
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), version);
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1), version);
         var settings = new Dictionary<string, string>
         {
             ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", ParametersFile.Write(parameters)),
@@ -73,7 +73,7 @@ public sealed class ParameterEffectsTests
     [InlineData(18)]
     public async Task What_would_fail_the_next_start_is_refused_or_raised(int version)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), version);
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), version);
         var settings = new Dictionary<string, string>
         {
             ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "wal_level = logical\nmax_prepared_transactions = 5\n"),
@@ -116,7 +116,7 @@ public sealed class ParameterEffectsTests
     [Fact]
     public async Task A_reloaded_parameter_that_only_a_start_finds_wrong_gives_way_to_those_of_the_last_start()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var settings = new Dictionary<string, string> { ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "") };
 
         // PostgreSQL counts inherited descriptors against that limit. With too few it starts; with too many the agent's trial fails as

@@ -10,7 +10,7 @@ public sealed class PostgresMetricsTests
     [Fact]
     public async Task Sessions_locks_sizes_and_ages_are_told_and_follow_what_happens()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute");
         await agent.ExecuteAsync("CREATE DATABASE gone");
         await agent.ExecuteAsync("CREATE TABLE t AS SELECT g FROM generate_series(1, 50000) g");
@@ -39,7 +39,7 @@ public sealed class PostgresMetricsTests
     [Fact]
     public async Task Statements_that_take_the_most_time_and_tables_with_the_most_dead_rows_are_told_without_texts()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync(
             "compute", new Dictionary<string, string> { ["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters", "shared_preload_libraries = 'pg_stat_statements'\nautovacuum = 'off'\n") });
         await agent.ExecuteAsync("CREATE EXTENSION pg_stat_statements");
@@ -57,7 +57,7 @@ public sealed class PostgresMetricsTests
 
         const string dead = "pg_stat_user_tables_n_dead_tup{datname=\"shop\",schemaname=\"public\",relname=\"orders\"}";
         const string calls = "pg_stat_statements_calls_total";
-        var metrics = await WhenAsync(agent, m => m.ContainsKey(dead) && m.Keys.Count(k => k.StartsWith(calls, StringComparison.Ordinal)) == 20);
+        var metrics = await WhenAsync(agent, m => m.GetValueOrDefault(dead) > 0 && m.Keys.Count(k => k.StartsWith(calls, StringComparison.Ordinal)) == 20);
         Assert.Equal(300, metrics[dead]);
         Assert.Equal(700, metrics[dead.Replace("dead", "live", StringComparison.Ordinal)]);
         Assert.DoesNotContain("sesame", await agent.MetricsAsync(), StringComparison.Ordinal);
@@ -74,20 +74,8 @@ public sealed class PostgresMetricsTests
     }
 
     /// <summary>Figures are two seconds old at most, and older when PostgreSQL was too slow to answer.</summary>
-    private static async Task<Dictionary<string, double>> WhenAsync(RealAgent agent, Func<Dictionary<string, double>, bool> condition)
-    {
-        for (int left = 60; ; left--)
-        {
-            var metrics = await ReadAsync(agent);
-            if (condition(metrics))
-            {
-                return metrics;
-            }
-
-            Assert.True(left > 0, string.Join('\n', metrics));
-            await Task.Delay(1000, TestContext.Current.CancellationToken);
-        }
-    }
+    private static Task<Dictionary<string, double>> WhenAsync(RealAgent agent, Func<Dictionary<string, double>, bool> condition) =>
+        Wait.ForAsync("the metrics", () => ReadAsync(agent), condition, describe: agent.MetricsAsync);
 
     private static async Task<Dictionary<string, double>> ReadAsync(RealAgent agent) =>
         (await agent.MetricsAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(l => l[0] != '#')

@@ -33,7 +33,7 @@ public class PrimaryTests
     [InlineData(1, 1, 18)]
     public async Task What_was_committed_is_there_after_the_agent_is_killed_and_its_disk_is_gone(int copies, int groups, int version)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(copies, groups), version);
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(copies, groups), version);
         var first = await volume.StartAgentAsync("compute");
         foreach (string statement in Setup.Split(";\n", StringSplitOptions.RemoveEmptyEntries))
         {
@@ -74,7 +74,7 @@ public class PrimaryTests
     [InlineData(3, 18)]
     public async Task After_a_clean_stop_nothing_is_missing_and_after_anything_else_the_directory_is_made_anew(int groups, int version)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, groups), version);
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1, groups), version);
         var first = await volume.StartAgentAsync("compute");
         await first.ExecuteAsync("CREATE TABLE t (i int); CREATE UNLOGGED TABLE scratch (i int); CREATE SEQUENCE ticket");
         await first.ExecuteAsync("INSERT INTO t SELECT generate_series(1, 5000); INSERT INTO scratch SELECT generate_series(1, 100); SELECT pg_stat_force_next_flush()");
@@ -100,7 +100,7 @@ public class PrimaryTests
         var third = await volume.StartAgentAsync("compute");
         Assert.Equal("0", await third.QueryAsync("SELECT count(*) FROM scratch"));
         Assert.Equal("10000", await third.QueryAsync("SELECT count(*) FROM t"));
-        await third.WhenAsync("an index whose first page is nowhere", _ => third.Log.Contains("past_the_log in database postgres was rebuilt", StringComparison.Ordinal));
+        await third.WhenLoggedAsync("past_the_log in database postgres was rebuilt");
         await third.ExecuteAsync("INSERT INTO scratch SELECT generate_series(1, 100)");
         Assert.Equal(0, await third.StopAsync());
 
@@ -137,13 +137,12 @@ public class PrimaryTests
     [Fact]
     public async Task A_second_writer_fences_the_first_which_acknowledges_nothing_more_and_ends_with_status_3()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(3));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(3));
         var old = await volume.StartAgentAsync("compute-a");
         await old.ExecuteAsync("CREATE TABLE t (id int)");
         int postgres = (await old.StatusAsync()).GetProperty("postgresPid").GetInt32();
         var next = await volume.StartAgentAsync("compute-b");
-        await old.Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
-        Assert.Equal(3, old.Process.ExitCode);
+        Assert.Equal(3, await old.WhenEndedAsync());
         Assert.False(Directory.Exists($"/proc/{postgres}"));
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => old.ExecuteAsync("INSERT INTO t VALUES (1)"));
         await next.ExecuteAsync("INSERT INTO t VALUES (2)");
@@ -153,17 +152,17 @@ public class PrimaryTests
     [Fact]
     public async Task Commits_wait_without_a_write_quorum_and_go_on_when_it_returns()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(3));
-        var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_LEASE_MS"] = "600000" });
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(3));
+        var agent = await volume.StartAgentAsync("compute");
         await agent.ExecuteAsync("CREATE TABLE t (id int)");
         await RealVolume.FreezeAsync(volume.Storage(0));
         await agent.ExecuteAsync("INSERT INTO t VALUES (1)");
         await RealVolume.FreezeAsync(volume.Storage(1));
         var waiting = agent.ExecuteAsync("INSERT INTO t VALUES (2)");
-        await Assert.ThrowsAsync<TimeoutException>(() => waiting.WaitAsync(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<TimeoutException>(() => Wait.ForAsync("a commit without a quorum", waiting, TimeSpan.FromSeconds(2)));
         ProcessTree.Resume(volume.Storage(1).Id);
         ProcessTree.Resume(volume.Storage(0).Id);
-        await waiting.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await waiting;
         Assert.Equal("2", await agent.QueryAsync("SELECT count(*) FROM t"));
     }
 }

@@ -10,7 +10,7 @@ namespace Redoubt.Compute.Tests;
 /// <summary>An agent process and its PostgreSQL.</summary>
 internal sealed class RealAgent(Process process, string folder, int httpPort, int port)
 {
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(30) };
+    private static readonly HttpClient Http = new() { Timeout = Timeout.InfiniteTimeSpan };
 
     public string Folder => folder;
 
@@ -18,7 +18,8 @@ internal sealed class RealAgent(Process process, string folder, int httpPort, in
 
     public Process Process => process;
 
-    public string ConnectionString => $"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;Pooling=false;Timeout=30;Command Timeout=120";
+    /// <summary>Its timeouts outlast the shared wait. They end a test that hangs in a connection of its own.</summary>
+    public string ConnectionString => $"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;Pooling=false;Timeout=600;Command Timeout=600";
 
     /// <summary>What the agent and its PostgreSQL have said so far.</summary>
     public string Log
@@ -31,114 +32,105 @@ internal sealed class RealAgent(Process process, string folder, int httpPort, in
     }
 
     /// <summary>A first column's value, asked for by somebody with a password.</summary>
-    public async Task<string> AskAsync(string sql, string user, string password = "", string database = "template1")
-    {
-        await using var connection = new NpgsqlConnection(
-            new NpgsqlConnectionStringBuilder(ConnectionString) { Username = user, Password = password, Database = database, Options = "-c default_transaction_read_only=off" }.ConnectionString);
-        await connection.OpenAsync(TestContext.Current.CancellationToken);
-        await using var command = new NpgsqlCommand(sql, connection);
-        return Convert.ToString(await command.ExecuteScalarAsync(TestContext.Current.CancellationToken), System.Globalization.CultureInfo.InvariantCulture)!;
-    }
+    public Task<string> AskAsync(string sql, string user, string password = "", string database = "template1") => RunAsync(
+        sql,
+        new NpgsqlConnectionStringBuilder(ConnectionString) { Username = user, Password = password, Database = database, Options = "-c default_transaction_read_only=off" }.ConnectionString,
+        command => command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
 
     /// <summary>Waits until the status is as wanted.</summary>
     public async Task<JsonElement> WhenAsync(string what, Func<JsonElement, bool> condition)
     {
-        var watch = Stopwatch.StartNew();
-        string last = "no answer";
-        while (watch.Elapsed < TimeSpan.FromMinutes(1))
-        {
-            try
-            {
-                var status = await StatusAsync();
-                if (condition(status))
-                {
-                    return status;
-                }
-
-                last = status.GetRawText();
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                // not listening yet
-            }
-
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
-
-        throw new TimeoutException($"waited in vain for {what}: {last}");
+        JsonElement? last = null;
+        await Wait.ForAsync(
+            what,
+            async () => last = await UnlessClosedAsync(StatusAsync()),
+            status => status is { } known && condition(known),
+            status => status?.GetProperty("state").GetString(),
+            describe: () => Task.FromResult($"{last?.GetRawText() ?? "no answer"}\n{LastOfLog()}"));
+        return last!.Value;
     }
 
     /// <summary>Waits until the log matches: a line arrives some time after what it tells of.</summary>
-    public Task WhenLoggedAsync(string pattern) => RealVolume.UntilAsync(() => Regex.IsMatch(Log, pattern), $"'{pattern}' in the log");
+    public Task WhenLoggedAsync(string pattern) => Wait.UntilAsync($"'{pattern}' in the log", () => Regex.IsMatch(Log, pattern), describe: DescribeAsync);
 
-    public async Task WhenReadyAsync(TimeSpan patience)
+    public Task WhenReadyAsync() => Wait.UntilAsync(
+        "the agent to be ready",
+        async () => process.HasExited
+            ? throw new InvalidOperationException($"the agent ended with status {process.ExitCode}\n{LastOfLog()}")
+            : await UnlessClosedAsync(IsReadyAsync()) == true,
+        describe: DescribeAsync);
+
+    /// <summary>Waits until the process has ended and its log is complete, and returns the exit status.</summary>
+    public async Task<int> WhenEndedAsync()
     {
-        var watch = Stopwatch.StartNew();
-        while (watch.Elapsed < patience)
-        {
-            if (process.HasExited)
-            {
-                throw new InvalidOperationException($"the agent ended with status {process.ExitCode}\n{LastOfLog()}");
-            }
-
-            try
-            {
-                using var answer = await Http.GetAsync($"http://127.0.0.1:{httpPort}/readyz", TestContext.Current.CancellationToken);
-                if (answer.StatusCode == HttpStatusCode.OK)
-                {
-                    return;
-                }
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                // not listening yet
-            }
-
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-
-        throw new TimeoutException($"the agent is not ready after {patience}\n{LastOfLog()}");
+        await Wait.ForAsync("the agent's end", process.WaitForExitAsync(), describe: DescribeAsync);
+        return process.ExitCode;
     }
+
+    /// <summary>Null while the agent does not listen.</summary>
+    private static async Task<T?> UnlessClosedAsync<T>(Task<T> request)
+        where T : struct
+    {
+        try
+        {
+            return await request;
+        }
+        catch (HttpRequestException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<bool> IsReadyAsync()
+    {
+        using var answer = await Http.GetAsync($"http://127.0.0.1:{httpPort}/readyz", TestContext.Current.CancellationToken);
+        return answer.StatusCode == HttpStatusCode.OK;
+    }
+
+    private Task<string> GetAsync(string path) =>
+        Wait.ForAsync(path, Http.GetStringAsync($"http://127.0.0.1:{httpPort}{path}", TestContext.Current.CancellationToken), describe: DescribeAsync);
+
+    private Task<string> DescribeAsync() => Task.FromResult(LastOfLog());
 
     private string LastOfLog() => string.Join('\n', Log.Split('\n').TakeLast(25));
 
     public async Task<JsonElement> StatusAsync()
     {
-        using var document = JsonDocument.Parse(await Http.GetStringAsync($"http://127.0.0.1:{httpPort}/status", TestContext.Current.CancellationToken));
+        using var document = JsonDocument.Parse(await GetAsync("/status"));
         return document.RootElement.Clone();
     }
 
-    public async Task<string> MetricsAsync() => await Http.GetStringAsync($"http://127.0.0.1:{httpPort}/metrics", TestContext.Current.CancellationToken);
+    public Task<string> MetricsAsync() => GetAsync("/metrics");
 
-    public Task ExecuteAsync(string sql) => WithLogAsync(async () =>
-    {
-        await using var connection = new NpgsqlConnection(ConnectionString);
-        await connection.OpenAsync(TestContext.Current.CancellationToken);
-        await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
-        return string.Empty;
-    });
+    public Task ExecuteAsync(string sql) =>
+        WithLogAsync(RunAsync(sql, ConnectionString, async command => await command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken)));
 
-    public Task<string> QueryAsync(string sql) => WithLogAsync(async () =>
+    public Task<string> QueryAsync(string sql) =>
+        WithLogAsync(RunAsync(sql, ConnectionString, command => command.ExecuteScalarAsync(TestContext.Current.CancellationToken)));
+
+    private Task<string> RunAsync(string sql, string connectionString, Func<NpgsqlCommand, Task<object?>> execute)
     {
-        await using var connection = new NpgsqlConnection(ConnectionString);
-        await connection.OpenAsync(TestContext.Current.CancellationToken);
-        await using var command = new NpgsqlCommand(sql, connection);
-        return Convert.ToString(await command.ExecuteScalarAsync(TestContext.Current.CancellationToken), System.Globalization.CultureInfo.InvariantCulture)!;
-    });
+        return Wait.ForAsync($"the answer to {string.Concat(sql.Take(200))}", InSessionAsync(), TimeSpan.FromMinutes(2), DescribeAsync);
+
+        async Task<string> InSessionAsync()
+        {
+            await using var connection = new NpgsqlConnection(connectionString);
+            await connection.OpenAsync(TestContext.Current.CancellationToken);
+            await using var command = new NpgsqlCommand(sql, connection);
+            return Convert.ToString(await execute(command), System.Globalization.CultureInfo.InvariantCulture)!;
+        }
+    }
 
     /// <summary>A failure tells what the agent and its PostgreSQL said last.</summary>
-    private async Task<string> WithLogAsync(Func<Task<string>> body)
+    private async Task<string> WithLogAsync(Task<string> statement)
     {
         try
         {
-            return await body();
+            return await statement;
         }
         catch (NpgsqlException e)
         {
-            using var log = new StreamReader(new FileStream(folder + ".log", FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-            string[] lines = (await log.ReadToEndAsync(TestContext.Current.CancellationToken)).Split('\n');
-            throw new NpgsqlException($"{e.Message}\n{string.Join('\n', lines.TakeLast(25))}", e);
+            throw new NpgsqlException($"{e.Message}\n{LastOfLog()}", e);
         }
     }
 
@@ -150,7 +142,7 @@ internal sealed class RealAgent(Process process, string folder, int httpPort, in
             process.Kill();
 
             // With a limit it waits for the process alone: without, for the end of its output too, which PostgreSQL's processes hold while they die.
-            process.WaitForExit(TimeSpan.FromMinutes(1));
+            Wait.Until("the agent's end", () => process.WaitForExit(100));
         }
     }
 
@@ -163,10 +155,9 @@ internal sealed class RealAgent(Process process, string folder, int httpPort, in
     }
 
     /// <summary>SIGTERM, and the exit status.</summary>
-    public async Task<int> StopAsync()
+    public Task<int> StopAsync()
     {
-        using var kill = Process.Start("kill", ["-TERM", process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(2), TestContext.Current.CancellationToken);
-        return process.ExitCode;
+        ProcessTree.Signal(process.Id, ProcessTree.Terminate);
+        return WhenEndedAsync();
     }
 }

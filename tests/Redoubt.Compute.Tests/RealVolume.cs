@@ -21,30 +21,42 @@ namespace Redoubt.Compute.Tests;
 internal sealed class RealVolume : IAsyncDisposable
 {
     private const int SigStop = 19;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    /// <summary>Longer than any test, so that a busy machine ends neither a lease nor a clean stop.</summary>
+    private static readonly Dictionary<string, string> LongTimeouts = new()
+    {
+        ["REDOUBT_LEASE_MS"] = "600000",
+        ["REDOUBT_STOP_TIMEOUT_MS"] = "600000",
+    };
+
     private readonly VolumeShape _shape;
     private readonly int _version;
     private readonly string _folder;
     private readonly ClusterPaths _paths;
-    private readonly string _id = Guid.NewGuid().ToString();
+    private readonly string _id;
     private readonly string _pgBin;
     private readonly string _shim;
     private readonly int[] _ports;
     private readonly int[] _httpPorts;
     private readonly IReadOnlyDictionary<string, string> _storageSettings;
+    private readonly IReadOnlyDictionary<string, string> _agentSettings;
     private readonly List<Process> _storage = [];
     private readonly List<RealAgent> _agents = [];
     private readonly StorageProcess[] _issuersWays;
     private readonly TestIssuer _issuer;
 
-    private RealVolume(VolumeShape shape, int version, string pgBin, string shim, IReadOnlyDictionary<string, string>? storageSettings)
+    private RealVolume(
+        string id, string folder, VolumeShape shape, int version, string pgBin, string shim, IReadOnlyDictionary<string, string>? storageSettings,
+        IReadOnlyDictionary<string, string>? agentSettings)
     {
+        _id = id;
         _storageSettings = storageSettings ?? new Dictionary<string, string>();
+        _agentSettings = agentSettings ?? new Dictionary<string, string>();
         _shape = shape;
         _version = version;
         _pgBin = pgBin;
         _shim = shim;
-        _folder = Directory.CreateTempSubdirectory("redoubt-compute-").FullName;
+        _folder = folder;
         File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
         _paths = new ClusterPaths(_folder);
         ClusterCertificates.Ensure(_paths, Guid.Parse(_id), DateTimeOffset.UtcNow, isDown: true);
@@ -54,15 +66,31 @@ internal sealed class RealVolume : IAsyncDisposable
         _issuer = new TestIssuer(_id, shape, _paths.Membership, () => [.. _issuersWays.Select(p => new StorageTarget(p.Copy, p.Client))]);
     }
 
-    /// <summary>Starts the storage processes.</summary>
+    /// <summary>Starts the storage processes of an empty volume whose agents have the default lease, for tests in which it must hold.</summary>
     /// <param name="shape">Copies, quorums, groups.</param>
     /// <param name="version">Of PostgreSQL.</param>
     /// <param name="storageSettings">Further variables of the storage processes.</param>
-    public static async Task<RealVolume> StartAsync(VolumeShape shape, int version = 17, IReadOnlyDictionary<string, string>? storageSettings = null)
+    public static Task<RealVolume> StartAsync(VolumeShape shape, int version = 17, IReadOnlyDictionary<string, string>? storageSettings = null) =>
+        StartAsync(template: null, shape, version, storageSettings, agentSettings: null);
+
+    /// <summary>Starts the storage processes of an empty volume. Its first agent runs initdb and imports the result.</summary>
+    public static Task<RealVolume> StartEmptyAsync(VolumeShape shape, int version = 17) =>
+        StartAsync(template: null, shape, version, storageSettings: null, LongTimeouts);
+
+    /// <summary>Starts the storage processes on a copy of a <see cref="VolumeTemplate"/>.</summary>
+    public static async Task<RealVolume> StartFromTemplateAsync(
+        VolumeShape shape, int version = 17, IReadOnlyDictionary<string, string>? storageSettings = null) =>
+        await StartAsync(await VolumeTemplate.GetAsync(shape, version), shape, version, storageSettings, LongTimeouts);
+
+    private static async Task<RealVolume> StartAsync(
+        VolumeTemplate? template, VolumeShape shape, int version, IReadOnlyDictionary<string, string>? storageSettings,
+        IReadOnlyDictionary<string, string>? agentSettings)
     {
         string pgBin = await PostgresBinaries.EnsureAsync(version, cancellation: TestContext.Current.CancellationToken);
         string shim = await PgShim.EnsureAsync(TestContext.Current.CancellationToken);
-        var volume = new RealVolume(shape, version, pgBin, shim, storageSettings);
+        string folder = Directory.CreateTempSubdirectory("redoubt-compute-").FullName;
+        await (template?.CopyToAsync(folder) ?? Task.CompletedTask);
+        var volume = new RealVolume(template?.Id ?? Guid.NewGuid().ToString(), folder, shape, version, pgBin, shim, storageSettings, agentSettings);
         for (int i = 0; i < shape.Copies; i++)
         {
             volume._storage.Add(volume.LaunchStorage(i));
@@ -81,7 +109,7 @@ internal sealed class RealVolume : IAsyncDisposable
         string name, IReadOnlyDictionary<string, string>? settings = null, bool untilReady = true, string? prelude = null)
     {
         int[] ports = FreePorts.Take(2);
-        var environment = new Dictionary<string, string>
+        var environment = new Dictionary<string, string>(_agentSettings)
         {
             ["REDOUBT_HTTP_LISTEN"] = $"127.0.0.1:{ports[0]}",
             ["REDOUBT_TLS_DIR"] = _paths.TlsOf(ClusterPaths.ComputeRole),
@@ -100,7 +128,7 @@ internal sealed class RealVolume : IAsyncDisposable
         _agents.Add(agent);
         if (untilReady)
         {
-            await agent.WhenReadyAsync(Patience);
+            await agent.WhenReadyAsync();
         }
 
         return agent;
@@ -116,20 +144,11 @@ internal sealed class RealVolume : IAsyncDisposable
         return path;
     }
 
-    /// <summary>Waits for a condition, a minute at most.</summary>
-    public static async Task UntilAsync(Func<bool> condition, string what)
-    {
-        for (var clock = Stopwatch.StartNew(); !condition(); await Task.Delay(20, TestContext.Current.CancellationToken))
-        {
-            Assert.True(clock.Elapsed.TotalSeconds < 60, $"waited in vain for {what}");
-        }
-    }
-
     /// <summary>SIGSTOP, and waits for its effect: one thread of the process must run once more to stop the others.</summary>
     public static Task FreezeAsync(Process process)
     {
         Assert.True(ProcessTree.Signal(process.Id, SigStop));
-        return UntilAsync(() => File.ReadAllText($"/proc/{process.Id}/stat").Contains(") T ", StringComparison.Ordinal), "the process to stop");
+        return Wait.UntilAsync("the process to stop", () => File.ReadAllText($"/proc/{process.Id}/stat").Contains(") T ", StringComparison.Ordinal));
     }
 
     /// <summary>The volume's id.</summary>
@@ -188,14 +207,14 @@ internal sealed class RealVolume : IAsyncDisposable
     {
         if (cleanly)
         {
-            using var kill = Process.Start("kill", ["-TERM", Text(_storage[copy].Id)]);
+            ProcessTree.Signal(_storage[copy].Id, ProcessTree.Terminate);
         }
         else
         {
             _storage[copy].Kill();
         }
 
-        await _storage[copy].WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync($"the end of storage-{copy}", _storage[copy].WaitForExitAsync());
     }
 
     /// <summary>Starts a storage process that was stopped.</summary>
@@ -213,6 +232,9 @@ internal sealed class RealVolume : IAsyncDisposable
         _issuer.Wake();
     }
 
+    /// <summary>The issuer's record of the members.</summary>
+    public string MembershipFile => _paths.Membership;
+
     /// <summary>A copy's data directory.</summary>
     public string StorageFolder(int copy) => Path.Combine(_folder, $"storage-{copy}");
 
@@ -221,30 +243,28 @@ internal sealed class RealVolume : IAsyncDisposable
     {
         using var channel = Channel(copy);
         var client = new SegmentService.SegmentServiceClient(channel);
-        var watch = Stopwatch.StartNew();
         object last = "no answer";
-        while (watch.Elapsed < Patience)
+        return (await Wait.ForAsync(
+            $"{what} of storage-{copy} group {group}",
+            LookAsync,
+            state => state is not null && condition(state),
+            state => (state?.Scl, state?.Applied),
+            describe: () => Task.FromResult($"{last}")))!;
+
+        async Task<SegmentState?> LookAsync()
         {
             try
             {
-                var state = await client.GetStateAsync(
-                    new SegmentId { Volume = _id, Group = (uint)group }, deadline: DateTime.UtcNow.AddSeconds(5), cancellationToken: TestContext.Current.CancellationToken);
-                if (condition(state))
-                {
-                    return state;
-                }
-
+                var state = await client.GetStateAsync(new SegmentId { Volume = _id, Group = (uint)group });
                 last = state;
+                return state;
             }
             catch (RpcException e)
             {
                 last = e.Status.Detail;
+                return null;
             }
-
-            await Task.Delay(50, TestContext.Current.CancellationToken);
         }
-
-        throw new TimeoutException($"waited in vain for {what} of storage-{copy} group {group}: {last}");
     }
 
     public async ValueTask DisposeAsync()

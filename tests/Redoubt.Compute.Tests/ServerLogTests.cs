@@ -15,7 +15,7 @@ public class ServerLogTests
     [Fact, Full]
     public async Task Every_line_is_one_JSON_object_and_statements_are_whole()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, 1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string> { ["REDOUBT_LOG_FORMAT"] = "json" });
         string[] statements =
         [
@@ -32,7 +32,7 @@ public class ServerLogTests
 
         await agent.WhenAsync("its last words", s => s.GetProperty("lastWords").GetString()!.Contains("LOG: checkpointer process (PID ", StringComparison.Ordinal));
         await agent.WhenAsync("another PostgreSQL", s => s.GetProperty("postgresPid").GetInt32() is > 0 and var pid && pid != first);
-        await agent.WhenReadyAsync(TimeSpan.FromMinutes(1));
+        await agent.WhenReadyAsync();
         Assert.Equal(0, await agent.StopAsync());
 
         var entries = Objects(agent.Log);
@@ -49,7 +49,7 @@ public class ServerLogTests
     [Fact, Full]
     public async Task People_read_PostgreSQLs_own_lines()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1, 1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute");
         await Assert.ThrowsAsync<NpgsqlException>(() => agent.QueryAsync("select 1 /\n 0"));
         Assert.Equal("stderr", await agent.QueryAsync("show log_destination"));

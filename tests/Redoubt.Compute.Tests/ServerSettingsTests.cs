@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Processes;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;
@@ -29,13 +30,14 @@ public sealed class ServerSettingsTests
     [InlineData(18)]
     public async Task A_bad_parameter_is_told_and_the_last_good_set_stays_over_a_restart(int version)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), version);
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), version);
         var settings = Settings(volume, "maintenance_work_mem = '99MB'\n");
         var agent = await volume.StartAgentAsync("compute", settings);
         int postgres = (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32();
         foreach (var (line, name, words) in Bad)
         {
             volume.WriteFile("parameters", $"maintenance_work_mem = '88MB'\n{line}\n");
+            ProcessTree.Signal(agent.Process.Id, ProcessTree.Hangup); // by itself the agent looks every two seconds
             var status = await agent.WhenAsync(line, s => Rejected(s).Any(r => r.Name == name && r.Reason.Contains(words, StringComparison.Ordinal))
                 && s.GetProperty("message").GetString()!.Contains(words, StringComparison.Ordinal));
             Assert.Single(Rejected(status));
@@ -70,7 +72,7 @@ public sealed class ServerSettingsTests
     [Fact]
     public async Task A_bad_pg_hba_is_told_and_the_one_before_stays()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var settings = Settings(volume, "");
         settings["REDOUBT_HBA_FILE"] = volume.WriteFile("hba", "host all all 127.0.0.1/32 trust\n");
         var agent = await volume.StartAgentAsync("compute", settings);
@@ -87,20 +89,8 @@ public sealed class ServerSettingsTests
         Assert.Contains(Rejected(await agent.StatusAsync()), r => r.Name == "pg_hba.conf");
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("SELECT 1", "postgres"));
         volume.WriteFile("hba", "host all all 127.0.0.1/32 trust\n");
-        for (int left = 300; ; left--)
-        {
-            try
-            {
-                Assert.Equal("1", await agent.AskAsync("SELECT 1", "postgres"));
-                break;
-            }
-            catch (Npgsql.NpgsqlException) when (left > 0)
-            {
-                await Task.Delay(100, TestContext.Current.CancellationToken);
-            }
-        }
-
-        Assert.Empty(Rejected(await agent.StatusAsync()));
+        await agent.WhenAsync("the good file", s => Rejected(s).Count == 0);
+        Assert.Equal("1", await FirstAnswer.OfAsync(() => agent.AskAsync("SELECT 1", "postgres")));
     }
 
     [Theory]
@@ -108,7 +98,7 @@ public sealed class ServerSettingsTests
     [InlineData("UTF8", null, "icu", "de-DE", "UTF8/i/de-DE")]
     public async Task A_new_cluster_has_the_encoding_and_locale_that_were_asked_for(string encoding, string? locale, string? provider, string? own, string expected)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string>
         {
             ["REDOUBT_INITDB_ENCODING"] = encoding,
@@ -122,19 +112,19 @@ public sealed class ServerSettingsTests
     [Fact]
     public async Task A_new_cluster_waits_for_its_parameters_and_starts_by_itself_when_they_are_put_right()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute", Settings(volume, "work_mem = '4XB'\n"), untilReady: false);
         var status = await agent.WhenAsync("state failed", s => s.GetProperty("state").GetString() == "failed");
         Assert.Contains("invalid value for parameter \"work_mem\": \"4XB\"", status.GetProperty("message").GetString(), StringComparison.Ordinal);
         volume.WriteFile("parameters", "work_mem = '5MB'\n");
-        await agent.WhenReadyAsync(TimeSpan.FromMinutes(1));
+        await agent.WhenReadyAsync();
         Assert.Equal("5MB", await agent.AskAsync("SHOW work_mem", "postgres"));
     }
 
     [Fact]
     public async Task How_PostgreSQL_ended_is_told()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute", Settings(volume, ""));
         int first = (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32();
         await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => agent.AskAsync("COPY (SELECT 1) TO PROGRAM 'kill -9 $PPID'", "postgres"));

@@ -11,7 +11,7 @@ public sealed class ServerTlsTests
     [Fact]
     public async Task Clients_verify_the_server_over_renewals_and_damage_and_may_show_a_certificate_themselves()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var (first, second) = (Authority("first"), Authority("second"));
         string folder = Path.GetDirectoryName(Write(volume, first))!;
         var settings = new Dictionary<string, string>
@@ -37,7 +37,7 @@ public sealed class ServerTlsTests
         // Renewed: the same server shows the new one.
         int postgres = (await agent.StatusAsync()).GetProperty("postgresPid").GetInt32();
         Write(volume, second);
-        await Eventually(() => AskAsync(agent, volume, second));
+        Assert.Equal("t", await FirstAnswer.OfAsync(() => AskAsync(agent, volume, second)));
 
         // Damaged: told, and the one before stays.
         volume.WriteFile("server-tls/tls.crt", "no certificate");
@@ -52,8 +52,8 @@ public sealed class ServerTlsTests
         Assert.Equal("t", await AskAsync(agent, volume, second, c => (c.SslMode, c.RootCertificate) = (SslMode.Require, null)));
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => AskAsync(agent, volume, second));
         Write(volume, second);
-        await Eventually(() => AskAsync(agent, volume, second));
-        Assert.False(HasProblem(await agent.StatusAsync()));
+        Assert.Equal("t", await FirstAnswer.OfAsync(() => AskAsync(agent, volume, second)));
+        await agent.WhenAsync("the problem to go", s => !HasProblem(s));
 
         static bool HasProblem(System.Text.Json.JsonElement status) => status.GetProperty("tlsProblem").GetString()!.Length > 0;
     }
@@ -83,21 +83,5 @@ public sealed class ServerTlsTests
         await connection.OpenAsync(TestContext.Current.CancellationToken);
         await using var command = new NpgsqlCommand("SELECT ssl::text FROM pg_stat_ssl WHERE pid = pg_backend_pid()", connection);
         return ((string)(await command.ExecuteScalarAsync(TestContext.Current.CancellationToken))!)[..1];
-    }
-
-    private static async Task Eventually(Func<Task<string>> ask)
-    {
-        for (int left = 300; ; left--)
-        {
-            try
-            {
-                Assert.Equal("t", await ask());
-                return;
-            }
-            catch (NpgsqlException) when (left > 0)
-            {
-                await Task.Delay(100, TestContext.Current.CancellationToken);
-            }
-        }
     }
 }

@@ -14,8 +14,11 @@ public sealed class StatusPortTests
     [Fact]
     public async Task Without_a_descriptor_it_waits_quietly_and_answers_when_there_is_one()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
-        var agent = await volume.StartAgentAsync("compute");
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
+
+        // Prefetching and warming hold dozens of files for a while. Closing them would leave room for all connections.
+        var agent = await volume.StartAgentAsync(
+            "compute", new Dictionary<string, string> { ["REDOUBT_CACHE_SIZE_MB"] = "0", ["REDOUBT_CACHE_WARMING"] = "0" });
         await agent.ExecuteAsync("CREATE TABLE t (i int)");
         await using var session = new NpgsqlConnection(agent.ConnectionString);
         await session.OpenAsync(TestContext.Current.CancellationToken);
@@ -28,6 +31,7 @@ public sealed class StatusPortTests
         var connections = new List<TcpClient>();
         try
         {
+            var clock = Stopwatch.StartNew();
             for (int i = 0; i < 100; i++)
             {
                 var connection = new TcpClient();
@@ -35,12 +39,11 @@ public sealed class StatusPortTests
                 await connection.ConnectAsync(IPAddress.Loopback, agent.HttpPort, TestContext.Current.CancellationToken);
             }
 
-            await WaitForAsync(() => Directory.GetFileSystemEntries($"/proc/{pid}/fd").Length >= open + 8, "its descriptors to be used up");
-            var before = Processor(pid);
-            var clock = Stopwatch.StartNew();
-            await Task.Delay(3000, TestContext.Current.CancellationToken);
-            double share = (Processor(pid) - before) / clock.Elapsed;
-            Assert.True(share < 0.6, $"it takes {share:P0} of a processor");
+            // Each attempt to accept takes one of the last descriptors and closes that connection, so the closed ones count the attempts.
+            // The listener pauses for 50 ms after each. A busy machine only lowers the rate, and a loop without pauses closes all at once.
+            int Attempts() => connections.Count(connection => connection.Client.Poll(0, SelectMode.SelectRead));
+            await Wait.UntilAsync("attempts to accept", () => Attempts() >= 20, () => Attempts());
+            Assert.InRange(Attempts(), 20, 1 + (clock.ElapsedMilliseconds / 40));
             await insert.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         }
         finally
@@ -57,21 +60,5 @@ public sealed class StatusPortTests
         using var prlimit = Process.Start("prlimit", ["--pid", $"{pid}", $"--nofile={files}:"]);
         prlimit.WaitForExit();
         Assert.Equal(0, prlimit.ExitCode);
-    }
-
-    private static TimeSpan Processor(int pid)
-    {
-        using var process = Process.GetProcessById(pid);
-        return process.TotalProcessorTime;
-    }
-
-    private static async Task WaitForAsync(Func<bool> condition, string what)
-    {
-        var clock = Stopwatch.StartNew();
-        while (!condition())
-        {
-            Assert.True(clock.Elapsed < TimeSpan.FromSeconds(60), $"waited in vain for {what}");
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
     }
 }

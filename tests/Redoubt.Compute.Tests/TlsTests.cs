@@ -15,23 +15,24 @@ public sealed class TlsTests
     [Fact]
     public async Task A_compute_that_is_not_of_the_volume_is_told_why_in_one_sentence_and_touches_nothing()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         string other = Guid.NewGuid().ToString();
+        ulong epoch = (await volume.WhenStorageAsync(0, 0, "the membership", s => s.Joined)).Epoch;
         var foreign = await volume.StartAgentAsync("foreign", With(volume.MakeCertificates("foreign", foreign: true)), untilReady: false);
         await foreign.WhenAsync("a foreign authority", s => s.GetProperty("message").GetString()!.Contains("its certificate is not signed by a CA that this process trusts", StringComparison.Ordinal));
         var expired = await volume.StartAgentAsync("expired", With(volume.MakeCertificates("expired", isExpired: true)), untilReady: false);
         await expired.WhenAsync("an expired certificate", s => s.GetProperty("message").GetString()!.Contains("the certificate of this process has expired", StringComparison.Ordinal));
         var mistaken = await volume.StartAgentAsync("mistaken", With(volume.MakeCertificates("mistaken", volume: other)), untilReady: false);
-        await mistaken.Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
-        Assert.Equal(2, mistaken.Process.ExitCode);
+        Assert.Equal(2, await mistaken.WhenEndedAsync());
         Assert.Contains($"REDOUBT_TLS_DIR: ", mistaken.Log, StringComparison.Ordinal);
         Assert.Contains($"the certificate is for volume {other}", mistaken.Log, StringComparison.Ordinal);
         foreign.Kill();
         expired.Kill();
 
         // None of them has been granted an epoch.
+        Assert.Equal(epoch, (await volume.WhenStorageAsync(0, 0, "the state", _ => true)).Epoch);
         var right = await volume.StartAgentAsync("compute");
-        Assert.InRange((await right.StatusAsync()).GetProperty("epoch").GetInt32(), 1, 3);
+        Assert.InRange((await right.StatusAsync()).GetProperty("epoch").GetUInt64(), epoch + 1, epoch + 3);
     }
 
     /// <summary>Whoever answers on a storage process's address: a dial ends with an error or in time.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Recovery;
@@ -9,8 +8,6 @@ namespace Redoubt.Compute.Tests;
 /// <summary>What an opener waits for, and whom it gives way to. That nothing acknowledged is lost by opening is shown by the simulation.</summary>
 public class VolumeOpenerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     [Fact]
     public async Task Opening_waits_while_no_write_quorum_answers_and_then_goes_on()
     {
@@ -18,7 +15,7 @@ public class VolumeOpenerTests
         segments[..3].ToList().ForEach(s => s.IsAway = true);
         var events = new Silent();
         var opening = OpenAsync(Opener(segments, events), 0);
-        await events.Waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the opener to wait", events.Waiting);
         Assert.False(opening.IsCompleted);
         segments[0].IsAway = false;
         Assert.True((await opening).IsNew);
@@ -37,23 +34,24 @@ public class VolumeOpenerTests
         (segments[2].State.Scl, segments[2].State.RecordEnd, segments[2].IsAway) = (Durable, Durable, true);
         var events = new Silent();
         var opening = OpenAsync(Opener(segments, events), 0);
-        await events.Waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the opener to wait", events.Waiting);
         Assert.False(opening.IsCompleted);
         segments[2].IsAway = false;
         segments[0].State = segments[2].State.Clone(); // as gossip would
         Assert.Equal(Durable, (await opening).End.Vdl);
     }
 
-    [Fact, Exclusive]
+    [Fact]
     public async Task Log_that_one_copy_alone_had_is_soon_done_without_when_that_copy_dies()
     {
         const ulong Unacknowledged = VdlRecovery.FirstRecord + 100;
         ScriptedSegment[] segments = [new(0) { DiesWhenCut = true }, new(1), new(2)];
         (segments[0].State.Scl, segments[0].State.RecordEnd) = (Unacknowledged, Unacknowledged);
-        long began = Stopwatch.GetTimestamp();
-        var opened = await OpenAsync(Opener(segments, new Silent()), 0);
+        var (events, began) = (new Silent(), FairClock.Now);
+        var opened = await OpenAsync(Opener(segments, events), 0);
         Assert.True(opened.IsNew);
-        Assert.InRange(Stopwatch.GetElapsedTime(began).TotalSeconds, 0, 8);
+        Assert.InRange(events.CatchUps.Count(segment => segment == segments[1].Name), 1, 2);
+        Assert.InRange((FairClock.Now - began).TotalSeconds, 0, 8);
     }
 
     [Fact]
@@ -77,7 +75,7 @@ public class VolumeOpenerTests
         var events = new Silent();
         segments[2].IsAway = true;
         var opening = OpenAsync(new VolumeOpener(VolumeShape.ForCopies(3), PgVersion.Pg17, segments, events, TimeProvider.System) { MustExist = true }, 0);
-        await events.Waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Wait.ForAsync("the opener to wait", events.Waiting);
         Assert.False(opening.IsCompleted);
         segments[2].IsAway = false;
         await Assert.ThrowsAsync<VolumeLostException>(() => opening);
@@ -87,7 +85,7 @@ public class VolumeOpenerTests
     [Fact]
     public async Task A_real_copy_that_contradicts_a_truncation_is_not_taken_for_a_silent_one()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute");
         await volume.WhenStorageAsync(0, 0, "a VDL", s => s.Vdl > VdlRecovery.FirstRecord);
         agent.Kill();
@@ -104,13 +102,16 @@ public class VolumeOpenerTests
         new(VolumeShape.ForCopies(segments.Length), PgVersion.Pg17, segments, events, TimeProvider.System);
 
     private static Task<OpenedVolume> OpenAsync(VolumeOpener opener, ulong mine) =>
-        opener.OpenAsync(mine, TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        Wait.ForAsync("the volume to open", opener.OpenAsync(mine, TestContext.Current.CancellationToken));
 
     private sealed class Silent : IVolumeOpenerEvents
     {
         private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task Waiting => _waiting.Task;
+
+        /// <summary>A segment for each round in which it was asked to catch up.</summary>
+        public List<string> CatchUps { get; } = [];
 
         public void WaitingForQuorum(string missing) => _waiting.TrySetResult();
 
@@ -126,8 +127,6 @@ public class VolumeOpenerTests
         {
         }
 
-        public void CatchingUp(string segment, int group, Lsn scl, Lsn target)
-        {
-        }
+        public void CatchingUp(string segment, int group, Lsn scl, Lsn target) => CatchUps.Add(segment);
     }
 }

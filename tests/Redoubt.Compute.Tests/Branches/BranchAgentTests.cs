@@ -15,7 +15,7 @@ public sealed class BranchAgentTests
     [Fact]
     public async Task Agent_leaves_inherited_tables_alone_names_the_size_limit_and_ends_with_its_branch()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         using var gateway = new GatewayPeer(volume);
         using var channel = volume.Channel(0);
         var branches = new BranchService.BranchServiceClient(channel);
@@ -80,9 +80,8 @@ public sealed class BranchAgentTests
                 await branches.DeleteAsync(request, cancellationToken: Cancel);
             }
 
-            await RealVolume.UntilAsync(
-                () => ending.Process.HasExited && ending.Log.Contains("was deleted or reset", StringComparison.Ordinal), "the agent's end");
-            Assert.Equal(2, ending.Process.ExitCode);
+            Assert.Equal(2, await ending.WhenEndedAsync());
+            Assert.Contains("was deleted or reset", ending.Log, StringComparison.Ordinal);
         }
     }
 }

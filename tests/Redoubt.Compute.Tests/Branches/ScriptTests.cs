@@ -17,7 +17,7 @@ public sealed class ScriptTests
     [Fact]
     public async Task Each_script_commits_once_in_order_behind_closed_doors_despite_crashes_and_errors()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), 18);
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), 18);
         using var gateway = new GatewayPeer(volume);
         var settings = new Dictionary<string, string>
         {
@@ -51,7 +51,7 @@ public sealed class ScriptTests
         settings["REDOUBT_SUPERUSER_PASSWORD_FILE"] = volume.WriteFile("password", "own");
         settings["REDOUBT_HBA_FILE"] = volume.WriteFile("hba", "host all all all scram-sha-256\n");
         var crashing = await volume.StartAgentAsync("crashing", settings, untilReady: false);
-        await RealVolume.UntilAsync(() => crashing.Log.Contains("half way", StringComparison.Ordinal), "the second script");
+        await crashing.WhenLoggedAsync("half way");
         await AssertClosedAsync(crashing);
         await gateway.NextAsync<ComputeState>();
         Assert.Null(await gateway.LoginAsync("postgres"));
@@ -89,7 +89,7 @@ public sealed class ScriptTests
     [Fact]
     public async Task Branch_never_starts_empty_or_with_settings_that_it_would_ignore()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         await AssertEndsAsync("never starts empty", new() { ["REDOUBT_BRANCH"] = "dev" });
         await AssertEndsAsync("lower-case letters", new() { ["REDOUBT_BRANCH"] = "Dev" });
         await AssertEndsAsync("has only a primary", new() { ["REDOUBT_BRANCH"] = "dev", ["REDOUBT_ROLE"] = "replica" });
@@ -98,8 +98,8 @@ public sealed class ScriptTests
         async Task AssertEndsAsync(string words, Dictionary<string, string> settings)
         {
             var agent = await volume.StartAgentAsync($"agent-{words.Length}", settings, untilReady: false);
-            await RealVolume.UntilAsync(() => agent.Process.HasExited && agent.Log.Contains(words, StringComparison.Ordinal), words);
-            Assert.Equal(2, agent.Process.ExitCode);
+            Assert.Equal(2, await agent.WhenEndedAsync());
+            Assert.Contains(words, agent.Log, StringComparison.Ordinal);
         }
     }
 

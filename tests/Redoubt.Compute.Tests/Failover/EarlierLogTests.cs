@@ -17,7 +17,7 @@ public sealed class EarlierLogTests
     public async Task WAL_that_takes_longer_to_arrive_than_a_copy_may_be_silent_is_fetched()
     {
         var cancellation = TestContext.Current.CancellationToken;
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1));
         var agent = await volume.StartAgentAsync("compute");
         await agent.ExecuteAsync("SELECT pg_switch_wal()");
         var end = Lsn.Parse(await agent.QueryAsync($"SELECT pg_logical_emit_message(true, 'long', repeat('x', {MessageBytes}))::text"));

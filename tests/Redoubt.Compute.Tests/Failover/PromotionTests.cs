@@ -20,7 +20,7 @@ public sealed class PromotionTests
     [Fact]
     public async Task Only_an_order_that_the_CA_signed_for_this_process_promotes_and_no_writer_meets_a_standby_after_it()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var primary = await volume.StartAgentAsync("one", Pod(volume, "one", "compute", "1"));
         var replica = await volume.StartAgentAsync("two", Pod(volume, "two", "replica", ""));
         await primary.AskAsync("CREATE TABLE t AS SELECT generate_series(1, 100000) AS n", "postgres", Password);
@@ -66,7 +66,7 @@ public sealed class PromotionTests
     [Fact]
     public async Task A_replica_is_prepared_for_a_switchover_only_while_it_reaches_a_write_quorum()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(3));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(3));
         await volume.StartAgentAsync("one", Pod(volume, "one", "compute", "1"));
         await using Link second = new(volume.Ports[1]), third = new(volume.Ports[2]);
         int[] ports = [volume.Ports[0], second.Port, third.Port];
@@ -86,25 +86,21 @@ public sealed class PromotionTests
         await PrepareUntilAsync(PromotionStates.Prepared);
 
         // The operator repeats its order in the same way.
-        async Task PrepareUntilAsync(string? wanted)
-        {
-            for (var deadline = DateTime.UtcNow.AddSeconds(wanted is null ? 25 : 120); ; await Task.Delay(100, Cancel))
+        Task PrepareUntilAsync(string? wanted) => Wait.UntilAsync(
+            $"the promotion state '{wanted}'",
+            async () =>
             {
                 Assert.Equal(HttpStatusCode.OK, await SendAsync(replica, prepare.Path, signature));
-                if (((await replica.StatusAsync()).TryGetProperty("promotion", out var state) ? state.GetString() : null) == wanted)
-                {
-                    return;
-                }
-
-                Assert.True(DateTime.UtcNow < deadline, $"The replica's promotion is not '{wanted}':\n{replica.Log}");
-            }
-        }
+                return ((await replica.StatusAsync()).TryGetProperty("promotion", out var state) ? state.GetString() : null) == wanted;
+            },
+            patience: wanted is null ? TimeSpan.FromSeconds(25) : null,
+            describe: () => Task.FromResult(replica.Log));
     }
 
     [Fact]
     public async Task A_primary_that_comes_after_its_successor_yields_and_storage_tells_how_long_it_has_not_heard_the_writer()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var successor = await volume.StartAgentAsync("five", Pod(volume, "five", "compute", "5"));
         long epoch = (await SegmentAsync(volume)).Epoch;
         await AssertFencedAsync(await volume.StartAgentAsync("four", Pod(volume, "four", "compute", "4"), untilReady: false));
@@ -118,14 +114,14 @@ public sealed class PromotionTests
         await successor.AskAsync("CREATE TABLE t ()", "postgres", Password);
 
         successor.Kill();
-        await UntilAsync(volume, s => s.WriterSilentMs > 2_000);
+        await Wait.ForAsync("a silent writer", () => SegmentAsync(volume), s => s.WriterSilentMs > 2_000);
 
         // A cluster that takes up the retained volumes counts from 1.
         await volume.StartAgentAsync("one", new Dictionary<string, string>(Pod(volume, "one", "compute", "1"))
         {
             ["REDOUBT_CLUSTER_UID"] = "next",
         });
-        await UntilAsync(volume, s => s is { WriterSilentMs: < 2_000, Writer: "one#1@next" });
+        await Wait.ForAsync("the next writer", () => SegmentAsync(volume), s => s is { WriterSilentMs: < 2_000, Writer: "one#1@next" });
     }
 
     [Theory]
@@ -133,7 +129,7 @@ public sealed class PromotionTests
     [InlineData(18)]
     public async Task Until_the_passwords_are_in_force_a_client_is_told_57P03_whichever_it_has(int version)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), version);
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), version);
         var settings = Pod(volume, "one", "compute", "1");
         settings["REDOUBT_PARAMETERS_FILE"] = volume.WriteFile("parameters.conf", "max_prepared_transactions = '1'\n");
         var agent = await volume.StartAgentAsync("one", settings);
@@ -151,7 +147,7 @@ public sealed class PromotionTests
         }
 
         await OverSocketAsync(agent, "ROLLBACK PREPARED 'held'");
-        await agent.WhenReadyAsync(TimeSpan.FromMinutes(2));
+        await agent.WhenReadyAsync();
         Assert.Equal("1", await agent.AskAsync("SELECT 1", "postgres", "second"));
     }
 
@@ -177,21 +173,8 @@ public sealed class PromotionTests
     }
 
     /// <summary>Retries as a pool does: after 57P03 and when there is no connection, and after nothing else.</summary>
-    private static async Task<string> FirstAnswerAsync(Func<Task<string>> ask)
-    {
-        for (var deadline = DateTime.UtcNow.AddMinutes(2); ; await Task.Delay(2, Cancel))
-        {
-            try
-            {
-                return await ask();
-            }
-            catch (NpgsqlException e) when (e is not PostgresException { SqlState: not PostgresErrorCodes.CannotConnectNow }
-                && DateTime.UtcNow < deadline)
-            {
-                // Not yet.
-            }
-        }
-    }
+    private static Task<string> FirstAnswerAsync(Func<Task<string>> ask) =>
+        FirstAnswer.OfAsync(ask, e => e is not PostgresException { SqlState: not PostgresErrorCodes.CannotConnectNow });
 
     private static async Task<string> OverSocketAsync(RealAgent agent, string sql)
     {
@@ -206,21 +189,8 @@ public sealed class PromotionTests
         return $"{await command.ExecuteScalarAsync(Cancel)}";
     }
 
-    private static async Task AssertFencedAsync(RealAgent agent)
-    {
-        await RealVolume.UntilAsync(() => agent.Process.HasExited, "the agent's end");
-        Assert.True(agent.Process.ExitCode == 3, agent.Log);
-    }
+    private static async Task AssertFencedAsync(RealAgent agent) => Assert.True(await agent.WhenEndedAsync() == 3, agent.Log);
 
     private static async Task<SegmentReport> SegmentAsync(RealVolume volume) =>
         (await Http.GetFromJsonAsync($"http://127.0.0.1:{volume.HttpPorts[0]}/status", StatusJson.Storage, Cancel))!.Segments[0];
-
-    private static async Task UntilAsync(RealVolume volume, Func<SegmentReport, bool> condition)
-    {
-        for (var deadline = DateTime.UtcNow.AddMinutes(1); await SegmentAsync(volume) is var segment && !condition(segment);)
-        {
-            Assert.True(DateTime.UtcNow < deadline, segment.ToString());
-            await Task.Delay(50, Cancel);
-        }
-    }
 }

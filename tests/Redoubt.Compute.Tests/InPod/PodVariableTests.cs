@@ -26,11 +26,11 @@ public sealed class PodVariableTests
             ["OTEL_BSP_SCHEDULE_DELAY"] = "100",
             ["REDOUBT_DISK_KEEP_FREE_PERCENT"] = "100",
         };
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), storageSettings: settings);
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), storageSettings: settings);
         var agent = await volume.StartAgentAsync("compute", settings);
         await agent.ExecuteAsync("CREATE TABLE t AS SELECT generate_series(1, 1000)");
 
-        await RealVolume.UntilAsync(() => Sent("redoubt-storage") && Sent("redoubt-compute"), "traces of both processes");
+        await Wait.UntilAsync("traces of both processes", () => Sent("redoubt-storage") && Sent("redoubt-compute"));
         Assert.All(received, request => Assert.Equal("/v1/traces", request.Path));
         Assert.All(received, request => Assert.Contains("shop-of-the-test", request.Body, StringComparison.Ordinal));
         Assert.Contains($"\nredoubt_cache_disk_size_bytes {512 << 20}\n", await agent.MetricsAsync(), StringComparison.Ordinal);

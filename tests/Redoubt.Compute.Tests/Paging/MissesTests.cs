@@ -101,13 +101,13 @@ public sealed class MissesTests
     public async Task Through_the_server_every_process_gets_its_own_pages_while_one_read_waits_for_storage()
     {
         using var path = new PagePath();
-        var released = new TaskCompletionSource();
-        path.Serves = keys => !keys.Contains(Key(Blocks)) || released.Task.Wait(TimeSpan.FromMinutes(1));
+        var released = new TaskCompletionSource<bool>();
+        path.Serves = keys => !keys.Contains(Key(Blocks)) || released.Task.Result;
         string socket = Path.Combine(path.Folder, "agent");
         using var server = new PageServer(socket, Me, path.Fetcher, cache: null, path.Metrics, NullLogger.Instance);
         using var slow = Connect(socket);
         Ask(slow, Blocks, 1);
-        await RealVolume.UntilAsync(() => !path.Requests.IsEmpty, "the slow read");
+        await Wait.UntilAsync("the slow read", () => !path.Requests.IsEmpty);
         await Task.WhenAll(Enumerable.Range(0, 8).Select(seed => Task.Factory.StartNew(
             () =>
             {
@@ -121,7 +121,7 @@ public sealed class MissesTests
                 }
             },
             TaskCreationOptions.LongRunning)));
-        released.SetResult();
+        released.SetResult(true);
 
         // On a slow machine the request for it has timed out.
         Assert.True(Receive(slow).Status is 0 or ShimConnection.Unavailable);

@@ -31,7 +31,7 @@ public sealed class MixedReadsTests
     [Fact]
     public async Task Every_answer_is_right_while_pages_are_prefetched_changed_evicted_and_cut_off()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var settings = new Dictionary<string, string>
         {
             ["REDOUBT_DISK_SIZE_FILE"] = volume.WriteFile("cache-size", "128"),
@@ -76,7 +76,7 @@ public sealed class MixedReadsTests
         settings["REDOUBT_CACHE_WARMING"] = "0";
         _agent = await volume.StartAgentAsync("b", settings);
         Assert.Equal(moved, await _agent.QueryAsync("select sum(amount) from t where amount > 0"));
-        Assert.Equal(workers[3].Expected, await _agent.QueryAsync(Bitmap + OneGroup));
+        Assert.Equal(workers[3].Expected, await _agent.QueryAsync("set seed = 0;" + Bitmap + OneGroup));
         Assert.Equal(0, await PrefetchedAsync());
     }
 
@@ -86,7 +86,7 @@ public sealed class MixedReadsTests
         {
             for (int round = 1; round <= more; round++)
             {
-                await RealVolume.UntilAsync(() => worker.Rounds >= before + round || workers.Any(w => w.Running.IsCompleted), "a round");
+                await Wait.UntilAsync("a round", () => worker.Rounds >= before + round || workers.Any(w => w.Running.IsCompleted));
                 await Task.WhenAll(workers.Select(w => w.Running).Where(running => running.IsCompleted));
             }
         }
@@ -165,7 +165,8 @@ public sealed class MixedReadsTests
                 bool beganAfterCrash = test._recovered.Task.IsCompleted;
                 try
                 {
-                    Assert.Equal(Expected, await test._agent.QueryAsync(await prepare(_rounds)));
+                    string seed = FormattableString.Invariant($"set seed = {_rounds % 1000 / 1000.0};");
+                    Assert.Equal(Expected, await test._agent.QueryAsync(seed + await prepare(_rounds)));
                     Interlocked.Increment(ref _rounds);
                 }
                 catch (NpgsqlException) when (test._isKilled && !beganAfterCrash)

@@ -78,9 +78,13 @@ internal sealed class PagePath : IDisposable
         return packed[..PageStream.WritePackedPrefix(packed, PackedPage.Pack(page, packed.AsSpan(PageStream.PackedPrefixLength)))];
     })];
 
+    /// <summary>Blocks until there is something to read, or the agent has closed the connection.</summary>
+    public static void AwaitReply(Socket process) => Wait.Until("a reply", () => process.Poll(100_000, SelectMode.SelectRead));
+
     /// <summary>Takes a reply as pgshim does.</summary>
     public static (uint Status, bool Keeps, byte[] Pages) Receive(Socket process)
     {
+        AwaitReply(process);
         using var stream = new NetworkStream(process);
         byte[] header = new byte[ShimConnection.ReplyLength];
         stream.ReadExactly(header);
@@ -94,7 +98,10 @@ internal sealed class PagePath : IDisposable
     {
         var (status, keeps, pages) = Receive(process);
         Assert.Equal(0u, status);
-        Assert.Equal(Enumerable.Range(0, count).Select(i => Stored(first with { Block = first.Block + (uint)i })), pages.Chunk(Size));
+        Assert.Equal(count * Size, pages.Length);
+        Assert.All(
+            Enumerable.Range(0, count),
+            i => Assert.True(pages.AsSpan(i * Size, Size).SequenceEqual(Stored(first with { Block = first.Block + (uint)i }))));
         return keeps;
     }
 

@@ -28,7 +28,7 @@ public sealed class PrefetchTests : IDisposable
         Assert.Equal(ShimConnection.ReadAgain, Receive(process).Status);
         Assert.Equal([1, 2], _path.LocalBlocks());
         Assert.Single(_path.Requests);
-        await RealVolume.UntilAsync(() => _path.Metrics.CacheHits.Value == 2, "the pages to be counted");
+        await Wait.UntilAsync("the pages to be counted", () => _path.Metrics.CacheHits.Value == 2);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class PrefetchTests : IDisposable
         for (int unit = 1; unit < threads; unit++)
         {
             _queue.Add(Key(64 * unit), 1);
-            Until(() => _path.Requests.Count > unit);
+            Wait.Until("the request", () => _path.Requests.Count > unit);
         }
 
         _queue.Add(Key(64 * threads), 1);
@@ -96,7 +96,14 @@ public sealed class PrefetchTests : IDisposable
     [Fact]
     public async Task Every_read_that_waits_gets_exactly_one_answer_whatever_else_is_going_on()
     {
-        _path.Serves = _ => Random.Shared.Next(2) == 0;
+        var outcomes = new Random(37);
+        _path.Serves = _ =>
+        {
+            lock (outcomes)
+            {
+                return outcomes.Next(2) == 0;
+            }
+        };
         var processes = Enumerable.Range(0, 6).Select(_ => _path.Read(Key(0))).ToList();
         int[] waits = await Task.WhenAll(processes.Select((process, seed) => Task.Factory.StartNew(
             () =>
@@ -118,7 +125,7 @@ public sealed class PrefetchTests : IDisposable
                 return waited;
             },
             TaskCreationOptions.LongRunning)));
-        await RealVolume.UntilAsync(() => _path.Metrics.Seconds.Count == waits.Sum(), "as many answers as reads");
+        await Wait.UntilAsync("as many answers as reads", () => _path.Metrics.Seconds.Count == waits.Sum());
         Assert.All(processes, process => Assert.Equal(0, process.Process.Available));
         Assert.All(_path.LocalBlocks(), block => Assert.True(_path.Local(block).AsSpan().SequenceEqual(Stored(Key(block)))));
     }
@@ -171,11 +178,10 @@ public sealed class PrefetchTests : IDisposable
             return thenServes;
         };
         _queue.Add(Key(0), pages);
-        Until(() => !_path.Requests.IsEmpty);
+
+        // It blocks, because a delay of the thread pool could outlast the request that is held.
+        Wait.Until("the request", () => !_path.Requests.IsEmpty);
     }
 
-    /// <summary>It does without the thread pool, whose delays could outlast a request that is held.</summary>
-    private static void Until(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromMinutes(1)));
-
-    private Task UntilLocalAsync(int[] blocks) => RealVolume.UntilAsync(() => _path.LocalBlocks().SequenceEqual(blocks), "the pages");
+    private Task UntilLocalAsync(int[] blocks) => Wait.UntilAsync("the pages", () => _path.LocalBlocks().SequenceEqual(blocks));
 }

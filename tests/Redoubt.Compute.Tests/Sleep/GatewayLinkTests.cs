@@ -17,7 +17,7 @@ public sealed class GatewayLinkTests
     [Fact]
     public async Task The_rules_of_a_role_admit_exactly_whom_PostgreSQL_admits()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         using var gateway = new GatewayPeer(volume);
         string listed = volume.WriteFile("listed", "carol # and nobody else\n");
         string included = volume.WriteFile("included.conf", "host sameuser all 127.0.0.1 255.0.0.0 trust\n");
@@ -81,20 +81,22 @@ public sealed class GatewayLinkTests
         Assert.False(Admits((await gateway.LoginAsync("alice"))!, "postgres"));
         volume.WriteFile("included.conf", "");
         await ReloadAsync(agent);
-        for (var deadline = DateTime.UtcNow.AddMinutes(1); !Admits((await gateway.LoginAsync("alice"))!, "postgres");)
-        {
-            Assert.True(DateTime.UtcNow < deadline);
-        }
+        await Wait.ForAsync("the new rules", () => gateway.LoginAsync("alice"), login => Admits(login!, "postgres"));
 
         // The kept connection leaves the clients all their slots, and lets its database go.
         await agent.AskAsync("DROP DATABASE postgres", "postgres");
         Assert.True((await gateway.LoginAsync("alice"))!.CanLogIn);
         const string Clients = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'";
-        for (var deadline = DateTime.UtcNow.AddMinutes(1); await agent.AskAsync(Clients, "postgres") != "1";)
+        await Wait.UntilAsync("the agent's connection to go", async () =>
         {
+            if (await agent.AskAsync(Clients, "postgres") == "1")
+            {
+                return true;
+            }
+
             await gateway.LoginAsync("bob");
-            Assert.True(DateTime.UtcNow < deadline);
-        }
+            return false;
+        });
 
         await agent.SleepAsync();
         var asleep = await gateway.NextAsync<Logins>();
@@ -106,7 +108,7 @@ public sealed class GatewayLinkTests
     [Fact]
     public async Task A_stop_drains_while_PostgreSQL_serves_and_does_not_wait_for_ever_for_a_silent_gateway()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         using var gateway = new GatewayPeer(volume);
         using var silent = new GatewayPeer(volume) { AnswersDrains = false };
         var both = new GatewaySettings([.. new[] { gateway, silent }.SelectMany(g => GatewaySettings.Parse(g.Settings()).Gateways)], null);
@@ -166,10 +168,7 @@ public sealed class GatewayLinkTests
         const string LoadTime = "SELECT pg_conf_load_time()::text";
         string before = await agent.QueryAsync(LoadTime);
         await agent.ExecuteAsync("SELECT pg_reload_conf()");
-        for (var deadline = DateTime.UtcNow.AddMinutes(1); await agent.QueryAsync(LoadTime) == before;)
-        {
-            Assert.True(DateTime.UtcNow < deadline);
-        }
+        await Wait.UntilAsync("the reload", async () => await agent.QueryAsync(LoadTime) != before);
     }
 
     private static bool Admits(RoleLogin login, string database) =>

@@ -11,7 +11,6 @@ namespace Redoubt.Compute.Tests.Sleep;
 /// <summary>The gateway's end of links, with answers that a test chooses. It talks to the agent that has linked last.</summary>
 internal sealed class GatewayPeer : IDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly Channel<LinkMessage> _received = Channel.CreateUnbounded<LinkMessage>();
     private readonly ConcurrentBag<GatewayLink> _links = [];
@@ -37,18 +36,9 @@ internal sealed class GatewayPeer : IDisposable
     public Task SendAsync(LinkMessage message) => _link!.SendAsync(message, TestContext.Current.CancellationToken);
 
     /// <summary>Skips messages up to the next one of a kind.</summary>
-    public async Task<T> NextAsync<T>(Func<T, bool>? isWanted = null)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(Deadline);
-        while (true)
-        {
-            if (await _received.Reader.ReadAsync(deadline.Token) is T message && isWanted?.Invoke(message) != false)
-            {
-                return message;
-            }
-        }
-    }
+    public Task<T> NextAsync<T>(Func<T, bool>? isWanted = null) => Wait.ForAsync(
+        $"a {typeof(T).Name}",
+        _received.Reader.ReadAllAsync().OfType<T>().FirstAsync(message => isWanted?.Invoke(message) != false).AsTask());
 
     public Task<ComputeState> StateAsync(string state) => NextAsync<ComputeState>(told => told.State == state);
 

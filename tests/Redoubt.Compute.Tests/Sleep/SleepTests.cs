@@ -20,7 +20,7 @@ public sealed class SleepTests
     [Fact]
     public async Task An_idle_primary_sleeps_only_when_nobody_needs_it_and_wakes_for_changed_files()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         using var gateway = new GatewayPeer(volume);
         var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string>
         {
@@ -101,7 +101,7 @@ public sealed class SleepTests
     [Fact]
     public async Task Brief_wakes_get_tables_vacuumed_and_leave_nothing_growing()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1), version: 18);
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1), version: 18);
         using var gateway = new GatewayPeer(volume);
         var agent = await volume.StartAgentAsync("compute", new Dictionary<string, string>
         {
@@ -133,7 +133,7 @@ public sealed class SleepTests
             await agent.SleepAsync();
         }
 
-        await RealVolume.UntilAsync(() => Use().Descriptors < descriptors + 4 && Use().Files < files + 4, "descriptors and files to go");
+        await Wait.UntilAsync("descriptors and files to go", () => Use().Descriptors < descriptors + 4 && Use().Files < files + 4);
 
         // The last line before the count may have come late, and so may the end of the first warming.
         Assert.True(Use().Lines - lines <= (2 * wakes) + 2, agent.Log);
@@ -143,13 +143,17 @@ public sealed class SleepTests
         await agent.WakeAsync();
         volume.WriteFile("gateway.json", gateway.Settings(sleepAfterMs: 3_600_000));
         agent.Signal(ProcessTree.Hangup);
-        var deadline = DateTime.UtcNow.AddMinutes(1);
-        while ((await agent.StatusAsync()).Text("keptAwakeBy") != "a client connected recently")
+        await Wait.UntilAsync("a session to be noticed", async () =>
         {
-            Assert.True(DateTime.UtcNow < deadline);
+            if ((await agent.StatusAsync()).Text("keptAwakeBy") == "a client connected recently")
+            {
+                return true;
+            }
+
             Assert.Equal($"{5000 + wakes}", await agent.QueryAsync("SELECT count(*) FROM exempt"));
             agent.Signal(ProcessTree.Hangup);
-        }
+            return false;
+        });
 
         await agent.SleepAsync();
         Assert.Equal(0, await agent.StopAsync());
@@ -163,7 +167,7 @@ public sealed class SleepTests
     [Fact]
     public async Task Replicas_keep_their_rows_through_a_sleep_and_a_sleeping_primary_yields_to_a_promoted_one()
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         using var gateway = new GatewayPeer(volume);
         var primary = await volume.StartAgentAsync("one", Pod("one", "compute"));
         await primary.ExecuteAsync("CREATE TABLE t AS SELECT generate_series(1, 10) AS n");
@@ -176,12 +180,16 @@ public sealed class SleepTests
             Assert.Equal(HttpStatusCode.Conflict, await OrderAsync(replica, AgentOrder.Sleep));
 
             // An order lapses, so the operator repeats it too.
-            for (var deadline = DateTime.UtcNow.AddMinutes(1); (await primary.StatusAsync()).Text("state") != ProcessStates.Sleeping;)
+            await Wait.UntilAsync("the primary to sleep", async () =>
             {
-                Assert.True(DateTime.UtcNow < deadline);
+                if ((await primary.StatusAsync()).Text("state") == ProcessStates.Sleeping)
+                {
+                    return true;
+                }
+
                 Assert.Equal(HttpStatusCode.OK, await OrderAsync(primary, AgentOrder.Sleep));
-                await Task.Delay(200, Cancel);
-            }
+                return false;
+            });
 
             Assert.Equal(HttpStatusCode.OK, await OrderAsync(primary, AgentOrder.Wake));
             await primary.WhenStateAsync(ProcessStates.Ready);
@@ -193,8 +201,7 @@ public sealed class SleepTests
         await primary.SleepAsync();
         replica.Signal(AgentSleep.SigUsr1);
         long epoch = (await gateway.NextAsync<ComputeState>(s => s is { Name: "two", State: ProcessStates.Ready })).Epoch;
-        await RealVolume.UntilAsync(() => primary.Process.HasExited, "the end of the sleeping primary");
-        Assert.Equal(3, primary.Process.ExitCode);
+        Assert.Equal(3, await primary.WhenEndedAsync());
         Assert.Equal("1", await replica.QueryAsync("INSERT INTO t VALUES (0); SELECT count(*) FROM t WHERE n > 0"));
         Assert.Equal($"{epoch}", (await replica.StatusAsync()).Text("epoch"));
 

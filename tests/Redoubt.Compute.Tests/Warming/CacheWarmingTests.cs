@@ -26,12 +26,12 @@ public sealed class CacheWarmingTests
     public async Task Warming_evicts_nothing_and_a_replica_warms_only_for_its_own_readers()
     {
         const int Pages = 15_000;
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1));
+        await using var volume = await RealVolume.StartFromTemplateAsync(VolumeShape.ForCopies(1));
         var first = await StartAsync(volume, "first");
         var hot = await CreateAsync(first, "hot", Pages);
         await first.ExecuteAsync(RandomReads("hot", Pages, 2 * Pages));
         ulong system = await SystemIdentifierAsync(first);
-        await RealVolume.UntilAsync(() => hot.ListedPages(Stored(volume, system)) > Pages * 3 / 4, "the working set to be saved");
+        await Wait.UntilAsync("the working set to be saved", () => hot.ListedPages(Stored(volume, system)) > Pages * 3 / 4);
         Assert.Equal(0, await first.StopAsync());
 
         var small = await StartAsync(volume, "small", ("REDOUBT_DISK_SIZE_FILE", volume.WriteFile("size", "128")));
@@ -58,7 +58,7 @@ public sealed class CacheWarmingTests
 
     private static async Task WarmAsync(int version)
     {
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(1) with { Groups = 2 }, version);
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(1) with { Groups = 2 }, version);
         var agent = await StartAsync(volume, "first");
         await agent.ExecuteAsync("create extension amcheck");
         var unused = await CreateAsync(agent, "unused", HotPages);
@@ -79,10 +79,10 @@ public sealed class CacheWarmingTests
         var buffered = await CreateAsync(agent, "buffered", 0);
         await agent.ExecuteAsync($"insert into buffered {Rows(SmallPages)}");
         ulong system = await SystemIdentifierAsync(agent);
-        await RealVolume.UntilAsync(
+        await Wait.UntilAsync(
+            "the working set to be saved",
             () => Stored(volume, system) is var list && buffered.ListedPages(list) > SmallPages / 4
-                && hot.ListedPages(list) > HotPages * 3 / 4 && cut.ListedPages(list) > 0 && gone.ListedPages(list) > 0,
-            "the working set to be saved");
+                && hot.ListedPages(list) > HotPages * 3 / 4 && cut.ListedPages(list) > 0 && gone.ListedPages(list) > 0);
         agent.Kill();
 
         // No query at all, and the compute before it died early.
@@ -135,7 +135,7 @@ public sealed class CacheWarmingTests
     private static string Rows(int pages) => $"select i, repeat('x', 120) pad from generate_series(1, {pages * RowsPerPage}) i";
 
     private static string RandomReads(string table, int pages, int reads) =>
-        $"select count((select pad from {table} where i = k)) "
+        $"set seed = 0; select count((select pad from {table} where i = k)) "
         + $"from (select 1 + floor(random() * {pages * RowsPerPage})::int k from generate_series(1, {reads})) keys";
 
     private static async Task<Table> CreateAsync(RealAgent agent, string name, int pages)
@@ -152,8 +152,7 @@ public sealed class CacheWarmingTests
             ? WorkingSet.Decode(StoredWorkingSet.Parser.ParseFrom(File.ReadAllBytes(path)).Contents.Span, system)
             : WorkingSet.Empty;
 
-    private static Task WarmedAsync(RealAgent agent) =>
-        RealVolume.UntilAsync(() => agent.Log.Contains("Cache warming cached", StringComparison.Ordinal), "warming to end");
+    private static Task WarmedAsync(RealAgent agent) => agent.WhenLoggedAsync("Cache warming cached");
 
     private static async Task<double> MetricAsync(RealAgent agent, string name) => MetricsText.Parse(await agent.MetricsAsync())[name];
 

@@ -19,7 +19,7 @@ public sealed class WorkingSetStoreTests
     public async Task The_newest_sound_list_outlives_lost_and_damaged_copies_and_a_fenced_writer()
     {
         var cancellation = TestContext.Current.CancellationToken;
-        await using var volume = await RealVolume.StartAsync(VolumeShape.ForCopies(3));
+        await using var volume = await RealVolume.StartEmptyAsync(VolumeShape.ForCopies(3));
         using StorageProcess a = volume.Connect(0), b = volume.Connect(1), c = volume.Connect(2);
         string id = "";
         for (int copy = 0; copy < 3; copy++)
@@ -75,14 +75,14 @@ public sealed class WorkingSetStoreTests
         var store = Store(2, a, b, c);
         Assert.True(await store.SaveAsync(List(5), cancellation));
         volume.StartStorage(0);
-        await RealVolume.UntilAsync(
+        await Wait.UntilAsync(
+            "the list to be sent again",
             () =>
             {
                 store.Resend();
                 byte[] kept = File.ReadAllBytes(Path.Combine(volume.StorageFolder(0), "working-set.primary"));
                 return WorkingSet.Decode(StoredWorkingSet.Parser.ParseFrom(kept).Contents.Span, SystemIdentifier).Pages == 5;
-            },
-            "the list to be sent again");
+            });
     }
 
     private static async Task OpenEpochAsync(RealVolume volume, StorageProcess process, ulong epoch, CancellationToken cancellation)
