@@ -14,10 +14,14 @@ nodes=(1 2 3) # node-N has the address $net.1N, and pods in 10.244.N.0/24
 net=172.30.0
 hub=$net.1 # control plane, DNS and clients
 services=10.96.0.0/16
-controllers=(pids cpu cpuacct cpuset memory devices freezer blkio systemd)
 export PATH=$cache/kubernetes/bin:$cache/helm/bin:$cache/coredns/bin:$runtime/bin:$PATH:/usr/sbin:/sbin KUBECONFIG=$state/admin.conf
+# shellcheck source=tests/kubernetes/cgroup.sh
+. "$here/cgroup.sh"
 
 fail() { echo "$1" >&2; exit "${2:-1}"; }
+
+# unfit 'needs THIS: do THAT': this machine cannot run the cluster. The end-to-end suite skips its tests with that line.
+unfit() { fail "The test cluster $1, or set KUBECONFIG to run on another cluster." 3; }
 
 # soon COMMAND...: repeats it until it succeeds, for about three minutes.
 soon() {
@@ -45,23 +49,6 @@ keep() {
     sleep 0.2
   done &
 }
-
-# cgroup CONTROLLER: the cluster's folder in that hierarchy.
-cgroup() { awk -v controller="$1" '$1 == controller { print $2 }' "$state/cgroups"; }
-
-# join_cgroup NAME: moves this shell into that child of the cluster's cgroup, in every hierarchy.
-join_cgroup() {
-  local folder self=$BASHPID
-  while read -r _ folder; do
-    mkdir -p "$folder/$1"
-    echo "$self" >"$folder/$1/cgroup.procs"
-  done <"$state/cgroups"
-}
-
-# members FOLDER: the processes of a cgroup and of those below it.
-members() { find "$1" -name cgroup.procs -exec cat {} + 2>/dev/null || :; }
-
-is_empty() { [ -z "$(members "$1")" ]; }
 
 api_server_is_ready() { kubectl get --raw /readyz --request-timeout 5s >/dev/null 2>&1; }
 

@@ -47,8 +47,8 @@ boot() {
     mkdir -p "$node"/{lib,log,cni,volumes}
     link_images images "$node/lib/containerd"
   fi
-  join_cgroup "$node"
-  exec nsenter "--net=/run/netns/$node" unshare --mount --pid --uts --ipc --cgroup --fork --mount-proc --kill-child "$here/node.sh" "$1"
+  cgroup_boot "$node" nsenter "--net=/run/netns/$node" \
+    unshare --mount --pid --uts --ipc --fork --mount-proc --kill-child "$here/node.sh" "$1"
 }
 
 # link_images FROM TO: a copy of containerd's store in which only the databases are files of their own.

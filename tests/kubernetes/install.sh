@@ -5,16 +5,14 @@ set -euo pipefail
 # shellcheck source=tests/kubernetes/common.sh
 . "$(dirname "$0")/common.sh"
 
-unfit() { fail "The test cluster $1, or set KUBECONFIG to run on another cluster." 3; }
-
 [ "$(id -u)" = 0 ] || unfit "needs root: run the tests with sudo"
-for controller in "${controllers[@]}"; do
-  [ -w "/sys/fs/cgroup/$controller/tasks" ] || unfit "needs cgroup v1, writable: boot with systemd.unified_cgroup_hierarchy=0"
-done
+cgroup_check
 for need in ip:iproute2 openssl:openssl unshare:util-linux nsenter:util-linux; do
   command -v "${need%:*}" >/dev/null || unfit "needs ${need%:*}: install ${need#*:}"
 done
 unshare --mount --pid --net --fork true 2>/dev/null || unfit "may not make namespaces here: run the tests on a virtual machine"
+# Without it a pod gets no answer from a Service whose pod is on the same node. Loading it changes how the machine's own bridges filter.
+[ -d /proc/sys/net/bridge ] || unfit "needs the kernel module br_netfilter: run modprobe br_netfilter"
 
 # The same lock and marks as tests/Shared/CondaForge.cs, with which the environments are shared.
 mkdir -p "$cache"

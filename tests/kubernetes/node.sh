@@ -14,11 +14,7 @@ mount -t tmpfs tmpfs /run
 mount --bind "$disk/lib" /var/lib
 mount --bind "$disk/log" /var/log
 mount -t sysfs sysfs /sys
-mount -t tmpfs tmpfs /sys/fs/cgroup
-for controller in "${controllers[@]}"; do
-  mkdir "/sys/fs/cgroup/$controller"
-  mount -t cgroup -o "${controller/systemd/none,name=systemd}" cgroup "/sys/fs/cgroup/$controller"
-done
+cgroup_mount
 # The kubelet sets these for the whole machine unless they have its values, so it is shown files that have.
 for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
   kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do

@@ -13,24 +13,16 @@ mkdir -p "$state/run" "$logs"
 cd "$state"
 began=$SECONDS
 
-# Below the caller's cgroups, so that its limits hold.
-for controller in "${controllers[@]}"; do
-  own=$(awk -F: -v c="$controller" '$2 ~ "(^|,|=)" c "(,|$)" { print $3 }' /proc/self/cgroup)
-  echo "$controller /sys/fs/cgroup/$controller${own%/}/redoubt-kube-$$"
-done >cgroups
+cgroup_plan "redoubt-kube-$$" >cgroups
 trap '"$here/kube" down' EXIT
 if [ -n "${KUBE_OWNER:-}" ]; then
   # In a session of its own and nobody's child, so that it outlives whatever kills the owner and its descendants.
   setsid --fork "$here/kube" follow "$KUBE_OWNER" >"$logs/follow.log" 2>&1 </dev/null
 fi
-while read -r _ folder; do mkdir -p "$folder"; done <cgroups
-cpuset=$(cgroup cpuset)
-for file in cpus mems; do cat "$cpuset/../cpuset.$file" >"$cpuset/cpuset.$file"; done
-echo 1 >"$cpuset/cgroup.clone_children"
+cgroup_create
 # The weight of four processes for the whole cluster: with less, probes fail on a busy machine. The control plane has twice a node's.
-echo "${KUBE_CPU_SHARES:-4096}" >"$(cgroup cpu)/cpu.shares"
-mkdir "$(cgroup cpu)/hub"
-echo 2048 >"$(cgroup cpu)/hub/cpu.shares"
+cgroup_weigh . "${KUBE_CPU_SHARES:-4096}"
+cgroup_weigh hub 2048
 
 key() { openssl ecparam -name prime256v1 -genkey -noout -out "$1.key"; }
 
@@ -63,7 +55,7 @@ for n in "${nodes[@]}"; do user "node-$n" "system:node:node-$n" system:nodes; do
 user admin admin system:masters
 
 (
-  join_cgroup hub
+  cgroup_join hub
   echo "$BASHPID" >hub.pid
   exec setsid env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME="$state" KUBE_DIR="$state" XDG_CACHE_HOME="${cache%/*}" \
     REDOUBT_HOME="$home" REDOUBT_E2E_ROOTFS="$images" unshare --mount --pid --net --fork --mount-proc --kill-child "$here/hub.sh"
