@@ -1,16 +1,19 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Redoubt.Cluster.Tests;
 
 /// <summary>Folders that are filled once in a run, and of which each test takes a copy.</summary>
-internal static class SharedFolders
+public sealed class SharedFolders : IDisposable
 {
+    private static readonly ConcurrentQueue<string> Created = [];
+
     /// <summary>A temporary folder that every user can enter. It is deleted when the run ends.</summary>
     public static string Create()
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-template-").FullName;
         File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => Directory.Delete(folder, recursive: true);
+        Created.Enqueue(folder);
         return folder;
     }
 
@@ -21,5 +24,13 @@ internal static class SharedFolders
         using var cp = Process.Start("cp", ["-a", $"{from}/.", $"{to}/"]);
         cp.WaitForExit();
         Assert.Equal(0, cp.ExitCode);
+    }
+
+    public void Dispose()
+    {
+        while (Created.TryDequeue(out string? folder))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
     }
 }
