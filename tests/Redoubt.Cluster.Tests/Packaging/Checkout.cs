@@ -31,10 +31,6 @@ internal sealed class Checkout : IAsyncDisposable
             Directory.CreateSymbolicLink(Path.Combine(home, build), published);
         }
 
-        // pack compiles the kubectl plugin there, as far as it has changed since the last time.
-        Directory.CreateSymbolicLink(
-            Path.Combine(Directory.CreateDirectory(Path.Combine(home, "build")).FullName, "plugin"),
-            Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, "build", "plugin")).FullName);
         var variables = new Dictionary<string, string>
         {
             ["REDOUBT_HOME"] = home,
