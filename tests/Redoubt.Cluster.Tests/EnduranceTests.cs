@@ -17,9 +17,8 @@ public sealed class EnduranceTests
     public async Task An_hour_of_faults_every_few_seconds_loses_nothing_and_leaves_memory_and_disk_flat()
     {
         var quarter = TimeSpan.FromMinutes(Setting("REDOUBT_SOAK_MINUTES") ?? 60) / 4;
-        int seed = Setting("REDOUBT_SEED") ?? Environment.TickCount, faults = 0;
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
+        int faults = 0;
+        var random = new Random(Seeds.Choose(1));
         await using var cluster = await TestCluster.StartAsync(copies: 6);
         var bank = new Bank(cluster, scale: 2) { ThinkTime = TimeSpan.FromMilliseconds(200) };
         await bank.CreateAsync();

@@ -20,10 +20,10 @@ public sealed class ManyFilesTests
             await cluster.ExecuteAsync($"CREATE DATABASE d{i} STRATEGY file_copy");
         }
 
-        var clock = Stopwatch.StartNew();
+        var killed = FairClock.Now;
         await cluster.DrillAsync("kill", "compute");
         Assert.Equal(tables, await cluster.QueryAsync<long>(@"SELECT count(*) FROM pg_class WHERE relname ~ '^t\d'"));
-        Assert.InRange(clock.Elapsed.TotalSeconds, 0, MostSeconds);
+        Assert.InRange((FairClock.Now - killed).TotalSeconds, 0, MostSeconds);
         Assert.Equal(databases, await cluster.QueryAsync<long>(@"SELECT count(*) FROM pg_database WHERE datname ~ '^d\d'"));
         using var agent = Process.GetProcessById((await cluster.StatusAsync()).Processes.Single(p => p.Role == "primary").Pid!.Value);
         Assert.InRange(agent.PeakWorkingSet64, 1, MostMemory);

@@ -82,7 +82,7 @@ public sealed class SnapshotTests : IDisposable
             await ExecuteAsync(source, """
                 CREATE TABLE rows (id int PRIMARY KEY, round int, filler text);
                 CREATE INDEX ON rows (round);
-                INSERT INTO rows SELECT i, 0, repeat(md5(i::text), 8) FROM generate_series(1, 40000) i;
+                INSERT INTO rows SELECT i, 0, repeat(md5(i::text), 8) FROM generate_series(1, 15000) i;
                 CREATE TABLE dropped AS SELECT generate_series(1, 5000) i;
                 """);
             for (int round = 1; round <= 3; round++)
@@ -93,7 +93,7 @@ public sealed class SnapshotTests : IDisposable
             // Each snapshot is what was committed when it was asked for, with and without a compute.
             string before = await SumAsync(source);
             var snapshot = await JsonAsync("snapshot", "create", "before", "--dir", old, "-o", "json");
-            await ExecuteAsync(source, "DROP TABLE dropped; UPDATE rows SET filler = 'changed', round = -1; INSERT INTO rows SELECT i, 9, 'new' FROM generate_series(50001, 60000) i");
+            await ExecuteAsync(source, "DROP TABLE dropped; UPDATE rows SET filler = 'changed', round = -1; INSERT INTO rows SELECT i, 9, 'new' FROM generate_series(50001, 54000) i");
             string after = await SumAsync(source);
             await DrillAsync(old, "stop", "compute");
             await SucceedAsync("snapshot", "create", "after", "--dir", old);

@@ -38,9 +38,7 @@ public sealed class SoakTests
     [Fact, Soak]
     public async Task Ten_minutes_of_kills_lose_nothing()
     {
-        int seed = Environment.TickCount;
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(Seeds.Choose(1));
         await using var cluster = await TestCluster.StartAsync(copies: 6, groups: 3);
         var bank = new Bank(cluster, scale: 5);
         await bank.CreateAsync();
@@ -62,9 +60,8 @@ public sealed class SoakTests
     public async Task Two_of_six_then_a_zone_then_one_more_are_killed_and_wiped_round_after_round_and_nothing_is_lost()
     {
         string? soak = Environment.GetEnvironmentVariable("REDOUBT_SOAK");
-        int seed = Environment.TickCount, rounds = int.TryParse(soak, out int asked) && asked > 1 ? asked : 30;
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
+        int rounds = int.TryParse(soak, out int asked) && asked > 1 ? asked : 30;
+        var random = new Random(Seeds.Choose(1));
         await using var cluster = await TestCluster.StartAsync(copies: 6, groups: 3);
         var bank = new Bank(cluster, scale: 2);
         await bank.CreateAsync();
