@@ -1,3 +1,2 @@
 // A cluster is up to seven processes and PostgreSQL, and its test mostly waits: three at a time.
 [assembly: Xunit.v3.Parallelization(MaxThreads = 3)]
-[assembly: AssemblyFixture(typeof(Redoubt.Cluster.Tests.SharedFolders))]

@@ -32,7 +32,7 @@ internal sealed record VolumeTemplate(string Id, string Folder)
 
         await Task.WhenAll(copies.Select(copy => volume.StopStorageAsync(copy, cleanly: true)));
         string folder = Directory.CreateTempSubdirectory("redoubt-template-").FullName;
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => Directory.Delete(folder, recursive: true);
+        SharedFolders.DeleteAtEnd(folder);
         await CopyAsync([.. copies.Select(volume.StorageFolder), volume.MembershipFile], folder);
         return new VolumeTemplate(volume.Id, folder);
     }

@@ -17,7 +17,7 @@ internal static class InitDbTemplate
     private static async Task<string> MakeAsync(int major)
     {
         string bin = await PostgresBinaries.EnsureAsync(major), folder = ScratchFolder.Create("redoubt-template-");
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => Directory.Delete(folder, recursive: true);
+        SharedFolders.DeleteAtEnd(folder);
         await using var server = new StockPostgres((PgVersion)major, bin, folder);
         await server.InitDbAsync(checksums: false, default);
         return server.DataFolder;

@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Redoubt.Shared;
 
-namespace Redoubt.Cluster.Tests;
+[assembly: AssemblyFixture(typeof(SharedFolders))]
+
+namespace Redoubt.Shared;
 
 /// <summary>Folders that are filled once in a run, and of which each test takes a copy.</summary>
 public sealed class SharedFolders : IDisposable
@@ -13,9 +16,12 @@ public sealed class SharedFolders : IDisposable
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-template-").FullName;
         File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
-        Created.Enqueue(folder);
+        DeleteAtEnd(folder);
         return folder;
     }
+
+    /// <summary>Has a folder deleted before xUnit returns, which gives the process only ten seconds to exit.</summary>
+    public static void DeleteAtEnd(string folder) => Created.Enqueue(folder);
 
     /// <summary>Copies a folder's contents with their owners, modes and times. The target may be missing, or a link to a folder.</summary>
     public static void Copy(string from, string to)
