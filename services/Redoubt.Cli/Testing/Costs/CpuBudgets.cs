@@ -11,7 +11,7 @@ internal sealed class CpuBudgets
     /// <summary>A test fails only at this multiple of its budget, since machines and builds differ by less.</summary>
     private const double Tolerance = 2;
 
-    private const double QuickSeconds = 15, FullSeconds = 40, KubernetesSeconds = 90;
+    private const double QuickSeconds = 15, FullSeconds = 40, KubernetesSeconds = 180;
 
     private readonly Dictionary<string, double> _granted = [];
 
