@@ -12,7 +12,7 @@ namespace Redoubt.Shared;
 /// results. The lines have tabs between their fields:
 /// <c>suite PID</c>, <c>started NAME UNIX-SECONDS</c>, and <c>ended NAME RESULT OWN-CPU SHARED-CPU WALL-SECONDS</c>.
 /// </summary>
-public sealed class CostRecorder : INotifyTestLifecycle, IDisposable
+internal sealed class CostRecorder : INotifyTestLifecycle, IDisposable
 {
     private const string JournalVariable = "REDOUBT_TEST_COSTS";
 

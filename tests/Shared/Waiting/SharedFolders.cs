@@ -7,7 +7,7 @@ using Redoubt.Shared;
 namespace Redoubt.Shared;
 
 /// <summary>Folders that are filled once in a run, and of which each test takes a copy.</summary>
-public sealed class SharedFolders : IDisposable
+internal sealed class SharedFolders : IDisposable
 {
     private static readonly ConcurrentQueue<string> Created = [];
 
