@@ -21,7 +21,10 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
         var allowedSkips = Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("0" or "false")
             ? new AllowedSkips(File.ReadLines(InCheckout(AllowedSkips.File)))
             : null;
-        var budgets = new CpuBudgets(File.ReadLines(InCheckout(CpuBudgets.File)));
+        var budgets = new CpuBudgets(File.ReadLines(InCheckout(CpuBudgets.File)))
+        {
+            IsDevelopmentBuild = Environment.GetEnvironmentVariable("REDOUBT_IMAGE_BUILD") != "release",
+        };
         var budgeted = end is { } time ? new BudgetedRun(time, await Change.FindAsync(RepositoryLayout.Root, since, cancellation)) : null;
         await InstallAsync(cancellation);
         using var clients = new ClientLinks();

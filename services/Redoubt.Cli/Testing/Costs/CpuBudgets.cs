@@ -8,10 +8,13 @@ internal sealed class CpuBudgets
     /// <summary>Where the list is, from the top of the checkout.</summary>
     public const string File = "tests/cpu-budgets.txt";
 
-    /// <summary>A test fails only at this multiple of its budget, since machines and builds differ by less.</summary>
+    /// <summary>A test fails only at this multiple of its budget, since machines differ by less.</summary>
     private const double Tolerance = 2;
 
     private const double QuickSeconds = 15, FullSeconds = 40, KubernetesSeconds = 180;
+
+    /// <summary>A cluster costs about so many times as much on the development build, whose processes compile as they start.</summary>
+    private const double JitFactor = 4;
 
     private readonly Dictionary<string, double> _granted = [];
 
@@ -29,6 +32,9 @@ internal sealed class CpuBudgets
         }
     }
 
+    /// <summary>Whether the services run on the .NET runtime. Budgets are stated for the release build.</summary>
+    public bool IsDevelopmentBuild { get; init; }
+
     /// <summary>The tests and classes that the list names.</summary>
     public IReadOnlyCollection<string> Names => _granted.Keys;
 
@@ -45,7 +51,9 @@ internal sealed class CpuBudgets
     /// <summary>A share depends on the neighbours, so it counts only on Kubernetes, where the pods are nobody's children.</summary>
     private static double Cost(TestMethod test, TestCaseResult result) => result.OwnCpu + (test.Suite.IsEndToEnd ? result.SharedCpu : 0);
 
-    private double Budget(TestMethod test) =>
+    private double Budget(TestMethod test) => Stated(test) * (IsDevelopmentBuild && test.Suite.StartsClusters ? JitFactor : 1);
+
+    private double Stated(TestMethod test) =>
         test.Tier == TestTier.Soak ? double.PositiveInfinity
         : _granted.TryGetValue(test.Name, out double seconds) || _granted.TryGetValue(test.Class, out seconds) ? seconds
         : test.Suite.IsEndToEnd ? KubernetesSeconds
