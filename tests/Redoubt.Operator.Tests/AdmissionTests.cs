@@ -178,6 +178,10 @@ public sealed partial class AdmissionTests : IAsyncLifetime
             """.ReplaceLineEndings(" "));
     }
 
+    /// <summary>The YAML blocks of a page, as one stream.</summary>
+    internal static string ManifestsIn(string page) =>
+        string.Join("\n---\n", MarkdownYaml().Matches(page).Select(m => m.Groups["yaml"].Value.Replace("\n" + m.Groups["indent"].Value, "\n", StringComparison.Ordinal)));
+
     /// <summary>The files of examples/, and the manifests in docs/operating.</summary>
     public static TheoryData<string> Manifests =>
     [
@@ -192,7 +196,7 @@ public sealed partial class AdmissionTests : IAsyncLifetime
         var text = File.ReadAllText(Repository.PathOf(file));
         if (file.EndsWith(".md", StringComparison.Ordinal))
         {
-            text = string.Join("\n---\n", MarkdownYaml().Matches(text).Select(m => m.Groups["yaml"].Value.Replace("\n" + m.Groups["indent"].Value, "\n", StringComparison.Ordinal)));
+            text = ManifestsIn(text);
         }
 
         foreach (var manifest in Yaml.Documents(text))
