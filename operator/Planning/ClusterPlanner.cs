@@ -68,7 +68,7 @@ public static class ClusterPlanner
         draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, HandoverPlan.Writer(draft)));
         ComputePlan.RemoveOld(draft);
         draft.Apply(ServiceBuilder.ReadOnly(draft.Cluster));
-        draft.Apply(ServiceBuilder.Read(draft.Cluster));
+        ReachabilityPlan.Apply(draft, ServiceBuilder.Read(draft.Cluster), [.. draft.ComputePods.Concat(draft.Replicas).Where(p => p.IsLiving())]);
         ReplicaPlan.Plan(draft);
         SleepPlan.Plan(draft);
         PodMetadataPlan.Plan(draft);

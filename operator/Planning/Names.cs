@@ -60,6 +60,9 @@ public static class Names
     /// <summary>On a replica: <c>yes</c> while it is near enough to the primary for those who read through <c>-ro</c>, else <c>no</c>.</summary>
     public const string FreshLabel = "redoubt.dev/fresh";
 
+    /// <summary>On a gateway or a compute: <c>no</c> while it is silent and another pod can take its clients, else <c>yes</c>.</summary>
+    public const string ReachableLabel = "redoubt.dev/reachable";
+
     /// <summary>On the pod that brings the log of another cluster's archive, in place of a primary: <c>yes</c>; <c>no</c> makes it the primary.</summary>
     public const string FollowLabel = "redoubt.dev/follow";
 

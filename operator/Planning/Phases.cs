@@ -22,6 +22,7 @@ public static class Phases
         ["FollowBehind"] = "archive",
         ["FollowSuperseded"] = "archive",
         ["GatewayUnavailable"] = "gateway",
+        ["GatewayUnreachable"] = "gateway",
         ["ImagePullFailed"] = "image",
         ["LimitRange"] = "limits",
         ["NameTaken"] = "name taken",

@@ -3,7 +3,7 @@ using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
 
-/// <summary>The newest answer of a pod's process, and since when it does not answer. One that never has answered has neither report.</summary>
+/// <summary>The newest answer of a pod's process, and since when it does not answer. A gateway, and one that never has answered, has neither report.</summary>
 /// <param name="Storage">Of a storage pod: its last answer.</param>
 /// <param name="Compute">Of a compute pod: its last answer.</param>
 /// <param name="UnreachableSince">UTC; null while it answers.</param>

@@ -29,9 +29,10 @@ internal static class ReplicaPlan
     {
         PlanBudget(draft);
         var living = Living(draft);
-        foreach (var pod in living.Where(p => IsLost(draft, p)).ToList())
+        foreach (var pod in living.Where(p => IsLost(draft, p) || IsMissed(draft, living, p)).ToList())
         {
-            Remove(draft, living, pod, draft.NodeTrouble(pod)!, new PlannedEvent(true, "ReplicaNodeLost", $"A replica is replaced: {draft.NodeTrouble(pod)}"));
+            string trouble = draft.NodeTrouble(pod) ?? $"node {pod.Spec?.NodeName} does not answer";
+            Remove(draft, living, pod, trouble, new PlannedEvent(true, "ReplicaNodeLost", $"A replica is replaced: {trouble}"));
         }
 
         foreach (var pod in Surplus(draft, living))
@@ -113,18 +114,12 @@ internal static class ReplicaPlan
 
     /// <summary>Kubernetes has given up its node, and it never ran there or has fallen silent while storage answers.</summary>
     private static bool IsLost(PlanDraft draft, V1Pod pod) =>
-        draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsSilent(pod) && draft.StorageAnswers());
+        draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsAway(pod));
 
-    /// <summary>Whether it has been silent for so long that readers should not wait for its kubelet, which may be lost with it.</summary>
-    private static bool IsAway(PlanDraft draft, V1Pod pod)
-    {
-        if (!draft.IsSilent(pod) || !draft.StorageAnswers())
-        {
-            return false;
-        }
-
-        return !draft.Waits(Report(draft, pod)!.UnreachableSince!.Value + Witness.Suspicion - draft.Snapshot.Now);
-    }
+    /// <summary>Readers have no replica left, so one whose node has been silent for a lease is not kept until Kubernetes gives that up.</summary>
+    private static bool IsMissed(PlanDraft draft, List<V1Pod> living, V1Pod pod) =>
+        Serves(draft) && living.TrueForAll(draft.IsAwayWithItsNode) && draft.Replicas.All(p => !p.IsTerminating() || p.Spec?.NodeName != pod.Spec?.NodeName)
+        && !draft.Waits(Report(draft, pod)!.UnreachableSince + Witness.LeaseOf(pod) - draft.Snapshot.Now);
 
     /// <summary>A pod that the server refuses to delete still counts: no other is made in its place.</summary>
     private static void Remove(PlanDraft draft, List<V1Pod> living, V1Pod pod, string why, PlannedEvent told)
@@ -253,13 +248,13 @@ internal static class ReplicaPlan
     /// <summary>Says on each pod whether those who read are led to it, and hands it changed parameters. When all lag, the best of them serves.</summary>
     private static void Mark(PlanDraft draft, List<V1Pod> living)
     {
-        var best = living.Where(p => draft.IsUp(p) && !IsAway(draft, p)).MinBy(p => Report(draft, p)?.Compute?.LagMs ?? 0);
+        var best = living.Where(p => draft.IsUp(p) && !draft.IsAway(p)).MinBy(p => Report(draft, p)?.Compute?.LagMs ?? 0);
         foreach (var pod in living)
         {
             var was = pod.Metadata.Label(Names.FreshLabel);
             var isFresh = pod == best || Report(draft, pod) is not { IsReachable: true, Compute: { } report } ? pod == best || was != "no"
                 : Distance(report) switch { 0 => true, 1 => was != "no", _ => false };
-            var isAway = IsAway(draft, pod);
+            var isAway = draft.IsAway(pod);
             isFresh &= !isAway;
             var (fresh, parameters) = (isFresh ? "yes" : "no", draft.ConfigHash);
             if (was != fresh || pod.Metadata.Annotation(Names.ConfigHashAnnotation) != parameters)

@@ -49,6 +49,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     /// <summary>The same by cluster, as each plan asks for them and there may be a thousand clusters.</summary>
     private readonly ConcurrentDictionary<ObjectKey, IReadOnlyDictionary<TargetId, Target>> clusters = new();
     private volatile IReadOnlyDictionary<string, int> slowStorage = new Dictionary<string, int>();
+    private volatile IReadOnlySet<string> silentNodes = new HashSet<string>();
     private readonly SemaphoreSlim parallel = new(32);
 
     /// <summary>Told with the cluster whose processes say something new.</summary>
@@ -63,18 +64,21 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     public void Track(ObjectKey cluster, IEnumerable<V1Pod> pods, bool busy, bool asleep = false, string? draining = null)
     {
         var wanted = new Dictionary<TargetId, Target>();
-        foreach (var pod in pods.Where(p => p.Role() is not (Names.Restore or Names.Gateway) && p.Status is { Phase: "Running", PodIP.Length: > 0 }
+        foreach (var pod in pods.Where(p => IsAsked(p) && p.Status is { Phase: "Running", PodIP.Length: > 0 }
             && (!p.IsTerminating() || p.Metadata.Name == draining)))
         {
-            var port = pod.IsCompute() ? Ports.ComputeHttp : Ports.StorageHttp;
+            var (kind, path) = pod.IsCompute() ? (Kind.Compute, $"{Ports.ComputeHttp}/status")
+                : pod.Role() == Names.Gateway ? (Kind.Gateway, $"{Ports.GatewayHttp}/healthz") : (Kind.Storage, $"{Ports.StorageHttp}/status");
             var id = new TargetId(ObjectKey.Of(pod), pod.Metadata.Uid, pod.Host());
-            var target = targets.GetOrAdd(id, _ => new Target(cluster, pod.IsCompute(), pod.Spec?.NodeName, new Uri($"http://{pod.Host()}:{port}/status")));
+            var target = targets.GetOrAdd(id, _ => new Target(cluster, kind, pod.Spec?.NodeName, new Uri($"http://{pod.Host()}:{path}")));
             wanted[id] = target;
+            target.HasStarted |= pod.IsReady();
+            target.IsBehindService = pod.Role() is Names.Gateway or Names.Replica;
 
             // Clients wait for a replica that becomes the primary.
             var period = pod.Role() == Names.Compute && pod.Metadata.Label(Names.FollowLabel) != "yes" && target.Report?.Compute?.Role == ProcessRoles.Replica ? Hurried : busy ? Busy : Quiet;
             target.IsDraining = pod.Metadata.Name == draining;
-            period = target.IsDraining ? Hurried : asleep && !pod.IsCompute() ? Drowsy : period;
+            period = target.IsDraining ? Hurried : asleep && kind == Kind.Storage ? Drowsy : period;
             target.Due = period < target.Period ? default : target.Due;
             target.Period = period;
         }
@@ -129,6 +133,9 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     /// <summary>How many storage pods of any cluster answer late, by node. Those of a lost node do not answer at all.</summary>
     public IReadOnlyDictionary<string, int> SlowStorage() => slowStorage;
 
+    /// <summary>Nodes on which a pod has fallen silent and none answers.</summary>
+    public IReadOnlySet<string> SilentNodes() => silentNodes;
+
     /// <summary>Asks until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -137,10 +144,11 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         {
             while (await timer.WaitForNextTickAsync(cancel))
             {
-                slowStorage = targets.Select(t => t.Value).Where(t => t is { IsCompute: false, Node: not null } && t.Pace >= Late && !(time.GetUtcNow() - t.FailingSince > Starving))
+                slowStorage = targets.Select(t => t.Value).Where(t => t is { Kind: Kind.Storage, Node: not null } && t.Pace >= Late && !(time.GetUtcNow() - t.FailingSince > Starving))
                     .GroupBy(t => t.Node!).ToDictionary(g => g.Key, g => g.Count());
                 var now = time.GetUtcNow();
-                foreach (var target in targets.Select(t => t.Value).Where(t => t.Due <= now && !t.Asking))
+                var failing = LookAtNodes();
+                foreach (var target in targets.Select(t => t.Value).Where(t => !t.Asking && (t.Due <= now || t.AskedAt < failing.GetValueOrDefault(t.Node ?? ""))))
                 {
                     target.Asking = true;
                     _ = AskAsync(target, cancel);
@@ -154,6 +162,24 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     }
 
     public void Dispose() => parallel.Dispose();
+
+    /// <summary>A gateway matters while its Service could lead to it, or is kept from that.</summary>
+    private static bool IsAsked(V1Pod pod) => pod.Role() == Names.Gateway ? pod.IsReady() || pod.IsWithdrawn() : pod.Role() != Names.Restore;
+
+    /// <summary>Notes the silent nodes.</summary>
+    /// <returns>By node, when a pod there last began to fail. Its neighbours are asked at once, however rarely they are otherwise.</returns>
+    private Dictionary<string, DateTimeOffset> LookAtNodes()
+    {
+        var failing = targets.Select(t => t.Value).Where(t => t is { HasStarted: true, FailingSince: not null, Node: not null }).ToList();
+        var silent = failing.Where(t => t.Report is { IsReachable: false }).Select(t => t.Node!).ToHashSet();
+        if (silent.Count > 0)
+        {
+            silent.ExceptWith(targets.Select(t => t.Value).Where(t => t is { FailingSince: null, Report: not null }).Select(t => t.Node ?? ""));
+        }
+
+        silentNodes = silent;
+        return failing.GroupBy(t => t.Node!).ToDictionary(g => g.Key, g => g.Max(t => t.FailingSince) ?? default);
+    }
 
     /// <summary>Asks once, and again by itself while the next question is due before the timer would get to it.</summary>
     private async Task AskAsync(Target target, CancellationToken cancel)
@@ -172,7 +198,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
                 await Task.Delay(soon, time, cancel);
             }
 
-            if (target is { IsCompute: false, FailingSince: null } && target.MeasureDue <= time.GetUtcNow())
+            if (target is { Kind: Kind.Storage, FailingSince: null } && target.MeasureDue <= time.GetUtcNow())
             {
                 await MeasureAsync(target, cancel);
             }
@@ -183,7 +209,9 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         }
         finally
         {
-            target.Due = time.GetUtcNow() + (target.FailingSince is not null || target.Period < Quiet ? Busy : Durations.Max(target.Period, Share * targets.Count));
+            // Clients time out until the second failure takes the pod out of its Service.
+            target.Due = target is { IsBehindService: true, HasStarted: true, FailingSince: not null, Report: not { IsReachable: false } } ? default
+                : time.GetUtcNow() + (target.FailingSince is not null || target.Period < Quiet ? Busy : Durations.Max(target.Period, Share * targets.Count));
             target.Asking = false;
         }
     }
@@ -251,12 +279,18 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     {
         var (asked, began) = (time.GetUtcNow(), time.GetTimestamp());
         int orders = target.Orders;
+        target.AskedAt = asked;
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(TimeSpan.FromSeconds(2));
-            var compute = target.IsCompute ? await http.GetFromJsonAsync(target.Address, StatusJson.Compute, limit.Token) : null;
-            var storage = target.IsCompute ? null : await http.GetFromJsonAsync(target.Address, StatusJson.Storage, limit.Token);
+            var compute = target.Kind == Kind.Compute ? await http.GetFromJsonAsync(target.Address, StatusJson.Compute, limit.Token) : null;
+            var storage = target.Kind == Kind.Storage ? await http.GetFromJsonAsync(target.Address, StatusJson.Storage, limit.Token) : null;
+            if (target.Kind == Kind.Gateway)
+            {
+                await http.GetStringAsync(target.Address, limit.Token);
+            }
+
             lock (target.Gate)
             {
                 // The answer to an order that was sent meanwhile may be newer.
@@ -308,6 +342,7 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
             AsleepAt = compute?.State == ProcessStates.Sleeping ? now.UtcDateTime : target.Report?.AsleepAt,
         };
         target.FailingSince = null;
+        target.HasStarted = true;
     }
 
     /// <summary>Reads how quickly a copy acknowledges log. Where that fails the next time is soon enough.</summary>
@@ -333,18 +368,23 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         null => "",
         { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.LastWords} {string.Join(',', report.Lagging())}",
         { Storage: { } s } => $"{report.IsReachable} {s.State} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null}")),
-        _ => "unreachable",
+        _ => report.IsReachable ? "reachable" : "unreachable",
     };
 
     private static long SilenceStep(PodReport report) => WriterSilence(report) is not { } ms || ms < Witness.Suspicion.TotalMilliseconds ? 0
         : ms < WatchedSilenceMs ? ms / 1_000 : -Math.Min(ms / 10_000, 60);
 
+    private enum Kind { Storage, Compute, Gateway }
+
     private readonly record struct TargetId(ObjectKey Pod, string Uid, string Host);
 
-    private sealed class Target(ObjectKey cluster, bool isCompute, string? node, Uri address)
+    private sealed class Target(ObjectKey cluster, Kind kind, string? node, Uri address)
     {
         public ObjectKey Cluster { get; } = cluster;
-        public bool IsCompute { get; } = isCompute;
+        public Kind Kind { get; } = kind;
+        public bool HasStarted { get; set; }
+        public bool IsBehindService { get; set; }
+        public DateTimeOffset AskedAt { get; set; }
         public string? Node { get; } = node;
         public TimeSpan Pace { get; set; }
         public AckPace Acks { get; } = new();

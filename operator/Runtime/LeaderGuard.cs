@@ -13,11 +13,13 @@ namespace Redoubt.Operator.Runtime;
 /// </summary>
 public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, OperatorMetrics metrics, ILogger log)
 {
-    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(10);
+    /// <summary>Short enough for the next leader to take a lost node's pods out of their Services as soon as a primary is replaced.</summary>
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(6);
 
-    /// <summary>Work stops this long after the last renewal, well before others may take the Lease.</summary>
-    private static readonly TimeSpan RenewDeadline = TimeSpan.FromSeconds(7);
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+    /// <summary>Work stops this long after the last renewal, before others may take the Lease.</summary>
+    private static readonly TimeSpan RenewDeadline = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestLimit = TimeSpan.FromSeconds(4);
 
     private readonly Repeats repeats = new(TimeProvider.System);
     private string? following;
@@ -56,7 +58,7 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
             cancel.ThrowIfCancellationRequested();
             try
             {
-                var lease = await ReadAsync(Period * 2, cancel);
+                var lease = await ReadAsync(RequestLimit, cancel);
                 var now = (lease?.Spec?.HolderIdentity, lease?.Spec?.RenewTime);
                 if (now != seen)
                 {
@@ -68,7 +70,7 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
                     || unchanged.Elapsed >= TimeSpan.FromSeconds(lease!.Spec.LeaseDurationSeconds ?? LeaseDuration.TotalSeconds);
                 if (isFree)
                 {
-                    await HoldAsync(lease, Period * 2, cancel);
+                    await HoldAsync(lease, RequestLimit, cancel);
                     return;
                 }
 
@@ -101,7 +103,8 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
             var sinceRenewal = Stopwatch.StartNew();
             while (!working.IsCompleted && !cancel.IsCancellationRequested)
             {
-                await Task.WhenAny(working, Task.Delay(Jittered(Period), lost.Token));
+                var pause = Durations.Min(Jittered(Period), Durations.Max(RenewDeadline - sinceRenewal.Elapsed, TimeSpan.Zero));
+                await Task.WhenAny(working, Task.Delay(pause, lost.Token));
                 var left = RenewDeadline - sinceRenewal.Elapsed;
                 if (left <= TimeSpan.Zero)
                 {
@@ -119,7 +122,7 @@ public sealed class LeaderGuard(Kubernetes client, OperatorOptions options, Oper
                         break;
                     }
 
-                    await HoldAsync(lease, left, lost.Token);
+                    await HoldAsync(lease, Durations.Max(RenewDeadline - sinceRenewal.Elapsed, TimeSpan.Zero), lost.Token);
                     sinceRenewal = attempt;
                 }
                 catch (Exception e) when (IsPassing(e, cancel))

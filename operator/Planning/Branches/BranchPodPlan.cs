@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Branches;
@@ -13,8 +14,8 @@ namespace Redoubt.Operator.Planning.Branches;
 /// </summary>
 internal static class BranchPodPlan
 {
-    /// <summary>A pod that answers neither a gateway nor the operator for so long is given up.</summary>
-    private static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(30);
+    /// <summary>A pod that has never answered a gateway or the operator is given up after so long.</summary>
+    private static readonly TimeSpan LongStart = TimeSpan.FromSeconds(30);
 
     /// <summary>A pod that has ended is kept for its log.</summary>
     private static readonly TimeSpan KeepEnded = TimeSpan.FromMinutes(10);
@@ -123,6 +124,10 @@ internal static class BranchPodPlan
         pod.Metadata.Annotations[Names.ConfigHashAnnotation] = HashOf(files);
         pod.Metadata.Annotations[Names.StartConfigAnnotation] = PodParts.Hash(files[PostgresConfigBuilder.ParametersKey]);
         UnhashedParts.AddTo(pod, cluster, draft.View.Options, draft.View.Refusals);
+
+        // A predecessor that has not ended may be all that was on a lost node.
+        var left = draft.Pods.Where(p => !p.IsTerminal()).Select(p => p.Spec.NodeName).OfType<string>();
+        SuccessorParts.Avoid(pod, draft.View.SilentNodes.Concat(left));
         draft.Steps.Add(new PlanStep.Create(pod, "a client waits for the branch") { IfPreviousDone = true });
     }
 
@@ -169,13 +174,32 @@ internal static class BranchPodPlan
         Report(draft, pod) switch
         {
             _ when !PlanDraft.IsCurrent(pod, wanted) => "its image, resources or placement have changed",
-            { UnreachableSince: { } since } when draft.View.IsWanted && !draft.Waits(since + LongSilence - draft.View.Now) =>
-                "it does not answer, and a client waits",
+            { UnreachableSince: { } since } report when draft.View.IsWanted
+                && !draft.Waits(since + Patience(pod, report) - draft.View.Now) => "it does not answer, and a client waits",
+            null when draft.View.IsWanted && WaitsForSilentNode(draft, pod) => "its node does not answer, and a client waits",
             { Compute: { PendingRestart.Count: > 0, ParametersRejected: null or [] } } when files is not null
                 && pod.Metadata.Annotation(Names.StartConfigAnnotation) != PodParts.Hash(files[PostgresConfigBuilder.ParametersKey]) =>
                 "a changed parameter needs a restart",
             _ => null,
         };
+
+    /// <summary>A pod that has served gets its lease: on a node that is cut off it answers reads for so long.</summary>
+    private static TimeSpan Patience(V1Pod pod, PodReport report) =>
+        report.Compute is not null || pod.IsReady() ? Witness.LeaseOf(pod) : LongStart;
+
+    /// <summary>It was bound before the node's loss was known. A successor that is bound there too had no other node, and stays.</summary>
+    private static bool WaitsForSilentNode(BranchDraft draft, V1Pod pod)
+    {
+        if (pod.Status?.Phase is not (null or "Pending") || pod.Spec.NodeName is not { Length: > 0 } node
+            || draft.Pods.Any(p => p != pod && p.Spec.NodeName == node && p.Status?.Phase is null or "Pending"))
+        {
+            return false;
+        }
+
+        // No event tells the branch that a node has fallen silent.
+        draft.Waits(AskAgain);
+        return draft.View.SilentNodes.Contains(node);
+    }
 
     private static void Release(BranchDraft draft, V1Pod pod, TimeSpan slept)
     {

@@ -60,6 +60,9 @@ public sealed record BranchView
     /// <summary>By name of the pod.</summary>
     public IReadOnlyDictionary<string, PodReport> Reports { get; init; } = new Dictionary<string, PodReport>();
 
+    /// <summary>Nodes on which a pod of any cluster has fallen silent and none answers.</summary>
+    public IReadOnlyList<string> SilentNodes { get; init; } = [];
+
     /// <summary>Whether a client waits at a gateway to which no agent of the branch is linked.</summary>
     public bool IsWanted { get; init; }
 

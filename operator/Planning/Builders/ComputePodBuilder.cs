@@ -32,6 +32,7 @@ public static class ComputePodBuilder
         var name = Names.ComputePod(cluster.Metadata.Name, generation);
         var metadata = Owners.Owned(cluster, name, Names.Compute);
         metadata.Labels[Names.PodLabel] = name;
+        metadata.Labels[Names.ReachableLabel] = "yes";
         if (isReplica)
         {
             metadata.Labels[Names.RoleLabel] = Names.Replica;

@@ -42,6 +42,15 @@ internal static class PodHealth
     public static bool IsSilent(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) is { IsReachable: false } report
         && (report.Compute is not null || report.Storage is not null || pod.IsReady() || draft.NodeTrouble(pod) is not null);
 
+    public static bool Answers(this PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) is { IsReachable: true };
+
+    /// <summary>It is silent while storage answers, so clients should not wait for its kubelet, which may be lost with it.</summary>
+    public static bool IsAway(this PlanDraft draft, V1Pod pod) => draft.IsSilent(pod) && draft.StorageAnswers();
+
+    /// <summary>It is away, and no other pod of the cluster answers from its node.</summary>
+    public static bool IsAwayWithItsNode(this PlanDraft draft, V1Pod pod) =>
+        draft.IsAway(pod) && !draft.Snapshot.Pods.Any(p => p.Spec?.NodeName == pod.Spec?.NodeName && draft.Answers(p));
+
     /// <summary>It is bound to a node that Kubernetes has given up, and has not started there for a minute.</summary>
     public static bool WaitsForLostNode(this PlanDraft draft, V1Pod pod)
     {

@@ -33,15 +33,19 @@ internal static class SuccessorParts
     /// <summary>The scheduler takes a lost node for ready for most of a minute, and prefers it, because its pods are gone.</summary>
     public static void AvoidSilentNodes(PlanDraft draft, V1Pod pod)
     {
-        var nodes = draft.Snapshot.Pods.Where(draft.IsSilent).Select(p => p.Spec?.NodeName).OfType<string>().Distinct();
+        Avoid(pod, draft.Snapshot.Pods.Where(draft.IsAway).Select(p => p.Spec?.NodeName).OfType<string>());
+    }
 
+    /// <summary>Makes a new pod prefer any other node.</summary>
+    public static void Avoid(V1Pod pod, IEnumerable<string> nodes)
+    {
         // A requirement on a field takes one value; those of a term must all hold.
         List<V1NodeSelectorRequirement> others =
         [
-            .. nodes.Order(StringComparer.Ordinal)
+            .. nodes.Distinct().Order(StringComparer.Ordinal)
                 .Select(node => new V1NodeSelectorRequirement { Key = "metadata.name", OperatorProperty = "NotIn", Values = [node] }),
         ];
-        if (others.Count == 0 || !draft.StorageAnswers())
+        if (others.Count == 0)
         {
             return;
         }

@@ -61,7 +61,7 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
         draft.Copies.Where(c => c.Answers).SelectMany(c => c.Report!.Storage!.Segments).Where(s => s.WriterSilentMs is not null);
 
     /// <summary>A pod template may set the lease.</summary>
-    private static TimeSpan LeaseOf(V1Pod pod)
+    public static TimeSpan LeaseOf(V1Pod pod)
     {
         var own = pod.Spec?.Containers?.FirstOrDefault(c => c.Name == Names.Compute);
         string? value = own?.Env?.LastOrDefault(e => e.Name == Variables.LeaseMs)?.Value;

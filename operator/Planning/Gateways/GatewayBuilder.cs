@@ -30,6 +30,7 @@ public static class GatewayBuilder
         var resources = PodParts.Resources(spec.GatewayInForce()!.Resources);
         var metadata = Owners.Owned(cluster, name, Names.Gateway);
         metadata.Labels[Names.VolumeLabel] = volumeId;
+        metadata.Labels[Names.ReachableLabel] = "yes";
         metadata.Annotations = new Dictionary<string, string>
         {
             [RequiredAnnotation] = PodParts.Hash($"{volumeId} {certificate} {KubernetesJson.Serialize(resources ?? new())}"),

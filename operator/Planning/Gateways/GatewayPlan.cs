@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 using Redoubt.Processes;
 
@@ -25,7 +26,7 @@ internal static class GatewayPlan
         }
 
         var cluster = draft.Cluster;
-        draft.Apply(GatewayBuilder.Clients(cluster));
+        ReachabilityPlan.Apply(draft, GatewayBuilder.Clients(cluster), Living(draft));
         draft.Apply(GatewayBuilder.Links(cluster));
         draft.Apply(GatewayBuilder.Disruptions(cluster, draft.NothingTakesPods ? 0 : spec.Instances - 1));
         draft.Apply(GatewayBuilder.Network(cluster, draft.Snapshot.Options.Namespace));
@@ -35,8 +36,9 @@ internal static class GatewayPlan
         draft.OutdatedGateways = living.Count(p => IsOutdated(p, wanted));
         RemoveUseless(draft, living, wanted);
 
-        // A pod on a node that Kubernetes has given up gets no new clients. It may still serve its old ones, so it is left running.
-        var counted = living.FindAll(p => draft.NodeTrouble(p) is null);
+        // A pod on a lost node gets no new clients. It may still serve its old ones, so it is left running.
+        var away = living.FindAll(p => draft.NodeTrouble(p) is null && (p.IsWithdrawn() || draft.IsAwayWithItsNode(p)));
+        var counted = living.FindAll(p => draft.NodeTrouble(p) is null && !away.Contains(p));
         foreach (var pod in counted.OrderBy(p => p.IsReady()).ThenBy(p => !IsOutdated(p, wanted))
             .ThenByDescending(p => p.Metadata.CreationTimestamp).Take(counted.Count - spec.Instances).ToList())
         {
@@ -50,17 +52,22 @@ internal static class GatewayPlan
             Delete(draft, living, due, "a restart was requested, or its resources or its certificate have changed");
         }
 
+        // A stand-in ends with its sessions when the node returns, so a silent node gets one only if clients have no other gateway.
+        int present = counted.Count(living.Contains);
+        int missing = Math.Max(spec.Instances - present - away.Count, present == 0 && away.Count <= spec.Instances ? 1 : 0);
+
         // With a toleration for every taint, a new pod may be bound to the same lost node.
-        int missing = Math.Min(spec.Instances - counted.Count(living.Contains), (2 * spec.Instances) - living.Count);
-        foreach (string name in UnusedNames(draft).Take(missing))
+        foreach (string name in UnusedNames(draft).Take(Math.Min(missing, (2 * spec.Instances) - living.Count)))
         {
+            var pod = Build(draft, name);
+            SuccessorParts.AvoidSilentNodes(draft, pod);
             draft.Create(
-                Build(draft, name), $"the spec asks for {Plural.Of(spec.Instances, "gateway")}",
+                pod, $"the spec asks for {Plural.Of(spec.Instances, "gateway")}",
                 new PlannedEvent(false, "GatewayStarted", "A gateway is started"));
         }
     }
 
-    /// <summary>The gateways that get new clients.</summary>
+    /// <summary>The gateways that Kubernetes takes for ready. One that is withdrawn from the Service may still have clients.</summary>
     public static List<V1Pod> Ready(PlanDraft draft) =>
         Living(draft).FindAll(p => p.IsReady() && p.Metadata.Label(Names.VolumeLabel) == draft.VolumeId);
 
@@ -68,7 +75,7 @@ internal static class GatewayPlan
     /// <returns>Null once the cluster has no gateway and nothing is left of one.</returns>
     public static GatewayStatus? Tell(PlanDraft draft)
     {
-        int ready = Ready(draft).Count;
+        int ready = Ready(draft).Count(p => !p.IsWithdrawn());
         if (draft.Spec.GatewayInForce() is not { } spec || draft.Cluster.Metadata.DeletionTimestamp is not null)
         {
             // Until the removal is complete, the status makes the next plan go on with it.
@@ -94,7 +101,11 @@ internal static class GatewayPlan
             PendingPlan.Check(draft, pending);
         }
 
-        if (ready < spec.Instances && !draft.Spec.Paused)
+        var withdrawn = Ready(draft).FindAll(p => p.IsWithdrawn());
+        draft.Problems.AddRange(withdrawn.Select(p => new Problem(
+            "GatewayUnreachable",
+            $"{p.Name()} on node {p.Spec.NodeName} has stopped answering, and gets no new clients until it is back: check the node")));
+        if (ready + withdrawn.Count < spec.Instances && !draft.Spec.Paused)
         {
             draft.Activities.Add($"Starting gateways ({ready} of {spec.Instances} ready)");
         }

@@ -54,6 +54,7 @@ internal sealed class BranchObserver(
             Stored = catalogs.Of(host, cluster?.Status?.VolumeId, BranchNames.Owner(branch)),
             Result = calls.ResultOf(branch),
             Reports = monitor.Reports(key),
+            SilentNodes = [.. services.Clusters.SilentNodes().Union(monitor.SilentNodes())],
             IsWanted = routes.IsWanted(host, key.Name),
             RoutedVolume = routes.RoutedVolume(host, key.Name),
         };

@@ -7,6 +7,7 @@ using Redoubt.Control.Gateway;
 using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
@@ -46,8 +47,9 @@ public sealed class RouteKeeper(
         foreach (var pod in pods.Where(p => p.Role() == Names.Gateway && p.Status is { Phase: "Running", PodIP.Length: > 0 }))
         {
             var poll = polls[(pod.Uid(), pod.Host())] = before.GetValueOrDefault((pod.Uid(), pod.Host())) ?? new Poll(pod, list);
-            isSame &= poll.IsReady == pod.IsReady();
-            poll.IsReady = pod.IsReady();
+            bool takesClients = pod.IsReady() && !pod.IsWithdrawn();
+            isSame &= poll.IsReady == takesClients;
+            poll.IsReady = takesClients;
             poll.Want(list);
         }
 

@@ -43,6 +43,12 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         links.Inc();
         try
         {
+            if (route.IsBranch)
+            {
+                // A branch on a lost node gets another pod only when it is wanted, which it is not while this link stands.
+                TcpLiveness.Apply(socket, idleSeconds: 2, intervalSeconds: 1, probes: 3);
+            }
+
             await ReceiveAsync(link, agent, route, first, ending.Token);
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)

@@ -24,17 +24,20 @@ public static class TcpLiveness
     private const int LevelTcp = 6;
 
     /// <summary>Switches it on; no request waits for a fuller packet either.</summary>
-    public static void Apply(Socket socket)
+    public static void Apply(Socket socket) => Apply(socket, IdleSeconds, IntervalSeconds, Probes);
+
+    /// <summary>The same with other times: the connection ends after the idle time and an interval for each probe.</summary>
+    public static void Apply(Socket socket, int idleSeconds, int intervalSeconds, int probes)
     {
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, IdleSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, IntervalSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, Probes);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, idleSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, intervalSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, probes);
 
         // Keepalive says nothing while sent bytes are unacknowledged: then this does.
         Span<byte> milliseconds = stackalloc byte[4];
-        BitConverter.TryWriteBytes(milliseconds, DeadAfterSeconds * 1000);
+        BitConverter.TryWriteBytes(milliseconds, (idleSeconds + (probes * intervalSeconds)) * 1000);
         socket.SetRawSocketOption(LevelTcp, UserTimeoutOption, milliseconds);
     }
 }

@@ -268,6 +268,8 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         var database = await shared.DatabaseAsync();
         var (primary, replica) = await database.SettledAsync();
         string node = primary.Spec.NodeName;
+        await using var clients = new ServiceClients(Target, database.Database);
+        await clients.StartAsync(node);
         await new OperatorPlacement(Target).ArrangeAsync(node, withLeader);
         await KeepNodesReadyAsync();
         await using var writer = await database.WriteAsync();
@@ -285,6 +287,7 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
             && (string?)status["primary"] == replica.Name() && (string?)status["segmentsReady"] == "2/3"
             && (await database.Database.ConditionAsync("Ready")).Status == "True");
         Assert.DoesNotContain("NodeStarved", (await database.StatusAsync()).ToJsonString(), StringComparison.Ordinal);
+        await clients.VerifyAsync(lost);
 
         await bringBack(node);
         Assert.Equal(replica.Uid(), (await database.HealthyAsync()).Primary.Uid());

@@ -58,20 +58,25 @@ internal sealed class OperatorPlacement(Target target)
         return found;
     }
 
-    /// <summary>A taint steers the new pod. Cordoning would do the same, but the operator takes it for a drain.</summary>
-    private async Task ReplaceAsync(V1Pod pod, string node, bool onNode)
+    /// <summary>A taint steers the pods that start meanwhile. Cordoning would do the same, but the operator takes it for a drain.</summary>
+    public async Task SteerAsync(string node, bool onNode, Func<Task> start)
     {
         string[] barred = onNode ? [.. LocalCluster.Nodes.Where(other => other != node)] : [node];
         string output = await target.KubectlAsync(null, ["taint", "node", .. barred, $"{Taint}:NoSchedule"]);
         Assert.Contains("tainted", output, StringComparison.Ordinal);
         try
         {
-            await target.Client.DeleteNamespacedPodAsync(pod.Name(), Target.OperatorNamespace);
-            await PodsAsync();
+            await start();
         }
         finally
         {
             await target.KubectlAsync(null, ["taint", "node", .. barred, $"{Taint}-"]);
         }
     }
+
+    private Task ReplaceAsync(V1Pod pod, string node, bool onNode) => SteerAsync(node, onNode, async () =>
+    {
+        await target.Client.DeleteNamespacedPodAsync(pod.Name(), Target.OperatorNamespace);
+        await PodsAsync();
+    });
 }

@@ -81,6 +81,37 @@ public sealed class BranchPlannerTests
     }
 
     [Fact]
+    public void A_pod_on_a_lost_node_is_replaced_elsewhere_when_its_lease_is_over()
+    {
+        var view = Idle();
+        var pod = Wake(view);
+        (pod.Spec.NodeName, pod.Status) = ("w1", new V1PodStatus { Phase = "Running" });
+        var reports = new Dictionary<string, PodReport> { [pod.Name()] = new(null, new ComputeReport { State = "ready" }, view.Now) };
+        view = view with { Pods = [pod], Reports = reports, IsWanted = true };
+        Assert.Empty(BranchPlanner.Plan(view with { Now = view.Now.AddSeconds(9) }).Steps.OfType<PlanStep.Delete>());
+        Assert.Single(BranchPlanner.Plan(view with { Now = view.Now.AddSeconds(10) }).Steps.OfType<PlanStep.Delete>());
+
+        pod.Metadata.DeletionTimestamp = view.Now;
+        Assert.Equal(["w1", "w2"], Wake(view with { SilentNodes = ["w2"] }).AvoidedNodes());
+    }
+
+    [Fact]
+    public void A_pod_that_was_bound_to_a_lost_node_is_replaced_once()
+    {
+        var view = Idle() with { IsWanted = true };
+        var first = Wake(view);
+        first.Spec.NodeName = "w1";
+        Assert.Empty(BranchPlanner.Plan(view with { Pods = [first] }).Steps.OfType<PlanStep.Delete>());
+        view = view with { Pods = [first], SilentNodes = ["w1"] };
+        Assert.Single(BranchPlanner.Plan(view).Steps.OfType<PlanStep.Delete>());
+
+        first.Metadata.DeletionTimestamp = view.Now;
+        var second = Wake(view);
+        second.Spec.NodeName = "w1";
+        Assert.Empty(BranchPlanner.Plan(view with { Pods = [first, second] }).Steps.OfType<PlanStep.Delete>());
+    }
+
+    [Fact]
     public void The_certificate_of_a_running_branch_is_renewed_when_it_is_due()
     {
         var view = Idle() with { IsWanted = true };
@@ -225,7 +256,7 @@ public sealed class BranchPlannerTests
     private static V1Pod Wake(BranchView view) => Pods(BranchPlanner.Plan(view with { IsWanted = true })).Single();
 
     /// <summary>A branch that is ready and has no pod.</summary>
-    private static BranchView Idle()
+    internal static BranchView Idle()
     {
         var seen = GatewayCases.Of("ready");
         var branch = new DatabaseBranch

@@ -71,6 +71,13 @@ internal static class GatewayCases
     public static List<V1Pod> Created(this ClusterPlan plan) =>
         [.. plan.Steps.OfType<PlanStep.Create>().Select(s => s.Object).OfType<V1Pod>()];
 
+    /// <summary>The nodes that a new pod prefers not to run on.</summary>
+    public static string[] AvoidedNodes(this V1Pod pod) =>
+    [
+        .. pod.Spec.Affinity.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution[^1].Preference.MatchFields
+            .Select(field => field.Values[0]),
+    ];
+
     /// <summary>What the plan does to pods, such as <c>delete demo-compute-1</c>.</summary>
     public static string[] Acts(this ClusterPlan plan) =>
     [

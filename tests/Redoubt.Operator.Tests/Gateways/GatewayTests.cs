@@ -99,6 +99,24 @@ public sealed class GatewayTests
         await harness.UntilAsync(() => harness.Cluster() is null && harness.Pods(Names.Gateway).Count == 0, () => "all is gone");
     }
 
+    [Fact]
+    public async Task A_gateway_that_falls_silent_beside_a_sleeping_primary_leaves_the_Service_until_it_answers()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        await ReleaseAsync(harness, "demo-compute-1");
+        await EndpointsAsync("demo-gateway-0", "demo-gateway-1");
+        harness.Node.Silent["demo-gateway-1"] = true;
+        await EndpointsAsync("demo-gateway-0");
+        harness.Node.Silent.Clear();
+        await EndpointsAsync("demo-gateway-0", "demo-gateway-1");
+
+        Task EndpointsAsync(params string[] names) => harness.UntilAsync(
+            () => harness.Registry.Get(BuiltInTypes.Services, "default", "demo-gateway").Object("spec", "selector") is { } selector
+                && harness.Pods(Names.Gateway).Where(p => selector.All(l => p.Text("metadata", "labels", l.Key) == l.Value.Text()))
+                    .Select(p => p.Name()).SequenceEqual(names),
+            () => $"the Service selects {string.Join(", ", names)}");
+    }
+
     private static async Task ReleaseAsync(OperatorHarness harness, string primary)
     {
         harness.Apply("{storage: {copies: 1}, gateway: {releasePodAfter: 1s}}");

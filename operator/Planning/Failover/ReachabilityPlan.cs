@@ -1,0 +1,72 @@
+using k8s.Models;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning.Failover;
+
+/// <summary>
+/// Takes the pods of a lost node out of a Service, where Kubernetes would leave them for most of a minute (docs/decisions/0160). It never
+/// takes out the last ready one, and none while the operator may be the one that is cut off.
+/// </summary>
+internal static class ReachabilityPlan
+{
+    /// <summary>A gateway that answers again gets so long to be linked by the agents and to be given the current branches.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+
+    /// <summary>Labels the pods, and applies their Service.</summary>
+    /// <param name="draft">The plan.</param>
+    /// <param name="service">Its selector finds <paramref name="pods"/>.</param>
+    /// <param name="pods">Those that are living.</param>
+    public static void Apply(PlanDraft draft, V1Service service, IReadOnlyList<V1Pod> pods)
+    {
+        // The pods of an earlier release get the label first, or the Service would be empty.
+        if (pods.All(p => p.Metadata.Label(Names.ReachableLabel) is not null))
+        {
+            service.Spec.Selector[Names.ReachableLabel] = "yes";
+        }
+
+        draft.Apply(service);
+        var withdrawn = Withdrawn(draft, pods);
+        foreach (var pod in pods.OrderBy(withdrawn.Contains))
+        {
+            string label = withdrawn.Contains(pod) ? "no" : "yes";
+            if (pod.Metadata.Label(Names.ReachableLabel) != label)
+            {
+                var labels = new Dictionary<string, string?> { [Names.ReachableLabel] = label };
+                string why = $"it {(label == "no" ? "does not answer and leaves" : "may get clients of")} Service {service.Name()}";
+                draft.Steps.Add(new PlanStep.MarkPod(ObjectKey.Of(pod), labels, new Dictionary<string, string?>(), why));
+            }
+        }
+    }
+
+    /// <summary>Whether its label keeps it out of its Service.</summary>
+    public static bool IsWithdrawn(this V1Pod pod) => pod.Metadata.Label(Names.ReachableLabel) == "no";
+
+    private static List<V1Pod> Withdrawn(PlanDraft draft, IReadOnlyList<V1Pod> pods)
+    {
+        var doubted = pods.Where(p => IsDoubted(draft, p)).ToList();
+        var others = pods.Except(doubted).Where(p => p.IsReady()).ToList();
+        if (others.Exists(draft.Answers))
+        {
+            return doubted;
+        }
+
+        if (others.Count == 0 && doubted.Exists(p => p.IsReady() && draft.Answers(p)))
+        {
+            // One that has only just come back is better than none.
+            return doubted.FindAll(p => !draft.Answers(p));
+        }
+
+        // No pod is known to be better, so nothing changes, unless the Service would be empty.
+        return others.Count > 0 || doubted.Exists(p => p.IsReady() && !p.IsWithdrawn()) ? doubted.FindAll(IsWithdrawn) : [];
+    }
+
+    private static bool IsDoubted(PlanDraft draft, V1Pod pod) => draft.ReportOf(pod) switch
+    {
+        null => pod.IsWithdrawn(),
+
+        // Storage is the better witness of a primary.
+        _ when pod.Role() == Names.Compute && !draft.IsFollowing => SilencePlan.IsSuspect(draft, pod),
+        { IsReachable: false } => pod.IsWithdrawn() || draft.IsAway(pod),
+        var report => pod.IsWithdrawn() && pod.Role() == Names.Gateway && draft.Waits(report.BackSince + Settling - draft.Snapshot.Now),
+    };
+}
