@@ -4,7 +4,7 @@ metadata:
   name: changestreams.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -238,6 +238,8 @@ spec:
             status:
               description: State of the stream, as last observed by the operator. Position and lag are refreshed at most every 10 s.
               type: object
+              # Flux takes an object without a status for healthy.
+              default: {observedGeneration: -1}
               properties:
                 phase:
                   description: Starting, Snapshotting, Streaming, Waiting, Stopped or Deleting.
@@ -247,7 +249,7 @@ spec:
                   type: string
                 observedGeneration: {description: Generation of the spec that the status describes., type: integer, format: int64}
                 conditions:
-                  description: Ready and SlotAtRisk. A stream is ready while it publishes a snapshot or changes.
+                  description: Ready, SlotAtRisk, and at times Reconciling or Stalled. A stream is ready while it publishes a snapshot or changes.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

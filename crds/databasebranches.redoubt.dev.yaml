@@ -4,7 +4,7 @@ metadata:
   name: databasebranches.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -225,6 +225,8 @@ spec:
             status:
               description: State of the branch, as last observed by the operator.
               type: object
+              # Flux takes an object without a status for healthy.
+              default: {observedGeneration: -1}
               properties:
                 phase:
                   description: Waiting, Creating, Resetting, Sleeping, Waking, Ready, Failed, Lost, Expired, Detaching, Detached or Deleting.
@@ -234,7 +236,7 @@ spec:
                   type: string
                 observedGeneration: {description: Generation of the spec that the status describes., type: integer, format: int64}
                 conditions:
-                  description: Ready and Degraded. A sleeping branch is ready.
+                  description: Ready, Degraded, and at times Reconciling or Stalled. A sleeping branch is ready. Expired or Detached replaces Ready.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

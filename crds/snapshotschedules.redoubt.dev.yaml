@@ -4,7 +4,7 @@ metadata:
   name: snapshotschedules.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -84,6 +84,8 @@ spec:
             status:
               description: State of the schedule.
               type: object
+              # Flux takes an object without a status for healthy.
+              default: {observedGeneration: -1}
               properties:
                 lastTime:
                   description: When a snapshot was last due.
@@ -94,3 +96,19 @@ spec:
                 message:
                   description: Active, or the reason why the schedule does not run.
                   type: string
+                observedGeneration: {description: Generation of the spec that the status describes., type: integer, format: int64}
+                conditions:
+                  description: Ready, and Reconciling or Stalled while that is false.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime, reason, message]
+                    properties:
+                      type: {type: string, maxLength: 316}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      observedGeneration: {type: integer, format: int64}
+                      lastTransitionTime: {type: string, format: date-time}
+                      reason: {type: string, maxLength: 1024}
+                      message: {type: string, maxLength: 32768}

@@ -178,7 +178,7 @@ internal static class InPlacePlan
         }
         else if (before?.Status?.Message is { } why)
         {
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"{What(decided)}: waiting for the snapshot of the current state: {why}. {(decided.Groups is null ? "Removing spec.restoreTo" : $"Setting spec.storage.groups to {draft.Groups}")} cancels the operation", Blocks: true));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"{What(decided)}: waiting for the snapshot of the current state: {why}. {(decided.Groups is null ? "Removing spec.restoreTo" : $"Setting spec.storage.groups to {draft.Groups}")} cancels the operation", Blocks: true) { IsTransient = true });
         }
 
         return StatusPlan.Finish(draft);
@@ -297,7 +297,7 @@ internal static class InPlacePlan
         if (snapshot?.Status is not { Phase: SnapshotPhases.Ready, Pin: not null, Lsn: not null } status || claims.Count == 0)
         {
             string why = snapshot is null ? $"it has no DatabaseSnapshot {name}" : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not ready yet"}";
-            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}"));
+            draft.Problems.Add(new Problem(RestorePlan.Failed, $"The in-place restore is waiting, and the cluster keeps running: {why}") { IsTransient = SnapshotPhases.IsAwaited(snapshot) });
             return null;
         }
 

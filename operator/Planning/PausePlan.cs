@@ -15,9 +15,13 @@ internal static class PausePlan
         draft.ComputeGeneration = draft.OldStatus.ComputeGeneration ?? 0;
         draft.ChosenComputeImages = draft.OldComputeImages;
         draft.FailedComputeImage = draft.OldStatus.FailedComputeImage;
+        var running = KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(draft.Cluster));
+        running.Spec.Paused = false;
+        var resumed = ClusterPlanner.Plan(draft.Snapshot with { Cluster = running });
+        draft.HeldByPause = ShortfallPlan.HeldByPause(resumed);
         if (ReleasePlan.IsReleased(draft))
         {
-            Wake(draft);
+            Wake(draft, resumed);
         }
 
         draft.Sleep = draft.Spec.GatewayInForce() is null ? null : SleepPlan.Observe(draft);
@@ -26,11 +30,8 @@ internal static class PausePlan
     }
 
     /// <summary>Nobody would start a pod for a client during the pause, so a primary without one gets it now.</summary>
-    private static void Wake(PlanDraft draft)
+    private static void Wake(PlanDraft draft, ClusterPlan plan)
     {
-        var running = KubernetesJson.Deserialize<DatabaseCluster>(KubernetesJson.Serialize(draft.Cluster));
-        running.Spec.Paused = false;
-        var plan = ClusterPlanner.Plan(draft.Snapshot with { Cluster = running });
         draft.Steps.AddRange(plan.Steps.Where(s => s is PlanStep.Create { Object: V1Pod pod } && pod.IsCompute()));
         draft.Primary = plan.Status!.Primary;
         draft.ComputeGeneration = plan.Status.ComputeGeneration ?? 0;

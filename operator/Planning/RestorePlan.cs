@@ -146,7 +146,7 @@ internal static class RestorePlan
                 snapshot is null ? $"There is no DatabaseSnapshot {name} in this namespace: create it, or set another name in spec.bootstrap.snapshot"
                 : source is null ? $"DatabaseSnapshot {name} cannot be used: there is no DatabaseCluster {snapshot.Spec.Cluster}, whose storage holds it"
                 : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not ready yet"}",
-                Blocks: true));
+                Blocks: true) { IsTransient = SnapshotPhases.IsAwaited(snapshot) });
         }
         else if (!Differs(draft, $"{source.Metadata.Name} is", source.Spec.Postgres.Version, null))
         {
@@ -178,7 +178,7 @@ internal static class RestorePlan
         }
         else if (branch.Status?.Phase is BranchPhases.Failed or BranchPhases.Lost or BranchPhases.Expired or BranchPhases.Waiting or BranchPhases.Deleting)
         {
-            draft.Problems.Add(new Problem(Failed, $"DatabaseBranch {name} cannot be used: {branch.Status.Message}", Blocks: true));
+            draft.Problems.Add(new Problem(Failed, $"DatabaseBranch {name} cannot be used: {branch.Status.Message}", Blocks: true) { IsTransient = branch.Status.Phase == BranchPhases.Waiting });
         }
         else
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Cronos;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Health;
 
 namespace Redoubt.Operator.Planning;
 
@@ -14,6 +15,7 @@ public sealed record SchedulePlan(
     IReadOnlyList<DatabaseSnapshot> Create, IReadOnlyList<DatabaseSnapshot> Delete, IReadOnlyList<(SnapshotSchedule Of, SnapshotScheduleStatus Status)> Statuses, DateTime? Next)
 {
     private const string TimeFormat = "yyyy-MM-ddTHH:mm:ssZ";
+    private const string Active = "Active", Paused = "Paused", Invalid = "ScheduleInvalid";
 
     public static SchedulePlan Of(SnapshotsView view)
     {
@@ -30,7 +32,7 @@ public sealed record SchedulePlan(
             }
             catch (CronFormatException e)
             {
-                statuses.Add((schedule, new SnapshotScheduleStatus { LastTime = Text(last), Message = $"spec.schedule cannot be read ({e.Message.TrimEnd('.')}); write for example \"0 3 * * *\"" }));
+                statuses.Add((schedule, Status(schedule, Invalid, $"spec.schedule cannot be read ({e.Message.TrimEnd('.')}); write for example \"0 3 * * *\"", last, null, view.Now)));
                 continue;
             }
 
@@ -38,7 +40,7 @@ public sealed record SchedulePlan(
             if (view.Cluster is not { Metadata.DeletionTimestamp: null })
             {
                 string missing = $"There is no DatabaseCluster {view.ClusterName} in this namespace, so no snapshot is taken: create it, or delete the schedule";
-                statuses.Add((schedule, new SnapshotScheduleStatus { LastTime = Text(last), Message = missing }));
+                statuses.Add((schedule, Status(schedule, "NoCluster", missing, last, null, view.Now)));
                 continue;
             }
 
@@ -66,15 +68,26 @@ public sealed record SchedulePlan(
                 .OrderByDescending(s => s.Metadata.Name, StringComparer.Ordinal).SkipWhile(s => (s.Status!.Phase == SnapshotPhases.Ready ? kept++ : kept) < schedule.Spec.Keep));
             var next = schedule.Spec.Paused ? null : times.GetNextOccurrence(view.Now);
             soonest = next is null || soonest < next ? soonest : next;
-            statuses.Add((schedule, new SnapshotScheduleStatus
-            {
-                LastTime = Text(last),
-                NextTime = Text(next),
-                Message = schedule.Spec.Paused ? "Paused" : next is null ? "spec.schedule never matches a date; write for example \"0 3 * * *\"" : "Active",
-            }));
+            string reason = schedule.Spec.Paused ? Paused : next is null ? Invalid : Active;
+            string message = reason == Invalid ? "spec.schedule never matches a date; write for example \"0 3 * * *\"" : reason;
+            statuses.Add((schedule, Status(schedule, reason, message, last, next, view.Now)));
         }
 
         return new SchedulePlan(create, delete, statuses, soonest);
+    }
+
+    private static SnapshotScheduleStatus Status(SnapshotSchedule of, string reason, string message, DateTime? last, DateTime? next, DateTime now)
+    {
+        var conditions = new ConditionBuilder(of.Status?.Conditions, of.Metadata.Generation, now);
+        bool isReady = reason is Active or Paused;
+        return new SnapshotScheduleStatus
+        {
+            LastTime = Text(last),
+            NextTime = Text(next),
+            Message = message,
+            ObservedGeneration = of.Metadata.Generation,
+            Conditions = [conditions.Build(ConditionTypes.Ready, isReady, reason, message), .. conditions.Build(isReady ? null : Shortfall.Of(reason, message))],
+        };
     }
 
     /// <summary>The newest time after one moment and not after another.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Operator.Planning.Health;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -12,6 +13,9 @@ public static class SnapshotPhases
     public const string Waiting = "Waiting";
     public const string Ready = "Ready";
     public const string Gone = "Gone";
+
+    /// <summary>Whether it exists and is still to be made.</summary>
+    public static bool IsAwaited(DatabaseSnapshot? snapshot) => snapshot is not null && snapshot.Status?.Lsn is null;
 
     /// <summary>Storage keeps it.</summary>
     public static DatabaseSnapshotStatus Taken(DatabaseSnapshot of, Snapshot snapshot, string volumeId, DateTime now) => Status(
@@ -50,17 +54,14 @@ public static class SnapshotPhases
 
     private static DatabaseSnapshotStatus Status(DatabaseSnapshot of, string phase, string reason, string message, DateTime now, DatabaseSnapshotStatus status)
     {
-        var old = of.Status?.Conditions?.FirstOrDefault();
-        var holds = phase == Ready ? "True" : "False";
+        var conditions = new ConditionBuilder(of.Status?.Conditions, of.Metadata.Generation, now);
         status.Phase = phase;
         status.Message = message;
+        status.ObservedGeneration = of.Metadata.Generation;
         status.Conditions =
         [
-            new V1Condition
-            {
-                Type = ConditionTypes.Ready, Status = holds, Reason = reason, Message = message, ObservedGeneration = of.Metadata.Generation,
-                LastTransitionTime = old?.Status == holds ? old.LastTransitionTime : now,
-            },
+            conditions.Build(ConditionTypes.Ready, phase == Ready, reason, message),
+            .. conditions.Build(phase == Ready ? null : phase == Gone ? Shortfall.Stalled(reason, message) : Shortfall.Reconciling(reason, message)),
         ];
         return status;
     }

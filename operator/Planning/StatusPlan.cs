@@ -79,6 +79,10 @@ internal static class StatusPlan
 
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
+        if (ShortfallPlan.Of(draft, conditions.All) is { } shortfall)
+        {
+            conditions.Set(shortfall.Type, true, shortfall.Reason, shortfall.Message);
+        }
 
         // A compute that starts knows no epoch yet; what was last seen stays.
         var epoch = Math.Max(draft.OldStatus.Epoch ?? 0, report?.Epoch ?? 0);

@@ -31,7 +31,7 @@ internal static class UpkeepPlan
     /// <summary>Takes away what the spec does not ask for any more. Kinds that may not exist are not watched, so it is looked for only when the spec has changed.</summary>
     public static void Remove(PlanDraft draft, ResourceType type, string name)
     {
-        if (draft.OldStatus.ObservedGeneration is { } seen && seen != draft.Cluster.Metadata.Generation)
+        if (draft.OldStatus.ObservedGeneration is { } seen and > 0 && seen != draft.Cluster.Metadata.Generation)
         {
             draft.Steps.Add(new PlanStep.Delete(type, draft.Key(name), null, null, ""));
         }

@@ -204,7 +204,7 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
     private async Task TellAsync<T>(ObjectKey key, object? before, object status, CancellationToken cancel)
         where T : class, IKubernetesObject<V1ObjectMeta>
     {
-        var wanted = JsonNode.Parse(KubernetesJson.Serialize(status))!;
+        var wanted = JsonNode.Parse(KubernetesJson.Serialize(status))!.AsObject();
         if (before is not null && JsonNode.DeepEquals(wanted, JsonNode.Parse(KubernetesJson.Serialize(before))))
         {
             return;
@@ -212,11 +212,27 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
 
         try
         {
-            await api.ApplyAsync<T>(key, new JsonObject { ["status"] = wanted }, "status", cancel);
+            try
+            {
+                await ApplyAsync();
+            }
+            catch (KubeApiException e) when (Definitions.AreOldBy(e))
+            {
+                // Definitions of revision 1 lack the fields that say health, and snapshots must not wait for those.
+                wanted.Remove("observedGeneration");
+                if (status is SnapshotScheduleStatus)
+                {
+                    wanted.Remove("conditions");
+                }
+
+                await ApplyAsync();
+            }
         }
         catch (KubeApiException e) when (e.IsNotFound)
         {
             // Deleted meanwhile.
         }
+
+        Task ApplyAsync() => api.ApplyAsync<T>(key, new JsonObject { ["status"] = wanted.DeepClone() }, "status", cancel);
     }
 }

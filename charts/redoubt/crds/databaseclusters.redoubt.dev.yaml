@@ -4,7 +4,7 @@ metadata:
   name: databaseclusters.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -1455,6 +1455,8 @@ spec:
             status:
               description: State of the cluster, as last observed by the operator.
               type: object
+              # Flux takes an object without a status for healthy.
+              default: {observedGeneration: -1}
               properties:
                 phase:
                   description: Short summary of the state, such as Ready.

@@ -4,7 +4,7 @@ metadata:
   name: databasesnapshots.redoubt.dev
   annotations:
     # Raised in each release that changes this file. An operator does not replace a definition of a higher revision.
-    redoubt.dev/revision: "1"
+    redoubt.dev/revision: "2"
 spec:
   group: redoubt.dev
   scope: Namespaced
@@ -66,6 +66,8 @@ spec:
             status:
               description: State of the snapshot, as last observed by the operator.
               type: object
+              # Flux takes an object without a status for healthy.
+              default: {observedGeneration: -1}
               properties:
                 phase:
                   description: Waiting, Ready or Gone.
@@ -85,8 +87,9 @@ spec:
                 pin:
                   description: ID of the snapshot in storage.
                   type: string
+                observedGeneration: {description: Generation of the spec that the status describes., type: integer, format: int64}
                 conditions:
-                  description: Conditions of the snapshot.
+                  description: Ready, and Reconciling or Stalled while that is false.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

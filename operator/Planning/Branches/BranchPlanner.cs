@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Health;
 using Redoubt.Operator.Runtime;
 
 namespace Redoubt.Operator.Planning.Branches;
@@ -138,6 +139,9 @@ public static class BranchPlanner
             draft.Events.Add(new PlannedEvent(true, problem.Reason, problem.Message));
         }
 
+        // Flux would wait for ever for a Ready that is false, so a branch that has ended as asked has another condition in its place.
+        bool hasEnded = phase is BranchPhases.Expired or BranchPhases.Detached;
+        var conditions = new ConditionBuilder(draft.Old.Conditions, draft.Branch.Metadata.Generation, draft.View.Now);
         var status = draft.Status with
         {
             Phase = phase,
@@ -145,28 +149,25 @@ public static class BranchPlanner
             ObservedGeneration = draft.Branch.Metadata.Generation,
             Conditions =
             [
-                Condition(draft, ConditionTypes.Ready, draft.Obstacle is null, reason, message),
-                Condition(
-                    draft, ConditionTypes.Degraded, problem is not null, problem?.Reason ?? "Sound",
-                    problem?.Message ?? "Nothing is wrong"),
+                conditions.Build(hasEnded ? phase : ConditionTypes.Ready, hasEnded || draft.Obstacle is null, reason, message),
+                conditions.Build(
+                    ConditionTypes.Degraded, problem is not null, problem?.Reason ?? "Sound", problem?.Message ?? "Nothing is wrong"),
+                .. conditions.Build(hasEnded ? null : ShortfallOf(draft)),
             ],
         };
         return new BranchPlan(draft.Steps, status, draft.Call, draft.Events, draft.CheckAgainAfter) { NeedsScript = draft.NeedsScript };
     }
 
-    private static V1Condition? Condition(BranchDraft draft, string type) => draft.Old.Conditions?.FirstOrDefault(c => c.Type == type);
-
-    private static V1Condition Condition(BranchDraft draft, string type, bool holds, string reason, string message)
-    {
-        string text = holds ? "True" : "False";
-        return new V1Condition
+    private static Shortfall? ShortfallOf(BranchDraft draft) => Shortfall.Worst(
+    [
+        draft.Obstacle switch
         {
-            Type = type,
-            Status = text,
-            Reason = reason,
-            Message = message,
-            ObservedGeneration = draft.Branch.Metadata.Generation,
-            LastTransitionTime = Condition(draft, type) is { } old && old.Status == text ? old.LastTransitionTime : draft.View.Now,
-        };
-    }
+            null => null,
+            (BranchPhases.Failed or BranchPhases.Lost, var reason, var message) => Shortfall.Stalled(reason, message),
+            var (_, reason, message) => Shortfall.Reconciling(reason, message),
+        },
+        .. draft.Problems.Select(p => Shortfall.Of(p.Reason, p.Message)),
+    ]);
+
+    private static V1Condition? Condition(BranchDraft draft, string type) => draft.Old.Conditions?.FirstOrDefault(c => c.Type == type);
 }

@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
+using Redoubt.Operator.Planning.Health;
 
 namespace Redoubt.Operator.Planning.Streams;
 
@@ -57,6 +58,7 @@ public static class StreamStatusPlan
         }
 
         var tables = report?.Tables;
+        var conditions = new ConditionBuilder(old.Conditions, draft.Stream.Generation(), draft.View.Now);
         var status = new ChangeStreamStatus
         {
             Phase = phase,
@@ -76,10 +78,15 @@ public static class StreamStatusPlan
             PodGeneration = draft.Generation > 0 ? draft.Generation : null,
             Conditions =
             [
-                Condition(
-                    draft, ConditionTypes.Ready, phase is StreamStates.Streaming or StreamStates.Snapshotting ? "True" : "False", reason,
-                    message),
-                Slot(draft),
+                conditions.Build(ConditionTypes.Ready, phase is StreamStates.Streaming or StreamStates.Snapshotting, reason, message),
+                Slot(draft, conditions),
+                .. conditions.Build(phase switch
+                {
+                    StreamStates.Streaming or StreamStates.Snapshotting => null,
+                    StreamStates.Stopped => Shortfall.Stalled(reason, message),
+                    StreamStates.Waiting when draft.Obstacle is not null => Shortfall.Of(reason, message),
+                    _ => Shortfall.Reconciling(reason, message),
+                }),
             ],
         };
         var again = draft.Pod is not null && phase is StreamStates.Starting or ChangeStreamStatus.Deleting && !isStuck ? Busy : Quiet;
@@ -87,14 +94,14 @@ public static class StreamStatusPlan
     }
 
     /// <summary>A slot that was at risk stays so while nobody measures it: it only grows then.</summary>
-    private static V1Condition Slot(StreamDraft draft) => draft.Report switch
+    private static V1Condition Slot(StreamDraft draft, ConditionBuilder conditions) => draft.Report switch
     {
-        { SlotWarning: { } warning } => Condition(draft, ChangeStreamStatus.SlotAtRisk, "True", "SlotNearLimit", warning.TrimEnd('.')),
-        { SlotUsed: not null } => Condition(
-            draft, ChangeStreamStatus.SlotAtRisk, "False", "WithinLimit", "The slot holds less than half of the WAL that it may"),
+        { SlotWarning: { } warning } => conditions.Build(ChangeStreamStatus.SlotAtRisk, true, "SlotNearLimit", warning.TrimEnd('.')),
+        { SlotUsed: not null } => conditions.Build(
+            ChangeStreamStatus.SlotAtRisk, false, "WithinLimit", "The slot holds less than half of the WAL that it may"),
         not { Reason: StreamReasons.SlotLost } when Find(draft.Old, ChangeStreamStatus.SlotAtRisk) is { Status: "True" } known =>
-            Condition(draft, ChangeStreamStatus.SlotAtRisk, known.Status, known.Reason, known.Message),
-        _ => Condition(draft, ChangeStreamStatus.SlotAtRisk, "Unknown", "NotMeasured", "The stream reports no slot"),
+            conditions.Build(ChangeStreamStatus.SlotAtRisk, true, known.Reason, known.Message),
+        _ => conditions.Build(ChangeStreamStatus.SlotAtRisk, null, "NotMeasured", "The stream reports no slot"),
     };
 
     private static IEnumerable<PlannedEvent> Events(ChangeStreamStatus old, ChangeStreamStatus status, bool isStuck)
@@ -113,14 +120,4 @@ public static class StreamStatusPlan
     }
 
     private static V1Condition? Find(ChangeStreamStatus? status, string type) => status?.Conditions?.FirstOrDefault(c => c.Type == type);
-
-    private static V1Condition Condition(StreamDraft draft, string type, string status, string reason, string message) => new()
-    {
-        Type = type,
-        Status = status,
-        Reason = reason,
-        Message = message,
-        ObservedGeneration = draft.Stream.Generation(),
-        LastTransitionTime = Find(draft.Old, type) is { } old && old.Status == status ? old.LastTransitionTime : draft.View.Now,
-    };
 }

@@ -33,6 +33,12 @@ public static class ConditionTypes
     /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 
+    /// <summary>Of every kind, and only while it is true: the object is not yet as its spec asks, and gets there by itself.</summary>
+    public const string Reconciling = "Reconciling";
+
+    /// <summary>Of every kind, and only while it is true: the object is not as its spec asks, and somebody has to act.</summary>
+    public const string Stalled = "Stalled";
+
     /// <summary>Those that every cluster has.</summary>
     public static readonly IReadOnlyList<string> All = [Ready, StorageHealthy, WriteQuorum, ParametersValid, Progressing, Degraded];
 }

@@ -24,6 +24,9 @@ public sealed class DatabaseSnapshotStatus
     /// <summary>Its id there.</summary>
     [JsonPropertyName("pin")] public string? Pin { get; set; }
 
-    /// <summary><c>Ready</c>.</summary>
+    /// <summary>Generation of the spec that this describes.</summary>
+    [JsonPropertyName("observedGeneration")] public long? ObservedGeneration { get; set; }
+
+    /// <summary><c>Ready</c>, and <c>Reconciling</c> or <c>Stalled</c> while that is false.</summary>
     [JsonPropertyName("conditions")] public IList<V1Condition>? Conditions { get; set; }
 }

@@ -148,7 +148,9 @@ internal sealed class BranchOperations(ClusterApi api, Deadline deadline)
     }
 
     private Task<DatabaseBranch> ForAsync(Wait wait, string name, Func<DatabaseBranch, bool> isDone) =>
-        wait.ForAsync(() => api.BranchAsync(name), isDone, b => Ready(b)?.Message ?? "Waiting for the operator");
+        wait.ForAsync(
+            () => api.BranchAsync(name), isDone,
+            b => b.Status?.ObservedGeneration == b.Generation() ? Progress(b) : "Waiting for the operator");
 
     /// <summary>A reset that took effect later would discard data when nobody expects it any more.</summary>
     private async Task<string> WithdrawAsync(string name, string id)

@@ -25,7 +25,8 @@ public sealed class SnapshotPhaseTests
         };
         var status = snapshot.Status = SnapshotPhases.Made(
             snapshot, cluster is null ? null : Observations.Of(cluster).Cluster, hasClaims ? healthy.Claims : [], healthy.Now);
-        Assert.Equal((phase, phase == "Ready" ? "True" : "False"), (status.Phase, status.Conditions!.Single().Status));
+        var ready = status.Conditions!.Single(c => c.Type == ConditionTypes.Ready);
+        Assert.Equal((phase, phase == "Ready" ? "True" : "False"), (status.Phase, ready.Status));
         Assert.Contains(says, status.Message, StringComparison.Ordinal);
 
         var again = SnapshotPhases.Made(snapshot, healthy.Cluster, healthy.Claims, healthy.Now);

@@ -119,7 +119,7 @@ public sealed class BadDayTests
         harness.Apply("{storage: {copies: 1}}");
         harness.Apply("{storage: {copies: 1}}", ns: "team");
         await harness.UntilAsync(() => OperatorHarness.Is(harness.Cluster(ns: "team"), "Ready"), () => "the other cluster is ready");
-        Assert.Null(harness.Cluster()!.Status);
+        Assert.Equal(-1, harness.Cluster()!.Status!.ObservedGeneration);
         Assert.Null(harness.Cluster()!.Metadata.Finalizers);
     }
 
@@ -132,7 +132,7 @@ public sealed class BadDayTests
         harness.Create("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: other, namespace: default, labels: {shard: b}}, spec: {storage: {copies: 1}}}");
         harness.Create("{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseSnapshot, metadata: {name: of-other, namespace: default}, spec: {cluster: other}}");
         await harness.ReadyAsync("mine");
-        Assert.Null(harness.Cluster("other")!.Status);
+        Assert.Equal(-1, harness.Cluster("other")!.Status!.ObservedGeneration);
         harness.StartOperator(OperatorHarness.Options with { ClusterSelector = "shard=b", LeaseName = "second" });
         await harness.ReadyAsync("other");
         Assert.Empty(harness.Events("TwoOperators"));

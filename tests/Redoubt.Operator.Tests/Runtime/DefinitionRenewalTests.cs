@@ -41,4 +41,40 @@ public sealed class DefinitionRenewalTests
             return after!.RootElement.GetRawText();
         }
     }
+
+    [Fact]
+    public async Task Snapshots_and_schedules_get_a_status_under_definitions_that_lack_the_fields_of_health()
+    {
+        await using var harness = await OperatorHarness.StartAsync(withOperator: false, withDefinition: false);
+        foreach (string file in Directory.GetFiles(Repository.PathOf("crds")))
+        {
+            var definition = Yaml.Documents(await File.ReadAllTextAsync(file)).Single();
+            string kind = definition.Text("spec", "names", "kind")!;
+            var status = definition["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["status"]!.AsObject();
+            status.Remove("default");
+            string[] lacking = kind switch
+            {
+                "DatabaseSnapshot" => ["observedGeneration"],
+                "SnapshotSchedule" => ["observedGeneration", "conditions"],
+                _ => [],
+            };
+            Assert.All(lacking, field => Assert.True(status["properties"]!.AsObject().Remove(field)));
+
+            // The operator leaves it alone, as if it had no permission.
+            definition["metadata"]!["annotations"]![Definitions.RevisionAnnotation] = "99";
+            harness.Registry.Create(BuiltInTypes.CustomResourceDefinitions, "", definition, new WriteOptions("an older release"));
+            await harness.UntilAsync(() => harness.Registry.FindKind("redoubt.dev/v1alpha1", kind) is not null, () => $"{kind} is served");
+        }
+
+        await harness.Plane.GrantOperatorAsync(_ => { });
+        harness.StartOperator();
+        const string Head = "apiVersion: redoubt.dev/v1alpha1, metadata: {name: nightly}";
+        harness.Create($"{{{Head}, kind: SnapshotSchedule, spec: {{cluster: demo, schedule: '@daily'}} }}");
+        harness.Create($"{{{Head}, kind: DatabaseSnapshot, spec: {{cluster: demo}} }}");
+        foreach (var type in (ResourceType[])[ResourceType.SnapshotSchedules, ResourceType.DatabaseSnapshots])
+        {
+            await harness.UntilAsync(
+                () => harness.Registry.Get(type, "default", "nightly").Text("status", "message") is not null, () => $"{type.Kind} is told");
+        }
+    }
 }

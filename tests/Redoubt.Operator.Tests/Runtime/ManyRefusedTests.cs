@@ -25,7 +25,7 @@ public sealed class ManyRefusedTests
 
         // The clock must not run ahead of the operator's start, which takes real time.
         harness.StartOperator();
-        await harness.UntilAsync(() => Enumerable.Range(0, Clusters).All(i => harness.Cluster($"c{i}")?.Status is not null), () => "every cluster has a status");
+        await harness.UntilAsync(() => Enumerable.Range(0, Clusters).All(i => harness.Cluster($"c{i}")?.Status?.Phase is not null), () => "every cluster has a status");
         await PassAsync(TimeSpan.FromMinutes(10));
         Assert.All(Enumerable.Range(0, Clusters), i => Assert.Equal("Waiting: quota", harness.Cluster($"c{i}")?.Status?.Phase));
 

@@ -88,7 +88,7 @@ public sealed class OtherRefusalTests
         await using var harness = await OperatorHarness.StartAsync();
         var (spec, lift) = await RefuseAsync(harness, words.Split(' ')[0]);
         harness.Apply(spec);
-        await harness.UntilAsync(() => harness.Cluster()?.Status is not null, () => "the operator has looked");
+        await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase is not null, () => "the operator has looked");
         await harness.PassAsync(TimeSpan.FromSeconds(8)); // an error of the server itself is told at the third time
         await harness.UntilAsync(() => harness.Cluster()?.Status?.Phase == $"Waiting: {word}", () => $"it shows: {harness.Cluster()?.Status?.Phase}");
         Assert.Contains(words, harness.Cluster()!.Status!.Message, StringComparison.Ordinal);

@@ -91,7 +91,7 @@ public sealed class VerifyTests : IAsyncLifetime
     public async Task A_running_one_is_removed_with_its_schedule_or_its_source(bool deletesSource)
     {
         await BeginAsync();
-        await UntilAsync(() => _harness.Cluster(Scratch)?.Status is not null && _harness.Pods(Names.Restore).Count == 1, "it runs");
+        await UntilAsync(() => _harness.Cluster(Scratch)?.Status?.Phase is not null && _harness.Pods(Names.Restore).Count == 1, "it runs");
         Assert.DoesNotContain(_harness.Metrics.ClusterReady.GetAllLabelValues(), labels => labels[1] == Scratch);
         await _harness.StopOperatorAsync();
         if (deletesSource)

@@ -87,7 +87,7 @@ public sealed class StreamPlannerTests
         var view = Running();
         var stopped = Streaming with { State = StreamStates.Stopped, Reason = StreamReasons.EventTooLarge, SlotWarning = "It holds 60%." };
         var plan = (view with { Report = stopped }).Reconcile();
-        Assert.Equal(["Ready False EventTooLarge", "SlotAtRisk True SlotNearLimit"], Conditions(plan));
+        Assert.Equal(["Ready False EventTooLarge", "SlotAtRisk True SlotNearLimit", "Stalled True EventTooLarge"], Conditions(plan));
         Assert.Equal([(true, "EventTooLarge"), (true, "SlotAtRisk")], plan.Events.Select(e => (e.Warning, e.Reason)));
         Assert.Equal("SlotAtRisk True SlotNearLimit", Conditions((view with { Pods = [] }).Reconcile())[1]);
         Assert.Equal([(false, "Streaming"), (false, "SlotRecovered")], view.Reconcile().Events.Select(e => (e.Warning, e.Reason)));

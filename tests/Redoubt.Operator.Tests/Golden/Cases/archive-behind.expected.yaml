@@ -65,6 +65,12 @@ status:
       reason: ArchiveBehind
       status: "False"
       type: Archiving
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'WAL archiving to s3://backups/demo is stalled (s3://backups/demo: 503 Slow Down). Commits continue, and storage keeps their WAL until it is archived: fix the object store or spec.objectStore'
+      observedGeneration: 1
+      reason: ArchiveBehind
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -65,6 +65,12 @@ status:
       reason: ArchiveMismatch
       status: "False"
       type: Archiving
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Nothing is archived to s3://backups/demo: the archive cannot be opened (volume is encrypted with another key)'
+      observedGeneration: 1
+      reason: ArchiveMismatch
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

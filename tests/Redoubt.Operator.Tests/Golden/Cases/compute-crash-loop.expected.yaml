@@ -63,6 +63,12 @@ status:
       reason: ComputeFails
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL exits soon after each start: the compute pod exited with status 1; backing off before the next start: see kubectl logs demo-compute-4'
+      observedGeneration: 1
+      reason: ComputeFails
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

@@ -468,6 +468,7 @@ objects:
         app.kubernetes.io/component: compute
         redoubt.dev/role: compute
         redoubt.dev/pod: demo-compute-2
+        redoubt.dev/reachable: yes
       name: demo-compute-2
       namespace: default
       ownerReferences:
@@ -819,6 +820,7 @@ objects:
       selector:
         redoubt.dev/cluster: demo
         app.kubernetes.io/component: compute
+        redoubt.dev/reachable: yes
       type: ClusterIP
 events: []
 status:
@@ -862,6 +864,12 @@ status:
       reason: NotReady
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-2
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

@@ -64,6 +64,12 @@ status:
       reason: NodeLost
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'demo-storage-0 cannot be reached: node w1 is not ready'
+      observedGeneration: 1
+      reason: NodeLost
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

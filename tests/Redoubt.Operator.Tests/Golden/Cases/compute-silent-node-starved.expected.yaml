@@ -63,6 +63,12 @@ status:
       reason: NodeStarved
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The processes on node w1 answer slowly or not at all: give the node more CPU, or request more for its pods'
+      observedGeneration: 1
+      reason: NodeStarved
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -443,6 +443,7 @@ objects:
       selector:
         redoubt.dev/cluster: orders
         app.kubernetes.io/component: compute
+        redoubt.dev/reachable: yes
       type: ClusterIP
   - apiVersion: policy/v1
     kind: PodDisruptionBudget
@@ -488,6 +489,7 @@ objects:
         app.kubernetes.io/component: compute
         redoubt.dev/role: replica
         redoubt.dev/pod: orders-compute-2
+        redoubt.dev/reachable: yes
         redoubt.dev/fresh: yes
       name: orders-compute-2
       namespace: default
@@ -788,6 +790,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting replicas (0 of 1 ready)
+      observedGeneration: 1
+      reason: Progressing
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -59,6 +59,12 @@ status:
       reason: ComputeNotReady
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL in demo-compute-1 has not become ready for a long time: starting: see kubectl logs demo-compute-1'
+      observedGeneration: 1
+      reason: ComputeNotReady
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -584,6 +584,7 @@ objects:
       selector:
         redoubt.dev/cluster: demo
         app.kubernetes.io/component: compute
+        redoubt.dev/reachable: yes
       type: ClusterIP
 events: []
 status:
@@ -627,6 +628,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Creating storage (0 of 1 pod ready)
+      observedGeneration: 1
+      reason: Creating
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

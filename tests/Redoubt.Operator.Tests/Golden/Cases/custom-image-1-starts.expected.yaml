@@ -338,6 +338,7 @@ objects:
         app.kubernetes.io/component: compute
         redoubt.dev/role: compute
         redoubt.dev/pod: demo-compute-1
+        redoubt.dev/reachable: yes
       name: demo-compute-1
       namespace: default
       ownerReferences:
@@ -715,6 +716,7 @@ objects:
       selector:
         redoubt.dev/cluster: demo
         app.kubernetes.io/component: compute
+        redoubt.dev/reachable: yes
       type: ClusterIP
 events: []
 status:
@@ -758,6 +760,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-1
+      observedGeneration: 1
+      reason: Creating
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   primary: demo-compute-1
   computeGeneration: 1

@@ -58,6 +58,12 @@ status:
       reason: ImagePullFailed
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The compute image postgres:17-alpine could not be pulled or started, so PostgreSQL keeps running on postgres:17: set spec.postgres.image to the old image, or to one that the nodes can pull and that has PostgreSQL 17'
+      observedGeneration: 2
+      reason: ImagePullFailed
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

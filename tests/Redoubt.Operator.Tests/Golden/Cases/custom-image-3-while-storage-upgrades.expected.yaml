@@ -60,6 +60,12 @@ status:
       reason: NotReady
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Upgrading storage (1 of 3 pods done)
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

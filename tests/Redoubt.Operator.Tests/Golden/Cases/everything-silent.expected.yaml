@@ -61,6 +61,12 @@ status:
       reason: SegmentsIncomplete
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Unavailable: 0 of the 4 storage segments that a commit needs'
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -1,5 +1,6 @@
 steps:
   - lead writers to none
+  - 'mark Pod demo-compute-1 with redoubt.dev/reachable=no: it does not answer and leaves Service demo-r'
 events:
   - 'Warning ComputeSilent: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back'
 status:
@@ -43,6 +44,12 @@ status:
       reason: ComputeSilent
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The primary demo-compute-1 on node w1 does not answer; it is replaced unless it comes back
+      observedGeneration: 1
+      reason: ComputeSilent
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

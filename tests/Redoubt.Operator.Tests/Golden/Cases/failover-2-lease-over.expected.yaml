@@ -2,6 +2,7 @@ steps:
   - 'mark Pod demo-compute-2 with redoubt.dev/role=compute, redoubt.dev/fresh=, redoubt.dev/turn=3, redoubt.dev/silences=1, redoubt.dev/promoted-at=2026-01-02T03:04:05Z: it becomes the primary: it replaces demo-compute-1'
   - 'if that is done, order Pod demo-compute-2: /orders/promote?turn=3'
   - lead writers to none
+  - 'mark Pod demo-compute-1 with redoubt.dev/reachable=no: it does not answer and leaves Service demo-r'
 events: []
 status:
   phase: Recovering
@@ -44,6 +45,12 @@ status:
       reason: SegmentsIncomplete
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Replacing the compute pod: storage and the operator cannot reach it'
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

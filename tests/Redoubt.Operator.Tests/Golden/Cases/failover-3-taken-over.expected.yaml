@@ -1,6 +1,7 @@
 steps:
   - lead writers to demo-compute-2
   - 'delete Pod demo-compute-1: a newer compute pod has taken over'
+  - 'mark Pod demo-compute-1 with redoubt.dev/reachable=no: it does not answer and leaves Service demo-r'
 events: []
 status:
   phase: Recovering
@@ -43,6 +44,12 @@ status:
       reason: SegmentsIncomplete
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The replica demo-compute-2 becomes the primary
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -58,6 +58,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Updating pods
+      observedGeneration: 1
+      reason: Progressing
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

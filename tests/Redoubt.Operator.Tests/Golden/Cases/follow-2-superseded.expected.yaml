@@ -58,6 +58,12 @@ status:
       reason: FollowSuperseded
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The source archive has ended: old was restored in place. Recreate the standby cluster to follow that volume; only spec.promote: Now (kubectl redoubt promote --force) promotes it as it is'
+      observedGeneration: 1
+      reason: FollowSuperseded
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

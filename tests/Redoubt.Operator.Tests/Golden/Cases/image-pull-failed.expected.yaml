@@ -62,6 +62,12 @@ status:
       reason: ImagePullFailed
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Pod demo-storage-0 cannot pull its image redoubt:wrong: redoubt:wrong: not found'
+      observedGeneration: 1
+      reason: ImagePullFailed
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

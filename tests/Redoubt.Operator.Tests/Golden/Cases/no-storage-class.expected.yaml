@@ -59,6 +59,12 @@ status:
       reason: StorageClassMissing
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'StorageClass fast does not exist, so 3 of 3 volumes wait: create it, or create the cluster with one of standard'
+      observedGeneration: 1
+      reason: StorageClassMissing
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

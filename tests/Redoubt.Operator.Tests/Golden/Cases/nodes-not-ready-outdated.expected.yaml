@@ -43,6 +43,12 @@ status:
       reason: NodeNotReady
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Upgrading storage (0 of 3 pods done); Waiting for storage before the compute pod is replaced
+      observedGeneration: 1
+      reason: Progressing
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -42,6 +42,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Upgrading storage (0 of 3 pods done); Waiting for storage before the compute pod is replaced; Starting replicas (0 of 1 ready)
+      observedGeneration: 1
+      reason: Progressing
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   primary: demo-compute-1

@@ -62,6 +62,12 @@ status:
       reason: ParametersInvalid
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL rejects FSYNC = off: fsync is set by Redoubt: a WAL flush waits for the storage quorum, and all other syncs cost nothing; work mem = 4MB: this is not the name of a parameter; write for example work_mem; work_mem: the value is neither text, a number nor a boolean; write for example 4MB. The previous settings stay in effect: fix spec.postgres.parameters'
+      observedGeneration: 1
+      reason: ParametersInvalid
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

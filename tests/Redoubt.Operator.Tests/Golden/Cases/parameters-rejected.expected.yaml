@@ -62,6 +62,12 @@ status:
       reason: ParametersInvalid
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'PostgreSQL rejects work_mem = x: invalid value for parameter "work_mem": "4XB". The previous settings stay in effect: fix spec.postgres.parameters'
+      observedGeneration: 1
+      reason: ParametersInvalid
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -63,6 +63,12 @@ status:
       reason: Beginning
       status: "False"
       type: Archiving
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The in-place restore is waiting, and the cluster keeps running: at the recovery target it had 3 protection groups: set spec.storage.groups to 3'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -58,6 +58,12 @@ status:
       reason: LimitRange
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: "Pod \"demo-storage-0\" is invalid: spec.containers[0].resources.requests: Invalid value: \"1Gi\": must be less than or equal to memory limit of 256Mi: that limit is the default of the namespace's LimitRange (kubectl describe limitrange); set a limit of at least the request in spec.compute.resources and spec.storage.resources"
+      observedGeneration: 1
+      reason: LimitRange
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

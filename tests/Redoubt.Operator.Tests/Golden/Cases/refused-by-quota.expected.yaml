@@ -58,6 +58,12 @@ status:
       reason: QuotaExceeded
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'pods "demo-storage-0" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1: raise the quota, or set requests and limits that fit it in spec.compute.resources and spec.storage.resources'
+      observedGeneration: 1
+      reason: QuotaExceeded
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
   service: demo-rw

@@ -63,6 +63,12 @@ status:
       reason: PodSecurity
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'pods "demo-compute-2" is forbidden: violates PodSecurity "restricted:latest": runAsUser: allow pods of the restricted Pod Security level in the namespace'
+      observedGeneration: 1
+      reason: PodSecurity
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

@@ -44,6 +44,12 @@ status:
       reason: WebhookRefused
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: "pods \"demo-compute-2\" is forbidden: ValidatingAdmissionPolicy 'team' with binding 'team' denied request: no label team"
+      observedGeneration: 1
+      reason: WebhookRefused
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -56,6 +56,12 @@ status:
       reason: RestoreDiffers
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The archive is from PostgreSQL 18 in 1 group: delete this cluster, and create it with spec.postgres.version: 18 and spec.storage.groups: 1'
+      observedGeneration: 1
+      reason: RestoreDiffers
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

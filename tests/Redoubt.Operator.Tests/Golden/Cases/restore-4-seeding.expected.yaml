@@ -57,6 +57,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'demo-storage-0 is restoring: 25 % of 16 MiB of WAL applied'
+      observedGeneration: 1
+      reason: Creating
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
   restore:

@@ -56,6 +56,12 @@ status:
       reason: RestoreFailed
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'There is no DatabaseSnapshot before in this namespace: create it, or set another name in spec.bootstrap.snapshot'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

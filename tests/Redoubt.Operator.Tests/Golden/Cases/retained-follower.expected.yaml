@@ -56,6 +56,12 @@ status:
       reason: RestoreFailed
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The volumes of an earlier demo exist, and do not record whether it was promoted. Set spec.promote: Now to promote it with the data that they hold, or delete them to recreate the standby cluster: kubectl delete pvc -l redoubt.dev/cluster=demo'
+      observedGeneration: 1
+      reason: RestoreFailed
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
   service: demo-rw

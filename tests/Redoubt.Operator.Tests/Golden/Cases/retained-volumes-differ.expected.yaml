@@ -43,6 +43,12 @@ status:
       reason: RetainedVolumesDiffer
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Volume demo-storage-0 was left by a cluster of shape copies-6.groups-1.pg-17, and this one is copies-1.groups-1.pg-17: create a cluster of that shape to reuse the data, or delete the old volumes'
+      observedGeneration: 1
+      reason: RetainedVolumesDiffer
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
   service: demo-rw

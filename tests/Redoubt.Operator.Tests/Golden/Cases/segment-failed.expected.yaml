@@ -62,6 +62,12 @@ status:
       reason: SegmentFailed
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'demo-storage-5 group 0 has failed: '
+      observedGeneration: 1
+      reason: SegmentFailed
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

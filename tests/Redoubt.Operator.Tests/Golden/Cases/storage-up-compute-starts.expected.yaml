@@ -62,6 +62,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Creating storage (4 of 6 pods ready)
+      observedGeneration: 1
+      reason: Creating
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   primary: demo-compute-1
   computeGeneration: 1

@@ -62,6 +62,12 @@ status:
       reason: SegmentsIncomplete
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Waiting for storage (5 of 6 segments complete)
+      observedGeneration: 1
+      reason: Progressing
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -57,6 +57,12 @@ status:
       reason: VolumeDeletionHeld
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The volume of demo-storage-1 is being deleted; the pod keeps it while other copies are incomplete
+      observedGeneration: 1
+      reason: VolumeDeletionHeld
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

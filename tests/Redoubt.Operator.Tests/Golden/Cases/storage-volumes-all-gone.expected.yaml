@@ -57,6 +57,12 @@ status:
       reason: AllVolumesLost
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: The volumes of all copies are gone, and no empty ones are created in their place; restore the PersistentVolumeClaims, or restore a new cluster from the archive with spec.bootstrap.restore
+      observedGeneration: 1
+      reason: AllVolumesLost
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/1F00000

@@ -64,6 +64,12 @@ status:
       reason: ClusterIsCopy
       status: "True"
       type: SubscriptionsHeld
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Starting PostgreSQL in demo-compute-2
+      observedGeneration: 1
+      reason: Recovering
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   primary: demo-compute-2

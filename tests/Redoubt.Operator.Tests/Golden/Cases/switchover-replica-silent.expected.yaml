@@ -1,7 +1,8 @@
 steps:
   - lead writers to demo-compute-1
+  - 'mark Pod demo-compute-2 with redoubt.dev/reachable=no: it does not answer and leaves Service demo-r'
+  - 'mark Pod demo-compute-2 with redoubt.dev/fresh=no, redoubt.dev/config-hash=b5e148f5950347d2: it does not answer'
 events: []
-checkAgainAfterMs: 2000
 status:
   phase: Ready
   message: Ready
@@ -43,6 +44,12 @@ status:
       reason: Sound
       status: "False"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: Waiting until demo-compute-2 can become the primary
+      observedGeneration: 1
+      reason: Progressing
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

@@ -59,6 +59,12 @@ status:
       reason: Unschedulable
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: "Pod demo-storage-1 cannot be scheduled: 0/3 nodes are available: 1 node(s) didn't match PersistentVolume's node affinity, 2 node(s) didn't match Pod's node affinity/selector. StorageClass standard has volumeBindingMode: Immediate, so the volume was bound without regard to the copy's zone (b): recreate the class with WaitForFirstConsumer, then kubectl delete pvc demo-storage-1"
+      observedGeneration: 1
+      reason: Unschedulable
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   storageSize: 10Gi
   service: demo-rw

@@ -60,6 +60,12 @@ status:
       reason: Unschedulable
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Pod demo-storage-2 cannot be scheduled: 0/3 nodes are available: 1 Insufficient memory'
+      observedGeneration: 1
+      reason: Unschedulable
+      status: "True"
+      type: Reconciling
   volumeId: 11111111-2222-3333-4444-555555555555
   primary: demo-compute-1
   computeGeneration: 1

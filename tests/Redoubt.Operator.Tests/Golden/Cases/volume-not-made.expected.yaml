@@ -59,6 +59,12 @@ status:
       reason: VolumeNotMade
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'The volume of demo-storage-0 has not been provisioned for minutes: check that the provisioner of its StorageClass is running (test), and see kubectl describe pvc demo-storage-0'
+      observedGeneration: 1
+      reason: VolumeNotMade
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   service: demo-rw
   replicas: 0

@@ -59,6 +59,12 @@ status:
       reason: PodNotStarted
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Pod demo-storage-0 has not started for minutes, though it has no reported error: see kubectl describe pod demo-storage-0'
+      observedGeneration: 1
+      reason: PodNotStarted
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

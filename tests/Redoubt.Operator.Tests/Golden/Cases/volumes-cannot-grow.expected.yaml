@@ -57,6 +57,12 @@ status:
       reason: VolumeCannotGrow
       status: "True"
       type: Degraded
+    - lastTransitionTime: 2026-01-02T03:04:05Z
+      message: 'Volume demo-storage-0 cannot grow from 10Gi to 20Gi: StorageClass standard does not allow expansion; set allowVolumeExpansion: true on the class, or set spec.storage.size to 10Gi'
+      observedGeneration: 1
+      reason: VolumeCannotGrow
+      status: "True"
+      type: Stalled
   volumeId: 11111111-2222-3333-4444-555555555555
   epoch: 1
   vdl: 0/2000000

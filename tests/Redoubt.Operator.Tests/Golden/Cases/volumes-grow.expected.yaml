@@ -410,6 +410,7 @@ objects:
       selector:
         redoubt.dev/cluster: demo
         app.kubernetes.io/component: compute
+        redoubt.dev/reachable: yes
       type: ClusterIP
 events: []
 status:

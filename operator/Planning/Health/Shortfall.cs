@@ -1,0 +1,36 @@
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Operator.Planning.Health;
+
+/// <summary>
+/// Why an object is not as its spec asks, in the two conditions that Flux and the Argo CD script read (docs/decisions/0161). An object
+/// has at most one of them, and neither once it has reached its spec.
+/// </summary>
+/// <param name="Type"><see cref="ConditionTypes.Reconciling"/> or <see cref="ConditionTypes.Stalled"/>.</param>
+/// <param name="Reason">One word in camel case.</param>
+/// <param name="Message">What is awaited, or what to do.</param>
+internal sealed record Shortfall(string Type, string Reason, string Message)
+{
+    /// <summary>Warnings about an object that does all that its spec asks for.</summary>
+    private static readonly HashSet<string> Warnings =
+        ["Placement", "CopySlow", "NodeNotReady", "ArchiveNotRestorable", "ComputeEnded", "StorageDegraded"];
+
+    /// <summary>What may pass without anybody's help: an outage, a node that an autoscaler adds, an object that is applied next.</summary>
+    private static readonly HashSet<string> Transient =
+    [
+        "ServerError", "Unschedulable", "ComputeSilent", "NodeStarved", "NodeLost", "GatewayUnreachable", "SegmentFailed", "VolumeLost",
+        "VolumeDeletionHeld", "UpdateFailed", "NoCluster", "NoDatabase", "NoSecret", "NoClaim", "Paused", "PodSilent",
+    ];
+
+    public static Shortfall Reconciling(string reason, string message) => new(ConditionTypes.Reconciling, reason, message);
+
+    public static Shortfall Stalled(string reason, string message) => new(ConditionTypes.Stalled, reason, message);
+
+    /// <summary>What a problem amounts to; null for a mere warning. A reason that is not listed needs a person.</summary>
+    public static Shortfall? Of(string reason, string message) =>
+        Warnings.Contains(reason) ? null : Transient.Contains(reason) ? Reconciling(reason, message) : Stalled(reason, message);
+
+    /// <summary>The first that is stalled, or else the first; null when there is none.</summary>
+    public static Shortfall? Worst(IEnumerable<Shortfall?> all) =>
+        all.OfType<Shortfall>().OrderBy(s => s.Type != ConditionTypes.Stalled).FirstOrDefault();
+}

@@ -1,0 +1,68 @@
+using k8s.Models;
+using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
+using Redoubt.Operator.Planning.Failover;
+using Redoubt.Operator.Planning.Health;
+using Redoubt.Operator.Runtime;
+
+namespace Redoubt.Operator.Planning;
+
+/// <summary>Whether a cluster has reached its spec. One that sleeps, or wakes for a client, has.</summary>
+internal static class ShortfallPlan
+{
+    /// <param name="draft">The finished plan.</param>
+    /// <param name="conditions">The cluster's other conditions.</param>
+    /// <returns>Null when it has, and when it is being deleted.</returns>
+    public static Shortfall? Of(PlanDraft draft, IReadOnlyList<V1Condition> conditions)
+    {
+        if (draft.Cluster.Metadata.DeletionTimestamp is not null)
+        {
+            return null;
+        }
+
+        var ready = conditions.Single(c => c.Type == ConditionTypes.Ready);
+        var notReady = ready.Status == "True" ? null : Shortfall.Reconciling(ready.Reason, ready.Message);
+        if (draft.Spec.Paused)
+        {
+            return draft.HeldByPause ?? notReady;
+        }
+
+        var problems = draft.Problems.Select(
+            p => p.IsTransient ? Shortfall.Reconciling(p.Reason, p.Message) : Shortfall.Of(p.Reason, p.Message));
+        var work = Work(draft, conditions.Single(c => c.Type == ConditionTypes.ParametersValid), ready.Reason);
+        return Shortfall.Worst([.. problems, notReady, work is null ? null : Shortfall.Reconciling(ConditionTypes.Progressing, work)]);
+    }
+
+    /// <summary>What a pause keeps from being done, by the plan that the cluster would have without it.</summary>
+    public static Shortfall? HeldByPause(ClusterPlan resumed) =>
+        resumed.Status?.Conditions?.FirstOrDefault(c => c.Type is ConditionTypes.Reconciling or ConditionTypes.Stalled) is { } held
+            ? new Shortfall(held.Type, "Paused", $"The cluster is paused short of its spec; set spec.paused to false. {held.Message}")
+            : null;
+
+    /// <summary>The first plan of a change counts too, or the cluster would look finished for one write of its status.</summary>
+    private static string? Work(PlanDraft draft, V1Condition parameters, string state)
+    {
+        if (draft.Activities.Count > 0 && state != ClusterPhases.Waking)
+        {
+            return string.Join("; ", draft.Activities);
+        }
+
+        bool isAwake = state is not (ClusterPhases.Sleeping or ClusterPhases.Waking);
+        bool isJudged = parameters.ObservedGeneration == draft.Cluster.Metadata.Generation && parameters.Status != "Unknown";
+        return draft.Restoring is not null ? "Switching to another volume"
+            : draft.IsFollowing && draft.Spec.Promote is not null ? "Promoting the standby cluster"
+            : draft.Primary is not null && !isJudged ? "Waiting until PostgreSQL has the spec's parameters"
+            : draft.RestartFor is { } pending ? $"Restarting PostgreSQL to change {string.Join(", ", pending)}"
+            : draft.Copies.FirstOrDefault(c => IsTooSmall(draft, c)) is { } small ? $"Waiting until the volume of {small.Name} has grown"
+            : draft.Replicas.FirstOrDefault(p => p.IsLiving() && draft.IsAway(p)) is { } away ? $"Waiting until {away.Name()} answers"
+            : isAwake && draft.Steps.Exists(ChangesPods) ? "Updating pods"
+            : null;
+    }
+
+    private static bool IsTooSmall(PlanDraft draft, CopyState copy) =>
+        copy.Claim?.Status?.Capacity?.TryGetValue("storage", out var capacity) == true
+        && capacity.ToDecimal() < new ResourceQuantity(draft.Spec.Storage.Size).ToDecimal();
+
+    private static bool ChangesPods(PlanStep step) => step is PlanStep.Create { Object: V1Pod } or PlanStep.CheckPod or PlanStep.AnnotatePod
+        || (step as PlanStep.Delete)?.Type == ResourceType.Pods;
+}
