@@ -77,6 +77,8 @@ spec:
                   message: spec.topicPrefix cannot change, because the stream's position is kept under it; make another stream
                 - rule: self.includeSchema == oldSelf.includeSchema
                   message: spec.includeSchema cannot change, because keys would move to other partitions; make another stream
+                - rule: "(has(self.decimalHandling) ? self.decimalHandling : 'precise') == (has(oldSelf.decimalHandling) ? oldSelf.decimalHandling : 'precise')"
+                  message: spec.decimalHandling cannot change, because keys would move to other partitions; make another stream
                 - rule: "has(self.folder) ? has(oldSelf.folder) && self.folder == oldSelf.folder : !has(oldSelf.folder)"
                   message: spec.folder cannot be changed, added or removed, because the stream's position is in its destination; make another stream
               properties:
@@ -110,9 +112,16 @@ spec:
                     - rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._]*$')
                       message: spec.topicPrefix is not valid in a topic's name; write letters, digits, '.', '_' and '-', beginning with a letter or a digit
                 includeSchema:
-                  description: Adds the Kafka Connect schema to each key and value. Immutable.
+                  description: Adds the Kafka Connect schema to each key and value. Without it, Kafka Connect's JsonConverter needs schemas.enable=false, and sinks that need a schema cannot be used. Immutable.
                   type: boolean
                   default: false
+                decimalHandling:
+                  description: How numeric and money values are written, as with Debezium's decimal.handling.mode. Defaults to precise, which is base64. With double they are rounded, except in key columns. Immutable.
+                  type: string
+                  enum: [precise, string, double]
+                skipTruncates:
+                  description: Publishes no truncate events, for Flink and for compacted topics. Consumers then keep the rows that a TRUNCATE or a new snapshot has removed.
+                  type: boolean
                 kafka:
                   description: The Kafka cluster that gets the events and keeps the stream's position.
                   type: object
@@ -132,39 +141,83 @@ spec:
                     tls:
                       description: Encrypts the connections and verifies the brokers' names. An empty object trusts the public CAs.
                       type: object
+                      x-kubernetes-validations:
+                        - rule: has(self.caSecretName) || !has(self.caKey)
+                          message: spec.kafka.tls.caKey is a key of a Secret; write caSecretName too
+                        - rule: has(self.clientSecretName) || !(has(self.certificateKey) || has(self.privateKeyKey))
+                          message: spec.kafka.tls.certificateKey and privateKeyKey are keys of a Secret; write clientSecretName too
                       properties:
                         caSecretName:
-                          description: Secret whose key ca.crt has the CAs of the brokers' certificates.
+                          description: Secret with the CAs of the brokers' certificates.
                           type: string
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        caKey:
+                          description: Key of the CAs in that Secret. Defaults to ca.crt.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
                         clientSecretName:
-                          description: Secret whose keys tls.crt and tls.key have the client certificate, for mutual TLS.
+                          description: Secret with the client certificate and its private key, for mutual TLS.
                           type: string
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        certificateKey:
+                          description: Key of the certificate in that Secret. Defaults to tls.crt; Strimzi's is user.crt.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
+                        privateKeyKey:
+                          description: Key of the private key in that Secret. Defaults to tls.key; Strimzi's is user.key.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
                     sasl:
                       description: Logs in with a user name and a password.
                       type: object
                       required: [mechanism, secretName]
+                      x-kubernetes-validations:
+                        - rule: "!(has(self.username) && has(self.usernameKey))"
+                          message: spec.kafka.sasl has two sources of the user's name; write either username or usernameKey
                       properties:
                         mechanism:
                           description: SASL mechanism.
                           type: string
                           enum: [PLAIN, SCRAM-SHA-256, SCRAM-SHA-512]
                         secretName:
-                          description: Secret with the keys username and password.
+                          description: Secret with the password, and with the user's name unless username is set.
                           type: string
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        username:
+                          description: The user's name, for a Secret without it, such as that of a Strimzi KafkaUser.
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                        usernameKey:
+                          description: Key of the user's name in the Secret. Defaults to username.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
+                        passwordKey:
+                          description: Key of the password in the Secret. Defaults to password.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
                     partitions:
                       description: Partitions of each topic that the stream creates. Defaults to the broker's num.partitions. Set it to a topic's new number to use partitions that were added, which moves keys.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 10000
+                    replicationFactor:
+                      description: Replicas of each topic that the stream creates. Defaults to 3, or to the number of brokers if that is lower. Existing topics keep theirs.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 32767
                     maxEventBytes:
-                      description: Size of the largest event. A larger one stops the stream. Defaults to 1 MiB; raise the topics' max.message.bytes with it.
+                      description: Size of the largest event. A larger one stops the stream. Defaults to 1 MiB. The stream sets the max.message.bytes of its topics to fit.
                       type: integer
                       format: int32
                       minimum: 1024

@@ -54,7 +54,7 @@ internal static class Program
         await StatusServer.StartAsync(app, $"{Variables.HttpListen}={options.HttpListen}");
 
         var engine = new StreamEngine(
-            options, () => EventSinks.Create(options.Definition, options.KafkaSecretsDir, logger), status, logger);
+            options, () => EventSinks.Create(options.Definition, options.KafkaSecretsDir, logger, options.Generation), status, logger);
         var running = Task.Run(() => engine.RunAsync(stop.Token));
         await Task.Delay(Timeout.Infinite, stop.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);

@@ -29,8 +29,8 @@ internal sealed class StreamEngine
     private bool _hasSeenDatabase;
     private bool _hasAskedForSuperuser;
 
-    /// <summary>Why the stream could not begin, and where the WAL ended then.</summary>
-    private (StreamException, Lsn)? _refusal;
+    /// <summary>Why the stream could not begin, where the WAL ended then, and its topics if the destination had refused those.</summary>
+    private (StreamException, Lsn, string[]?)? _refusal;
 
     public StreamEngine(StreamOptions options, Func<IEventSink> sinks, StreamStatus status, ILogger logger)
     {
@@ -128,7 +128,9 @@ internal sealed class StreamEngine
     private async Task<Admission?> BeginAsync(Destination destination, StorageView storage, CancellationToken cancellation)
     {
         // A stream that cannot begin must let the cluster sleep: a fix writes WAL, and its user wakes the primary.
-        if (_refusal is var (refusal, end) && (end == storage.End || await _primary.IsDatabaseMissingAsync(cancellation) is null))
+        if (_refusal is var (refusal, end, refused)
+            && (end == storage.End || await _primary.IsDatabaseMissingAsync(cancellation) is null)
+            && (refused is null || await destination.ObstacleAsync(refused, cancellation) is not null))
         {
             throw refusal;
         }
@@ -136,7 +138,7 @@ internal sealed class StreamEngine
         try
         {
             _refusal = null;
-            var (position, tables) = await _setup.BeginAsync(storage.Volume, cancellation);
+            var (position, tables) = await _setup.BeginAsync(storage.Volume, ObstacleAsync, cancellation);
             await destination.CommitAsync(null, state => state with { Position = position }, cancellation);
             return tables.Count > 0 ? await _setup.AdmitAsync(tables, cancellation) : null;
         }
@@ -147,8 +149,15 @@ internal sealed class StreamEngine
         }
         catch (StreamException e) when (e is { IsTransient: false, Reason: not StreamReasons.DestinationRefused })
         {
-            _refusal = (e, storage.End);
+            _refusal = (e, storage.End, null);
             throw;
+        }
+
+        async Task<StreamException?> ObstacleAsync(string[] topics)
+        {
+            var obstacle = await destination.ObstacleAsync(topics, cancellation);
+            _refusal = obstacle is null ? null : (obstacle, storage.End, topics);
+            return obstacle;
         }
     }
 

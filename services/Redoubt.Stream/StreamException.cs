@@ -10,6 +10,9 @@ internal sealed class StreamException(string reason, string message, Exception? 
 {
     public string Reason => reason;
 
+    /// <inheritdoc cref="ChangeStreamReport.SupersededBy"/>
+    public long? SupersededBy { get; init; }
+
     /// <summary>No person has to act.</summary>
     public bool IsTransient => reason is StreamReasons.DestinationUnavailable or StreamReasons.DatabaseUnavailable;
 }

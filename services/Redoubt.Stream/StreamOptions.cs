@@ -32,6 +32,9 @@ internal sealed record StreamOptions
     /// <summary>It drops its slot, publication and pin, and publishes nothing.</summary>
     public bool Drop { get; init; }
 
+    /// <summary>The number of its pod. It leaves Kafka to a process with a higher one; null: it takes no part in that.</summary>
+    public long? Generation { get; init; }
+
     /// <summary>A batch is committed when it has so many bytes of events. A transaction of half as many is never split.</summary>
     public int BatchBytes { get; init; } = 8 << 20;
 
@@ -59,6 +62,8 @@ internal sealed record StreamOptions
             HttpListen = settings.EndPoint(Variables.HttpListen),
             JsonLogs = settings.JsonLogs,
             Drop = settings.Number(Variables.StreamDrop, 0, 1, 0) == 1,
+            Generation = settings.Optional(Variables.StreamGeneration) is null ? null
+                : settings.Number(Variables.StreamGeneration, 0, int.MaxValue),
         };
         if (!ReaderSocketPath.IsValid(defaults.ReaderSocket))
         {
@@ -78,7 +83,7 @@ internal sealed record StreamOptions
         StreamDefinition? definition;
         try
         {
-            definition = JsonSerializer.Deserialize(json, StreamJson.Default.StreamDefinition);
+            definition = StreamFormats.Read(json);
         }
         catch (JsonException e)
         {

@@ -8,18 +8,27 @@ namespace Redoubt.Operator.Planning.Streams;
 /// <summary>A user's Secret that a stream's pod mounts.</summary>
 /// <param name="Field">The field that names it.</param>
 /// <param name="Name">Its name.</param>
-/// <param name="Keys">The keys that it must have; the process finds each as a file of that name.</param>
-public sealed record KafkaSecret(string Field, string Name, IReadOnlyList<string> Keys)
+/// <param name="Files">What it must have.</param>
+public sealed record KafkaSecret(string Field, string Name, IReadOnlyList<KafkaSecretFile> Files)
 {
     /// <summary>All that a spec names.</summary>
     public static IReadOnlyList<KafkaSecret> Of(ChangeStreamSpec spec)
     {
-        (string Field, string? Name, string[] Keys)[] all =
+        var (tls, sasl) = (spec.Kafka?.Tls, spec.Kafka?.Sasl);
+        KafkaSecretFile[] user = sasl?.Username is not null ? []
+            : [File(KafkaTarget.UserFile, sasl?.UsernameKey, "sasl.usernameKey or spec.kafka.sasl.username")];
+        (string Field, string? Name, KafkaSecretFile[] Files)[] all =
         [
-            ("tls.caSecretName", spec.Kafka?.Tls?.CaSecretName, [KafkaTarget.AuthoritiesFile]),
-            ("tls.clientSecretName", spec.Kafka?.Tls?.ClientSecretName, [KafkaTarget.CertificateFile, KafkaTarget.KeyFile]),
-            ("sasl.secretName", spec.Kafka?.Sasl?.SecretName, [KafkaTarget.UserFile, KafkaTarget.PasswordFile]),
+            ("tls.caSecretName", tls?.CaSecretName, [File(KafkaTarget.AuthoritiesFile, tls?.CaKey, "tls.caKey")]),
+            ("tls.clientSecretName", tls?.ClientSecretName,
+            [
+                File(KafkaTarget.CertificateFile, tls?.CertificateKey, "tls.certificateKey"),
+                File(KafkaTarget.KeyFile, tls?.PrivateKeyKey, "tls.privateKeyKey"),
+            ]),
+            ("sasl.secretName", sasl?.SecretName, [.. user, File(KafkaTarget.PasswordFile, sasl?.PasswordKey, "sasl.passwordKey")]),
         ];
-        return [.. all.Where(s => s.Name is not null).Select(s => new KafkaSecret($"spec.kafka.{s.Field}", s.Name!, s.Keys))];
+        return [.. all.Where(s => s.Name is not null).Select(s => new KafkaSecret($"spec.kafka.{s.Field}", s.Name!, s.Files))];
+
+        static KafkaSecretFile File(string name, string? key, string field) => new(name, key ?? name, $"spec.kafka.{field}");
     }
 }

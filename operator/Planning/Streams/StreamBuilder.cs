@@ -74,13 +74,17 @@ internal sealed class StreamBuilder
         Tables = Drops ? [] : [.. _stream.Spec.Tables ?? []],
         TopicPrefix = _stream.TopicPrefix(),
         IncludeSchema = _stream.Spec.IncludeSchema,
+        DecimalHandling = Drops ? null : DecimalHandlings.Stored(_stream.Spec.DecimalHandling),
+        SkipTruncates = !Drops && _stream.Spec.SkipTruncates == true,
         Folder = Drops ? TempFolder : _stream.Spec.Folder is null ? null : $"{EventsFolder}/{StreamNames.FolderPath(_stream)}",
         Kafka = Drops || _stream.Spec.Kafka is not { } kafka ? null : new KafkaTarget
         {
             Brokers = [.. kafka.Brokers],
             Tls = kafka.Tls is not null,
             SaslMechanism = kafka.Sasl?.Mechanism,
+            SaslUser = kafka.Sasl?.Username,
             Partitions = kafka.Partitions,
+            ReplicationFactor = kafka.ReplicationFactor,
             MaxEventBytes = kafka.MaxEventBytes,
         },
     };
@@ -127,6 +131,9 @@ internal sealed class StreamBuilder
             + KubernetesJson.Serialize(_cluster.Spec.PodMetadata ?? new()));
         annotations[Names.AttemptAnnotation] = attempt.ToString(CultureInfo.InvariantCulture);
         annotations["kubectl.kubernetes.io/default-container"] = Names.Stream;
+
+        // After the hash, which must be the same for every generation.
+        spec.Containers[1].Env.Add(PodParts.Env(Variables.StreamGeneration, generation.ToString(CultureInfo.InvariantCulture)));
         UnhashedParts.AddTo(pod, _cluster, _view.Options, _view.Refusals);
         return pod;
     }
@@ -224,7 +231,11 @@ internal sealed class StreamBuilder
         {
             var sources = secrets.Select(secret => new V1VolumeProjection
             {
-                Secret = new() { Name = secret.Name, Items = [.. secret.Keys.Select(key => new V1KeyToPath { Key = key, Path = key })] },
+                Secret = new()
+                {
+                    Name = secret.Name,
+                    Items = [.. secret.Files.Select(file => new V1KeyToPath { Key = file.Key, Path = file.Name })],
+                },
             });
             yield return (
                 new V1Volume { Name = KafkaVolume, Projected = new() { DefaultMode = 0x120, Sources = [.. sources] } }, // 0440

@@ -87,8 +87,9 @@ internal static class StreamChecks
         // A cluster's Secrets have the same keys, and the stream would show their passwords to the broker.
         : found.Metadata.Label(Names.ManagedByLabel) == Names.ManagedBy ? new Problem(
             "NoSecret", $"Secret {wanted.Name} belongs to a database and is not given to Kafka: name another in {wanted.Field}")
-        : wanted.Keys.FirstOrDefault(key => BranchDraft.Text(found, key) is null) is { } missing ? new Problem(
-            "NoSecret", $"Secret {wanted.Name} has nothing under the key {missing}, which {wanted.Field} needs: add it")
+        : wanted.Files.FirstOrDefault(file => BranchDraft.Text(found, file.Key) is null) is { } missing ? new Problem(
+            "NoSecret",
+            $"Secret {wanted.Name} has nothing under the key {missing.Key}, which {wanted.Field} needs: add it, or set {missing.Field}")
         : null;
 
     /// <summary>A destination is the stream's that has written to it, otherwise the older one's.</summary>

@@ -30,8 +30,9 @@ internal sealed class StreamDraft(StreamView view)
     /// <summary>The pod that stays; null when there is none, or a new one is made.</summary>
     public V1Pod? Pod { get; set; }
 
-    /// <summary>Number of the newest pod that there has been.</summary>
-    public long Generation { get; } = view.Pods.Select(StreamNames.GenerationOf).Append(view.Stream.Status?.PodGeneration ?? 0).Max();
+    /// <summary>Number of the newest pod that there has been. After a restore of etcd, only the destination knows it.</summary>
+    public long Generation { get; } = view.Pods.Select(StreamNames.GenerationOf)
+        .Append(view.Stream.Status?.PodGeneration ?? 0).Append(view.Report?.SupersededBy ?? 0).Max();
 
     /// <summary>What the process in <see cref="Pod"/> says.</summary>
     public ChangeStreamReport? Report => Pod is null ? null : view.Report;

@@ -4,8 +4,8 @@ using k8s.Models;
 namespace Redoubt.Operator.Planning.Streams;
 
 /// <summary>
-/// A stream has one pod. A pod that runs makes way only for one that can start. Kafka fences the old process, so a pod on a lost node is
-/// not waited for; a folder's lock may not hold across nodes, so there it is.
+/// A stream has one pod. A pod that runs makes way only for one that can start. Kafka fences the old process, which then yields to the
+/// later generation, so a pod on a lost node is not waited for; a folder's lock may not hold across nodes, so there it is.
 /// </summary>
 internal static class StreamPodPlan
 {
@@ -73,6 +73,12 @@ internal static class StreamPodPlan
         if (draft.Pod is { } pod && LostNode(draft, pod) is { } trouble)
         {
             Stop(draft, trouble, new PlannedEvent(true, "NodeLost", $"The stream's pod is replaced: {trouble}"));
+        }
+
+        if (draft.Report?.SupersededBy is not null)
+        {
+            const string Behind = "the destination has seen a pod with a higher number";
+            Stop(draft, Behind, new PlannedEvent(true, "PodReplaced", $"The stream's pod is replaced: {Behind}"));
         }
 
         if (draft.Pod is { } kept && PlanDraft.IsCurrent(kept, builder.Pod(0)))

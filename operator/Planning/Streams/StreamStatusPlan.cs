@@ -50,6 +50,12 @@ public static class StreamStatusPlan
             message += ". The cluster's spec.images must be of a release that has change streams";
         }
 
+        if (draft.Pod is not null && report is null && draft.View.Cluster?.Spec.Images.Storage is not null
+            && StreamFormats.Of(new StreamBuilder(draft.View).Definition()) > StreamFormats.First)
+        {
+            message += ". The stream's options need a spec.images.storage that is later than 0.2.0";
+        }
+
         string slot = StreamDefinition.SlotPrefix + Guid.Parse(draft.Stream.Uid()).ToString("N");
         if (draft.IsDeleted)
         {

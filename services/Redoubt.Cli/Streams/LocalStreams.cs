@@ -35,7 +35,8 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     {
         if (request.Verb == StreamVerb.List)
         {
-            return new StreamAnswer(WithUnreadable(await Task.WhenAll(_streams.Select(stream => stream.DescribeAsync()))));
+            var running = await Task.WhenAll(_streams.Select(stream => stream.DescribeAsync()));
+            return new StreamAnswer(WithUnreadable(running), Format: StreamFormats.Current);
         }
 
         try

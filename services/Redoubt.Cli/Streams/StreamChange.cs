@@ -11,9 +11,13 @@ internal sealed record StreamChange
     /// <summary>Empty: all tables.</summary>
     public IReadOnlyList<string>? Tables { get; init; }
 
+    public bool? SkipTruncates { get; init; }
+
     public IReadOnlyList<string>? Brokers { get; init; }
 
     public int? Partitions { get; init; }
+
+    public int? ReplicationFactor { get; init; }
 
     public int? MaxEventBytes { get; init; }
 
@@ -25,20 +29,23 @@ internal sealed record StreamChange
     /// <summary>Contents of the files that <see cref="KafkaTarget"/> names; others stay.</summary>
     public IReadOnlyDictionary<string, string>? Secrets { get; init; }
 
+    /// <summary>The format of <see cref="StreamFormats"/> that a supervisor must know, or it would ignore a member.</summary>
+    internal int Format => this is { SkipTruncates: null, ReplicationFactor: null } ? StreamFormats.First : 2;
+
     /// <summary>The definition and its credentials after the change. Credentials that it no longer uses are left out.</summary>
     /// <exception cref="CliException">The result is no valid stream.</exception>
     public (StreamDefinition Definition, Dictionary<string, string> Secrets) ApplyTo(
         StreamDefinition stream, IReadOnlyDictionary<string, string> stored)
     {
-        stream = stream with { Tables = Tables ?? stream.Tables };
+        stream = stream with { Tables = Tables ?? stream.Tables, SkipTruncates = SkipTruncates ?? stream.SkipTruncates };
         var secrets = new Dictionary<string, string>(stored);
         if (stream.Kafka is { } kafka)
         {
             stream = stream with { Kafka = ApplyTo(kafka, secrets) };
         }
-        else if (this with { Tables = null } != new StreamChange())
+        else if (this with { Tables = null, SkipTruncates = null } != new StreamChange())
         {
-            throw Wrong($"Stream {stream.Name} writes to a folder; leave out the options for brokers, partitions, size, TLS and SASL.");
+            throw Wrong($"Stream {stream.Name} writes to a folder; leave out the options for brokers, topics, size, TLS and SASL.");
         }
 
         return StreamRules.ProblemOf(stream) is { } problem ? throw Wrong($"{problem}.") : (stream, secrets);
@@ -50,6 +57,7 @@ internal sealed record StreamChange
         {
             Brokers = Brokers ?? kafka.Brokers,
             Partitions = Partitions ?? kafka.Partitions,
+            ReplicationFactor = ReplicationFactor ?? kafka.ReplicationFactor,
             MaxEventBytes = MaxEventBytes ?? kafka.MaxEventBytes,
             Tls = Tls ?? kafka.Tls,
             SaslMechanism = Sasl == NoSasl ? null : Sasl ?? kafka.SaslMechanism,

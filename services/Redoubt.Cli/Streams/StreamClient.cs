@@ -30,6 +30,7 @@ internal static class StreamClient
         ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
         StreamChange? change = null, Action<string>? say = null)
     {
+        await RequireFormatAsync(paths, Math.Max(StreamFormats.Of(stream), change?.Format ?? StreamFormats.First), cancellation);
         var request = new StreamRequest(StreamVerb.Check, stream.Name, stream, change);
         if ((await AskAsync(paths, request, cancellation)).Notice is { } restart)
         {
@@ -68,6 +69,7 @@ internal static class StreamClient
         ClusterPaths paths, string name, StreamChange change, Action<string>? say, CancellationToken cancellation)
     {
         static bool Runs(StreamListing? s) => s is { HasStartingPoint: true, State: StreamStates.Snapshotting or StreamStates.Streaming };
+        await RequireFormatAsync(paths, change.Format, cancellation);
         _ = await AskAsync(paths, new StreamRequest(StreamVerb.Update, name, Change: change), cancellation);
         var changed = await WaitAsync(paths, name, Runs, say, cancellation);
         return Runs(changed) ? changed!
@@ -131,6 +133,18 @@ internal static class StreamClient
                 say?.Invoke($"  {said = stream.Summary}");
                 quiet.Restart();
             }
+        }
+    }
+
+    /// <summary>The supervisor of an earlier release would ignore the options that it does not know.</summary>
+    private static async Task RequireFormatAsync(ClusterPaths paths, int format, CancellationToken cancellation)
+    {
+        if (format > StreamFormats.First
+            && format > ((await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation)).Format ?? StreamFormats.First))
+        {
+            string name = RequireCluster(paths).Name, options = paths.Options(name);
+            throw new CliException(
+                $"{name} was started by a release without these options; run ./redoubt down {options}, then ./redoubt up {options}");
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
             }
 
             var record = JsonSerializer.Deserialize(File.ReadAllBytes(file), ControlJson.Indented.StreamRecord);
-            string? problem = record is not { Format: StreamRecord.CurrentFormat, Definition: { } stream }
+            string? problem = record is not { Format: >= StreamFormats.First, Definition: { } stream }
                 ? "it lacks the format or the stream"
                 : stream.Name != name ? "it names another stream"
                 : StreamRules.ProblemOf(stream);
@@ -165,6 +165,7 @@ internal sealed class StreamFolder(ClusterPaths paths)
         }
 
         NativeIo.SyncDirectory(hidden);
+        record = record with { Format = StreamFormats.Of(record.Definition) };
         string json = JsonSerializer.Serialize(record, ControlJson.Indented.StreamRecord);
         BranchFolder.WritePrivate(Path.Combine(folder, RecordName), json, isDurable: true);
         NativeIo.SyncDirectory(folder);

@@ -53,6 +53,15 @@ public sealed record StreamListing
     /// <summary>It publishes all tables, also those created later.</summary>
     public bool AllTables { get; init; }
 
+    /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
+    public bool IncludeSchema { get; init; }
+
+    /// <summary>One of <see cref="DecimalHandlings"/>.</summary>
+    public string? DecimalHandling { get; init; }
+
+    /// <summary>It publishes no truncate events.</summary>
+    public bool SkipTruncates { get; init; }
+
     /// <summary>Its tables. Until its process reports them, those that it names, in the state <c>Unknown</c>.</summary>
     public IReadOnlyList<StreamTableReport> Tables { get; init; } = [];
 
@@ -81,6 +90,9 @@ public sealed record StreamListing
         State = record.IsDeleting ? Deleting : state,
         Message = message,
         Slot = record.Definition.Slot,
+        IncludeSchema = record.Definition.IncludeSchema,
+        DecimalHandling = record.Definition.DecimalHandling ?? DecimalHandlings.Precise,
+        SkipTruncates = record.Definition.SkipTruncates,
         AllTables = record.Definition.Tables.Count == 0,
         Tables = [.. record.Definition.Tables.Select(table => new StreamTableReport { Name = table, State = "Unknown" })],
     };

@@ -3,10 +3,10 @@ using Redoubt.Control.Streams;
 namespace Redoubt.Cli.Streams;
 
 /// <summary>A stream as <c>streams/NAME/stream.json</c> keeps it.</summary>
-/// <param name="Format">Of the file.</param>
+/// <param name="Format">Of the file: one of <see cref="StreamFormats"/>.</param>
 /// <param name="Definition">What it publishes, and where.</param>
 /// <param name="IsDeleting">It publishes no more, and goes once its slot, publication and pin are dropped.</param>
 internal sealed record StreamRecord(int Format, StreamDefinition Definition, bool IsDeleting = false)
 {
-    public const int CurrentFormat = 1;
+    public const int CurrentFormat = StreamFormats.Current;
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Redoubt.Control.Streams;
 
 namespace Redoubt.Control.Environments;
@@ -39,7 +38,7 @@ public sealed record StreamEnvironment
     /// <summary>The variables. Their order is part of a pod's hash: changing it restarts every stream.</summary>
     public IEnumerable<KeyValuePair<string, string>> ToVariables() => new VariableList
     {
-        { Variables.StreamDefinition, JsonSerializer.Serialize(Definition, StreamJson.Default.StreamDefinition) },
+        { Variables.StreamDefinition, StreamFormats.Write(Definition) },
         { Variables.StreamPrimary, Primary },
         { Variables.StreamGateway, Gateway },
         { Variables.SuperuserPasswordFile, SuperuserPasswordFile },

@@ -84,6 +84,7 @@ public static class Variables
     public const string StreamPrimary = "REDOUBT_STREAM_PRIMARY";
     public const string StreamGateway = "REDOUBT_STREAM_GATEWAY";
     public const string StreamDrop = "REDOUBT_STREAM_DROP";
+    public const string StreamGeneration = "REDOUBT_STREAM_GENERATION";
     public const string KafkaSecretsDir = "REDOUBT_KAFKA_SECRETS_DIR";
     public const string ReaderSocket = "REDOUBT_READER_SOCKET";
 }

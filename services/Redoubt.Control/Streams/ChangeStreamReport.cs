@@ -15,6 +15,9 @@ public sealed record ChangeStreamReport
     /// <summary>One sentence: what it does, or what is wrong and what to do.</summary>
     public string? Message { get; init; }
 
+    /// <summary>With <see cref="StreamReasons.Superseded"/>, the generation of the pod that has opened the destination.</summary>
+    public long? SupersededBy { get; init; }
+
     /// <summary>The LSN before which every commit is in the destination.</summary>
     public string? Position { get; init; }
 

@@ -18,7 +18,7 @@ public sealed record KafkaTarget
     /// <summary>The SASL password.</summary>
     public const string PasswordFile = "password";
 
-    /// <summary>What brokers take by default.</summary>
+    /// <summary>The default of <see cref="MaxEventBytes"/>.</summary>
     public const int DefaultMaxEventBytes = 1 << 20;
 
     /// <summary>The values of <see cref="SaslMechanism"/>.</summary>
@@ -33,9 +33,15 @@ public sealed record KafkaTarget
     /// <summary>One of <see cref="SaslMechanisms"/>; null: no SASL.</summary>
     public string? SaslMechanism { get; init; }
 
+    /// <summary>The SASL user; null: it is in <see cref="UserFile"/>.</summary>
+    public string? SaslUser { get; init; }
+
     /// <summary>Partitions of a topic that the stream creates; null: the broker's default.</summary>
     public int? Partitions { get; init; }
 
-    /// <summary>The largest event that is sent, in bytes; null: 1 MiB, which brokers take by default.</summary>
+    /// <summary>Replicas of a topic that the stream creates; null: three, or as many as there are brokers.</summary>
+    public int? ReplicationFactor { get; init; }
+
+    /// <summary>The most bytes of an event's key and value together; null: 1 MiB.</summary>
     public int? MaxEventBytes { get; init; }
 }

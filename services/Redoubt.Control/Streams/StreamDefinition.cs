@@ -23,6 +23,13 @@ public sealed record StreamDefinition
     /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
     public bool IncludeSchema { get; init; }
 
+    /// <summary>One of <see cref="DecimalHandlings"/>; null: precise.</summary>
+    public string? DecimalHandling { get; init; }
+
+    /// <summary>No truncate event is published, so consumers keep the rows that one would remove.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SkipTruncates { get; init; }
+
     /// <summary>The folder that gets the events; null with <see cref="Kafka"/>.</summary>
     public string? Folder { get; init; }
 

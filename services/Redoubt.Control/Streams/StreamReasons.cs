@@ -38,4 +38,7 @@ public static class StreamReasons
 
     /// <summary>Stopped: the cluster runs on another volume, as after an in-place restore.</summary>
     public const string VolumeChanged = "VolumeChanged";
+
+    /// <summary>Stopped: a later pod of the stream has opened the destination.</summary>
+    public const string Superseded = "Superseded";
 }

@@ -21,6 +21,9 @@ public static class StreamRules
     /// <summary>The most partitions of a topic that a stream creates.</summary>
     public const int MostPartitions = 10_000;
 
+    /// <summary>The highest replication factor that Kafka's protocol can hold.</summary>
+    public const int MostReplicas = short.MaxValue;
+
     /// <summary>The lowest <see cref="KafkaTarget.MaxEventBytes"/>.</summary>
     public const int LowestEventLimit = 1024;
 
@@ -30,6 +33,8 @@ public static class StreamRules
     /// <summary>The first thing that is wrong with a definition.</summary>
     public static string? ProblemOf(StreamDefinition stream) =>
         NameProblem(stream.Name) ?? DatabaseProblem(stream.Database) ?? PrefixProblem(stream.TopicPrefix) ?? TablesProblem(stream.Tables)
+        ?? (stream.DecimalHandling is { } handling && !DecimalHandlings.All.Contains(handling)
+            ? $"{UserText.Quote(handling)} is no way to write decimals; use {string.Join(", ", DecimalHandlings.All)}" : null)
         ?? (stream.Id == Guid.Empty ? "The stream has no id" : null)
         ?? (stream.Folder, stream.Kafka) switch
         {
@@ -92,6 +97,9 @@ public static class StreamRules
         _ when kafka.Brokers.Select(BrokerProblem).FirstOrDefault(problem => problem is not null) is { } problem => problem,
         { SaslMechanism: { } mechanism } when !KafkaTarget.SaslMechanisms.Contains(mechanism) =>
             $"{UserText.Quote(mechanism)} is not a supported SASL mechanism; use {string.Join(", ", KafkaTarget.SaslMechanisms)}",
+        { SaslUser: { } user } when kafka.SaslMechanism is null || user.Length == 0 || user.Any(char.IsControl) =>
+            "A SASL user needs a mechanism, and a name of one line",
+        { ReplicationFactor: < 1 or > MostReplicas } => $"A topic has 1 to {MostReplicas} replicas",
         { Partitions: < 1 or > MostPartitions } => $"A topic has 1 to {MostPartitions} partitions",
         { MaxEventBytes: < LowestEventLimit or > HighestEventLimit } =>
             $"The limit of an event's size is {LowestEventLimit} to {HighestEventLimit} bytes",

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
 using Redoubt.Kubectl.CommandLine;
 
@@ -74,6 +75,8 @@ internal sealed class StreamVerb : Verb
             Console.WriteLine(risk.Message);
         }
 
+        var spec = stream.Spec;
+        Console.WriteLine($"Format: {EventFormatText.Of(spec.IncludeSchema, spec.DecimalHandling, spec.SkipTruncates == true)}");
         Console.WriteLine($"\n{Format([stream])}");
         if (status.Tables is [_, ..] tables)
         {

@@ -43,6 +43,9 @@ internal sealed class TableWatch(
     private CancellationTokenSource? _jobEnd;
     private bool _isAdmitting;
 
+    /// <summary>What the destination was last asked about, when, and its answer.</summary>
+    private (string[] Topics, long At, StreamException? Obstacle) _asked = ([], 0, null);
+
     /// <summary>Tables that are ready for their snapshot.</summary>
     public Admission? Admission { get; private set; }
 
@@ -70,7 +73,7 @@ internal sealed class TableWatch(
 
         var selection = await ReadAsync(decoder, cancellation);
         await RetireAsync(selection.RemovedIn(destination.State), cancellation);
-        var problem = selection.ProblemIn(destination.State);
+        var problem = selection.ProblemIn(destination.State) ?? await ObstacleAsync(selection.NewIn(destination.State), cancellation);
         await StopForAsync(problem, cancellation);
 
         // While the stream is stopped a table keeps its place: the fix may be to give it its name back.
@@ -112,6 +115,18 @@ internal sealed class TableWatch(
         }
 
         return _selection;
+    }
+
+    private async Task<StreamException?> ObstacleAsync(List<WantedTable> added, CancellationToken cancellation)
+    {
+        string[] topics = [.. added.Select(table => table.Topic).Order(StringComparer.Ordinal)];
+        if (!topics.SequenceEqual(_asked.Topics) || Stopwatch.GetElapsedTime(_asked.At) > options.AdvanceInterval)
+        {
+            var obstacle = await destination.ObstacleAsync(topics, cancellation);
+            _asked = (topics, Stopwatch.GetTimestamp(), obstacle);
+        }
+
+        return _asked.Obstacle;
     }
 
     private async Task StopForAsync(StreamException? problem, CancellationToken cancellation)

@@ -72,8 +72,13 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
         _envelope.Write(table, operation, key, old == OldTuple.Full ? _before : null, _after, lsn, index, batch);
     }
 
-    public void WriteTruncate(TableEncoder table, ulong lsn, long change, EventBatch batch) =>
-        _envelope.Write(table, 't', null, null, null, lsn, change * MostEventsOfChange, batch);
+    public void WriteTruncate(TableEncoder table, ulong lsn, long change, EventBatch batch)
+    {
+        if (!table.SkipsTruncates)
+        {
+            _envelope.Write(table, 't', null, null, null, lsn, change * MostEventsOfChange, batch);
+        }
+    }
 
     /// <summary>Begins rows as of <paramref name="pinLsn"/>. Their positions are below that of a commit that begins there.</summary>
     public void BeginSnapshot(ulong pinLsn, long unixMicros)
@@ -102,8 +107,7 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
     }
 
     /// <summary>Tells consumers to forget the topic's rows before a snapshot. No row has its position: items count from 1.</summary>
-    public void WriteSnapshotTruncate(TableEncoder table, EventBatch batch) =>
-        _envelope.Write(table, 't', null, null, null, _snapshotLsn, 0, batch);
+    public void WriteSnapshotTruncate(TableEncoder table, EventBatch batch) => WriteTruncate(table, _snapshotLsn, 0, batch);
 
     /// <summary>An unchanged value is not null, so a null in the old tuple is a column outside the replica identity.</summary>
     private static void TakeUnchanged(ReadOnlySpan<Field> before, Span<Field> after)

@@ -16,8 +16,10 @@ internal sealed class TableEncoder
     {
         Table = table;
         Topic = topic ?? TopicNames.Of(stream.TopicPrefix, table.Schema, table.Name);
-        Row = new RowLayout(table.Columns, keyOnly: false);
-        Key = new RowLayout(table.Columns, keyOnly: true);
+        ColumnShape[] columns = [.. table.Columns.Select(c => c with { Type = c.Type.WithDecimals(stream.DecimalHandling, c.IsKey) })];
+        Row = new RowLayout(columns, keyOnly: false);
+        Key = new RowLayout(columns, keyOnly: true);
+        SkipsTruncates = stream.SkipTruncates;
         Schemas = stream.IncludeSchema ? new EventSchemas(Topic, Key, Row) : null;
         SourceStart = Fragment(
             $$""","source":{"version":"{{Version}}","connector":"postgresql","name":{{JsonText.Quote(stream.TopicPrefix)}},"ts_ms":""");
@@ -34,6 +36,8 @@ internal sealed class TableEncoder
     public RowLayout Key { get; }
 
     public bool HasKey => Key.Columns.Length > 0;
+
+    public bool SkipsTruncates { get; }
 
     /// <summary>Null when events carry no schema.</summary>
     public EventSchemas? Schemas { get; }

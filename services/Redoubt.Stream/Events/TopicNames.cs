@@ -1,3 +1,5 @@
+using Redoubt.Streaming.Sinks;
+
 namespace Redoubt.Streaming.Events;
 
 /// <summary>Names topics as Debezium's default strategy does.</summary>
@@ -10,6 +12,6 @@ internal static class TopicNames
     public static string Of(string prefix, string schema, string table) =>
         string.Concat($"{prefix}.{schema}.{table}".Take(MaxLength).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
 
-    /// <summary>Equal for two names that a broker does not let exist together: it does not tell a period from an underscore.</summary>
-    public static string CollisionKey(string topic) => topic.Replace('.', '_');
+    /// <inheritdoc cref="KafkaNames.CollisionKey"/>
+    public static string CollisionKey(string topic) => KafkaNames.CollisionKey(topic);
 }

@@ -61,6 +61,27 @@ internal sealed class Destination : IDisposable
         }
     }
 
+    /// <summary>Why one of the topics cannot take the snapshot of its table; null: nothing is known against them.</summary>
+    public async Task<StreamException?> ObstacleAsync(IEnumerable<string> topics, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            _failure?.Throw();
+            var uses = topics.Select(topic => (topic, _state.Tables.GetValueOrDefault(topic) switch
+            {
+                null => TopicUse.FirstSnapshot,
+                { IsRetired: true } => TopicUse.NewSnapshot,
+                _ => TopicUse.ResumedSnapshot,
+            })).ToList();
+            return uses.Count == 0 ? null : await _sink.ObstacleAsync(uses, cancellation);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
     /// <summary>Fails if a later process has taken over, by writing the position again. It precedes what could disturb that one.</summary>
     public Task RequireUnfencedAsync(CancellationToken cancellation) =>
         CommitAsync(null, state => state with { Position = state.Position! with { } }, cancellation);

@@ -6,10 +6,11 @@ namespace Redoubt.Streaming.Progress;
 /// <summary>How far a stream has come. It is committed with every batch of events.</summary>
 internal sealed record StreamPosition
 {
-    /// <summary>Of all keys of the state.</summary>
-    public const int CurrentFormat = 1;
+    /// <summary>The highest <see cref="Format"/> that this release reads.</summary>
+    public const int CurrentFormat = 2;
 
-    public int Format { get; init; } = CurrentFormat;
+    /// <summary>Of all keys of the state: the lowest whose readers know all that it uses (decision 0167).</summary>
+    public int Format { get; init; } = 1;
 
     /// <summary><see cref="StreamDefinition.Id"/>.</summary>
     public required Guid Stream { get; init; }
@@ -31,6 +32,26 @@ internal sealed record StreamPosition
     /// volume that has the slot has the WAL up to there.
     /// </summary>
     public WalFingerprint? Fingerprint { get; init; }
+
+    /// <summary>The <see cref="StreamDefinition.DecimalHandling"/> of the events so far. It needs format 2.</summary>
+    public string? DecimalHandling { get; init; }
+
+    /// <summary>Of a new stream: this position with the options that can never change.</summary>
+    public StreamPosition WithOptionsOf(StreamDefinition stream) =>
+        this with { DecimalHandling = stream.DecimalHandling, Format = stream.DecimalHandling is null ? 1 : 2 };
+
+    /// <exception cref="StreamException">The stream began with other options, as under an operator that did not know them.</exception>
+    public void RequireOptionsOf(StreamDefinition stream)
+    {
+        if (stream.DecimalHandling != DecimalHandling)
+        {
+            throw new StreamException(
+                StreamReasons.DestinationRefused,
+                $"The stream began with the decimal handling {DecimalHandling ?? DecimalHandlings.Precise}, and is now given "
+                + $"{stream.DecimalHandling ?? DecimalHandlings.Precise}; upgrade the operator if it is of 0.2.0, or "
+                + $"{Failures.BeginAgain}.");
+        }
+    }
 
     /// <exception cref="StreamException">The cluster runs on another volume.</exception>
     public void RequireVolume(string volume)

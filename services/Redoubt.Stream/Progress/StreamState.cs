@@ -43,6 +43,7 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
                     + $" has the events of another stream ({position.Stream}); choose another, or remove that stream's events and state.");
             }
 
+            position.RequireOptionsOf(stream);
             var tables = values.Where(pair => pair.Key.StartsWith(TablePrefix, StringComparison.Ordinal))
                 .Select(pair => Parse(pair.Value, StateJson.Default.TableState));
             var stop = values.TryGetValue(StopKey, out byte[]? point) ? Parse(point, StateJson.Default.StopPoint) : null;
@@ -99,11 +100,11 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
             throw new JsonException("its position has no format number");
         }
 
-        if (format != StreamPosition.CurrentFormat)
+        if (format is < 1 or > StreamPosition.CurrentFormat)
         {
             throw new StreamException(
                 StreamReasons.DestinationRefused,
-                $"The stream's state has format {format}, and this release reads format {StreamPosition.CurrentFormat}; "
+                $"The stream's state has format {format}, and this release reads formats up to {StreamPosition.CurrentFormat}; "
                 + "run the release that wrote it.");
         }
     }

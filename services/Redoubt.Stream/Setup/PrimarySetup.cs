@@ -24,7 +24,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
 
     /// <summary>For a destination without a state: checks the tables, and creates an empty publication and the slot.</summary>
     /// <returns>The first position, and the tables to admit once that is committed.</returns>
-    public async Task<(StreamPosition, IReadOnlyList<WantedTable>)> BeginAsync(string volume, CancellationToken cancellation)
+    public async Task<(StreamPosition, IReadOnlyList<WantedTable>)> BeginAsync(
+        string volume, Func<string[], Task<StreamException?>> obstacleOfTopics, CancellationToken cancellation)
     {
         TableSelection selection;
         await using (var connection = await primary.OpenAsync(cancellation))
@@ -39,7 +40,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
 
             selection = new TableSelection(_stream, await Catalog.TablesAsync(connection, _stream, cancellation));
             status.Selected(selection);
-            if (selection.ProblemIn(StreamState.Empty) is { } problem)
+            string[] topics = [.. selection.NewIn(StreamState.Empty).Select(table => table.Topic)];
+            if ((selection.ProblemIn(StreamState.Empty) ?? await obstacleOfTopics(topics)) is { } problem)
             {
                 throw problem;
             }
@@ -55,7 +57,7 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         await using var session = await primary.OpenAsync(cancellation);
         var (publication, lsn) = await CreateAsync(session, cancellation);
         var position = new StreamPosition { Stream = _stream.Id, Volume = volume, Publication = publication, Lsn = lsn };
-        return (position, selection.NewIn(StreamState.Empty));
+        return (position.WithOptionsOf(_stream), selection.NewIn(StreamState.Empty));
     }
 
     /// <summary>Adds tables to the publication, and waits until no transaction is left that may have changed them unpublished.</summary>

@@ -27,6 +27,9 @@ internal abstract class BlockingSink : IEventSink
         },
         cancellationToken);
 
+    public Task<StreamException?> ObstacleAsync(IReadOnlyList<(string Topic, TopicUse Use)> topics, CancellationToken cancellationToken) =>
+        RunAsync(token => Obstacle(topics, token), cancellationToken);
+
     public Task CommitAsync(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken) => RunAsync(
         token =>
         {
@@ -62,6 +65,10 @@ internal abstract class BlockingSink : IEventSink
 
     /// <inheritdoc cref="IEventSink.OpenAsync"/>
     protected abstract IReadOnlyDictionary<string, byte[]> Open(CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="IEventSink.ObstacleAsync"/>
+    protected virtual StreamException? Obstacle(IReadOnlyList<(string Topic, TopicUse Use)> topics, CancellationToken cancellationToken) =>
+        null;
 
     /// <inheritdoc cref="IEventSink.CommitAsync"/>
     protected abstract void Commit(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken);

@@ -9,11 +9,16 @@ internal static class EventSinks
     /// <param name="definition">The stream.</param>
     /// <param name="kafkaSecretsDir">Holds the files that <see cref="KafkaTarget"/> names; read when the sink is opened.</param>
     /// <param name="logger">Also gets librdkafka's messages.</param>
-    public static IEventSink Create(StreamDefinition definition, string? kafkaSecretsDir, ILogger logger) => definition switch
+    /// <param name="generation">Of the process's pod.</param>
+    public static IEventSink Create(StreamDefinition definition, string? kafkaSecretsDir, ILogger logger, long? generation = null)
     {
-        { Kafka: not null } =>
-            new KafkaSink(definition, () => new KafkaClient(new KafkaSettings(definition, kafkaSecretsDir), logger), logger),
-        { Folder: { } folder } => new FolderSink(folder, definition.Id, logger),
-        _ => throw new ArgumentException("The stream has no destination.", nameof(definition)),
-    };
+        return definition switch
+        {
+            { Kafka: not null } => new KafkaSink(definition, Connect, logger, generation),
+            { Folder: { } folder } => new FolderSink(folder, definition.Id, logger),
+            _ => throw new ArgumentException("The stream has no destination.", nameof(definition)),
+        };
+
+        KafkaClient Connect() => new(new KafkaSettings(definition, kafkaSecretsDir), logger);
+    }
 }

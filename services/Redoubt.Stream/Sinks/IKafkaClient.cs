@@ -6,19 +6,11 @@ namespace Redoubt.Streaming.Sinks;
 /// </summary>
 internal interface IKafkaClient : IDisposable
 {
-    /// <summary>The number of a topic's partitions; null when it does not exist.</summary>
-    int? PartitionsOf(string topic, CancellationToken cancellationToken);
-
-    /// <summary>Creates a topic, unless somebody else just has.</summary>
-    /// <returns>The number of its partitions.</returns>
-    int CreateTopic(string topic, int? partitions, bool compacted, CancellationToken cancellationToken);
-
-    /// <summary>A topic's <c>cleanup.policy</c>; null when the broker does not tell.</summary>
-    string? CleanupPolicyOf(string topic, CancellationToken cancellationToken);
+    IKafkaTopics Topics { get; }
 
     /// <summary>The next committed record of partition 0, from its beginning. The value of a tombstone is empty.</summary>
     /// <param name="topic">The same in all calls.</param>
-    /// <param name="wait">Whether to wait for a record; otherwise null stands for the last stable offset.</param>
+    /// <param name="wait">Whether to wait for a record; otherwise null stands for the end that the partition had.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     (string Key, byte[] Value)? Read(string topic, bool wait, CancellationToken cancellationToken);
 

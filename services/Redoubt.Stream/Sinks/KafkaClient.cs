@@ -10,11 +10,13 @@ namespace Redoubt.Streaming.Sinks;
 /// </summary>
 internal sealed class KafkaClient : IKafkaClient
 {
-    private const string Delivering = "deliver events";
+    /// <summary>The default of <c>socket.request.max.bytes</c>. A broker hangs up on a larger request, and does not say why.</summary>
+    private const int UsualRequestBytes = 100 << 20;
+
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A reader that gets nothing for so long has reached the end, even if the broker does not say so.</summary>
-    private static readonly TimeSpan QuietEnd = TimeSpan.FromSeconds(3);
+    /// <summary>A request shows no progress until it is answered, so a large record gets a second for each so many bytes.</summary>
+    private const int SlowestBytesPerSecond = 1 << 20;
 
     private readonly KafkaSettings _settings;
     private readonly KafkaErrors _errors;
@@ -30,6 +32,11 @@ internal sealed class KafkaClient : IKafkaClient
     private IConsumer<byte[]?, byte[]?>? _consumer;
     private DeliveryReport<byte[]?, byte[]?>? _failed;
     private long _unacknowledged;
+    private int _largestQueued;
+    private long _readOffset;
+
+    /// <summary>The high watermark at the first fetch. A reader may never catch up with a partition that is being written.</summary>
+    private long? _firstEnd;
 
     /// <exception cref="StreamException">librdkafka is missing, or rejects a certificate or key.</exception>
     public KafkaClient(KafkaSettings settings, ILogger logger)
@@ -54,22 +61,18 @@ internal sealed class KafkaClient : IKafkaClient
         _topics = new KafkaTopics(_producer, settings, _errors);
     }
 
-    public int? PartitionsOf(string topic, CancellationToken cancellationToken) => _topics.PartitionsOf(topic, cancellationToken);
-
-    public int CreateTopic(string topic, int? partitions, bool compacted, CancellationToken cancellationToken) =>
-        _topics.Create(topic, partitions, compacted, cancellationToken);
-
-    public string? CleanupPolicyOf(string topic, CancellationToken cancellationToken) => _topics.CleanupPolicyOf(topic, cancellationToken);
+    public IKafkaTopics Topics => _topics;
 
     public (string Key, byte[] Value)? Read(string topic, bool wait, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         _errors.Progress();
-        for (var quiet = TimeSpan.Zero; wait || quiet < QuietEnd; quiet += Slice)
+        while (wait || !(_readOffset >= _firstEnd))
         {
             try
             {
                 var result = (_consumer ??= Consume(topic)).Consume(Slice);
+                NoteOffsets(_consumer, new TopicPartition(topic, 0), result is { IsPartitionEOF: false } ? result.Offset.Value + 1 : null);
                 if (result is { IsPartitionEOF: false })
                 {
                     return (Encoding.UTF8.GetString(result.Message.Key ?? []), result.Message.Value ?? []);
@@ -98,7 +101,7 @@ internal sealed class KafkaClient : IKafkaClient
     public void EndReading()
     {
         _consumer?.Dispose();
-        _consumer = null;
+        (_consumer, _readOffset, _firstEnd) = (null, 0, null);
     }
 
     public void InitTransactions(CancellationToken cancellationToken) =>
@@ -131,6 +134,7 @@ internal sealed class KafkaClient : IKafkaClient
             {
                 _producer.Produce(new TopicPartition(topic, partition), _message, _onDelivery);
                 _unacknowledged++;
+                _largestQueued = Math.Max(_largestQueued, key.Length + value.Length);
                 return;
             }
             catch (KafkaException e) when (e.Error.Code == ErrorCode.Local_QueueFull && _unacknowledged > 0)
@@ -149,7 +153,11 @@ internal sealed class KafkaClient : IKafkaClient
     public void Flush(CancellationToken cancellationToken)
     {
         _producer.Poll(TimeSpan.Zero);
-        _errors.Progress();
+        var allowance = TimeSpan.FromSeconds(_largestQueued / SlowestBytesPerSecond);
+        string doing = _largestQueued < UsualRequestBytes - (1 << 10) ? "deliver events"
+            : "deliver an event that needs a socket.request.max.bytes above Kafka's default";
+        _largestQueued = 0;
+        _errors.Progress(allowance);
         while (_unacknowledged > 0 && _failed is null)
         {
             long before = _unacknowledged;
@@ -157,11 +165,11 @@ internal sealed class KafkaClient : IKafkaClient
             if (_unacknowledged < before)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                _errors.Progress();
+                _errors.Progress(allowance);
             }
             else
             {
-                _errors.ThrowIfHopeless(Delivering, null, cancellationToken);
+                _errors.ThrowIfHopeless(doing, null, cancellationToken);
             }
         }
 
@@ -207,6 +215,21 @@ internal sealed class KafkaClient : IKafkaClient
             .SetLogHandler((_, message) => _errors.Log(message)).SetErrorHandler((_, error) => _errors.Report(error)).Build();
         consumer.Assign(new TopicPartitionOffset(topic, 0, Offset.Beginning));
         return consumer;
+    }
+
+    /// <summary>Transaction markers move the position without giving a record, and there can be millions in a row.</summary>
+    private void NoteOffsets(IConsumer<byte[]?, byte[]?> consumer, TopicPartition partition, long? afterRecord)
+    {
+        if ((afterRecord ?? consumer.Position(partition).Value) is var offset && offset > _readOffset)
+        {
+            _readOffset = offset;
+            _errors.Progress();
+        }
+
+        if (_firstEnd is null && consumer.GetWatermarkOffsets(partition).High is { IsSpecial: false, Value: > 0 } end)
+        {
+            _firstEnd = end.Value;
+        }
     }
 
     private void OnDelivery(DeliveryReport<byte[]?, byte[]?> report)

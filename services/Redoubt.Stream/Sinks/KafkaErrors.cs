@@ -23,12 +23,14 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     private volatile string? _last;
     private volatile bool _areAllDown;
     private long _progressAt = Stopwatch.GetTimestamp();
+    private TimeSpan _timeout = settings.Timeout;
 
     /// <summary>A call begins, or a broker has answered: earlier connection errors no longer count.</summary>
-    public void Progress()
+    /// <param name="allowance">How much longer than usual the next answer may take.</param>
+    public void Progress(TimeSpan allowance = default)
     {
         _progressAt = Stopwatch.GetTimestamp();
-        (_refusal, _areAllDown) = (null, false);
+        (_refusal, _areAllDown, _timeout) = (null, false, settings.Timeout + allowance);
     }
 
     public void Report(Error error)
@@ -76,7 +78,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
             throw Failure(doing, refusal);
         }
 
-        if (Stopwatch.GetElapsedTime(_progressAt) > (_areAllDown && AllDownTimeout < settings.Timeout ? AllDownTimeout : settings.Timeout))
+        if (Stopwatch.GetElapsedTime(_progressAt) > (_areAllDown && AllDownTimeout < _timeout ? AllDownTimeout : _timeout))
         {
             string cause = (error is { IsBrokerError: true } ? error.Reason : _last ?? error?.Reason) ?? "timed out";
 

@@ -20,6 +20,9 @@ internal static class KafkaNames
     /// <summary>Of the prefix, not of the stream's id: of two new streams with one prefix, only one can then commit.</summary>
     public static string TransactionalId(string prefix) => $"redoubt-{prefix}";
 
+    /// <summary>Equal for two names that a broker does not let exist together: it does not tell a period from an underscore.</summary>
+    public static string CollisionKey(string topic) => topic.Replace('.', '_');
+
     /// <summary>Writes LSN and index as 16 hex digits each with a hyphen between, so that positions sort as text.</summary>
     public static void WritePosition(EventPosition position, Span<byte> header)
     {

@@ -7,20 +7,26 @@ namespace Redoubt.Streaming.Sinks;
 internal sealed class KafkaSettings
 {
     /// <summary>More than a record batch adds to the key and value of its only record.</summary>
-    public const int FramingBytes = 1024;
+    private const int FramingBytes = 1024;
+
+    /// <summary>The most that a record batch of several records has.</summary>
+    private const int FullBatchBytes = 1_000_000;
+
+    private const int SmallestBatchBytes = 16 << 10;
 
     private const int LargestRequestBytes = 1_000_000_000;
 
     private readonly ClientConfig _common;
     private readonly string? _secretsDir;
     private readonly int _maxEventBytes;
+    private readonly int _largestBatchBytes;
 
     /// <exception cref="StreamException">A secret is missing or cannot be read.</exception>
     public KafkaSettings(StreamDefinition definition, string? secretsDir)
     {
         var target = definition.Kafka!;
         _secretsDir = secretsDir;
-        _maxEventBytes = MaxEventBytesOf(definition);
+        (_maxEventBytes, _largestBatchBytes) = (MaxEventBytesOf(definition), LargestBatchBytesOf(definition));
         Brokers = string.Join(',', target.Brokers);
         TransactionalId = KafkaNames.TransactionalId(definition.TopicPrefix);
         _common = new ClientConfig
@@ -59,7 +65,7 @@ internal sealed class KafkaSettings
         if (target.SaslMechanism is { } mechanism)
         {
             _common.Set("sasl.mechanism", mechanism);
-            _common.SaslUsername = Required(KafkaTarget.UserFile, "SASL");
+            _common.SaslUsername = target.SaslUser ?? Required(KafkaTarget.UserFile, "SASL");
             _common.SaslPassword = Required(KafkaTarget.PasswordFile, "SASL");
         }
     }
@@ -74,15 +80,19 @@ internal sealed class KafkaSettings
     public static int MaxEventBytesOf(StreamDefinition definition) =>
         Math.Min(definition.Kafka!.MaxEventBytes ?? KafkaTarget.DefaultMaxEventBytes, LargestRequestBytes - FramingBytes);
 
+    /// <summary>No record batch of the stream is larger. A lower limit is the stream's alone, so raising it changes no topic.</summary>
+    public static int LargestBatchBytesOf(StreamDefinition definition) =>
+        Math.Max(MaxEventBytesOf(definition), KafkaTarget.DefaultMaxEventBytes) + FramingBytes;
+
     public ProducerConfig Producer() => new(Common())
     {
         TransactionalId = TransactionalId,
         TransactionTimeoutMs = 120_000,
         Acks = Acks.All,
-        MessageMaxBytes = Math.Max(_maxEventBytes, KafkaTarget.DefaultMaxEventBytes) + FramingBytes,
+        MessageMaxBytes = _largestBatchBytes,
 
         // librdkafka does not split a batch that the broker finds too large.
-        BatchSize = Math.Clamp(_maxEventBytes, 16 << 10, 1_000_000),
+        BatchSize = Math.Clamp(_maxEventBytes, SmallestBatchBytes, FullBatchBytes),
 
         // A flush does not linger. So batches are full, and a commit's state records travel together.
         LingerMs = 500,

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
-using Redoubt.Processes;
 
 namespace Redoubt.Streaming.Sinks;
 
@@ -10,7 +9,9 @@ namespace Redoubt.Streaming.Sinks;
 /// <param name="definition">A stream with <see cref="StreamDefinition.Kafka"/>.</param>
 /// <param name="connect">Called once, when the sink is opened.</param>
 /// <param name="logger">Is told about topics.</param>
-internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> connect, ILogger logger) : BlockingSink
+/// <param name="generation">Of the process's pod; null: it fences whoever has the topic.</param>
+internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> connect, ILogger logger, long? generation = null)
+    : BlockingSink
 {
     private readonly KafkaState _state = new(KafkaNames.StateTopic(definition.TopicPrefix), definition.Id);
     private readonly Dictionary<string, int> _partitions = new(StringComparer.Ordinal);
@@ -20,39 +21,54 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
 
     private IKafkaClient Client => _client ?? throw new InvalidOperationException("The sink is not open.");
 
+    private StreamTopics Topics => field ??= new StreamTopics(definition, Client.Topics, _state, logger);
+
     protected override IReadOnlyDictionary<string, byte[]> Open(CancellationToken cancellationToken)
     {
         KafkaNames.CheckTopic(_state.Topic);
         _client = connect();
-        PrepareStateTopic(cancellationToken);
+        Topics.PrepareState(cancellationToken);
 
-        // This first look only keeps a stream with somebody else's prefix from fencing that stream.
+        // This first look only keeps a stream with somebody else's prefix, or a pod that was replaced, from fencing the owner.
         while (Client.Read(_state.Topic, wait: false, cancellationToken) is var (key, value))
         {
             _state.Fold(key, value);
         }
 
         _state.CheckOwner();
+        _state.CheckGeneration(generation);
         Client.InitTransactions(cancellationToken);
 
         // The end of the topic is a record of our own. No offset would do: the predecessor's last transaction can be committed while its
         // marker is still on the way, and markers, aborted records and compaction leave offsets that no record has.
         byte[] mark = Encoding.UTF8.GetBytes(Guid.NewGuid().ToString());
-        Transact(new EventBatch(), [new(KafkaState.OpenedKey, mark)], cancellationToken);
+        KeyValuePair<string, byte[]>[] claim = generation is { } own ? [_state.RecordOf(own)] : [];
+        Transact(new EventBatch(), [.. claim, new(KafkaState.OpenedKey, mark)], cancellationToken);
         while (Client.Read(_state.Topic, wait: true, cancellationToken) is var (key, value) && !value.AsSpan().SequenceEqual(mark))
         {
             _state.Fold(key, value);
         }
 
         Client.EndReading();
+        _state.CheckGeneration(generation);
         return _state.Complete();
+    }
+
+    protected override StreamException? Obstacle(IReadOnlyList<(string Topic, TopicUse Use)> topics, CancellationToken cancellationToken)
+    {
+        foreach (var (topic, _) in topics)
+        {
+            _partitions.Remove(topic);
+        }
+
+        return Topics.Obstacle(topics, cancellationToken);
     }
 
     protected override void Commit(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken)
     {
         if (batch.Events.Count == 0 && state.Count == 0)
         {
-            _ = Client.PartitionsOf(_state.Topic, cancellationToken) ?? throw _state.Lost("was deleted");
+            _ = Client.Topics.LayoutOf(_state.Topic, cancellationToken) ?? throw _state.Lost("was deleted");
             return;
         }
 
@@ -63,13 +79,12 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
             {
                 throw new StreamException(
                     StreamReasons.EventTooLarge,
-                    $"The event {Describe(batch, item)} is over the stream's limit of {_maxEventBytes} bytes: "
-                    + "raise that limit and the topic's max.message.bytes.");
+                    $"The event {Describe(batch, item)} is over the stream's limit of {_maxEventBytes} bytes: raise that limit.");
             }
 
             if (!ReferenceEquals(topic, item.Topic) && !_partitions.ContainsKey(topic = item.Topic))
             {
-                _partitions[topic] = PrepareTopic(topic, cancellationToken);
+                _partitions[topic] = Topics.Prepare(topic, cancellationToken);
             }
         }
 
@@ -137,92 +152,36 @@ internal sealed class KafkaSink(StreamDefinition definition, Func<IKafkaClient> 
         }
         catch (RecordsRejectedException e)
         {
-            throw Explain(e, batch);
+            throw Explain(e, batch, cancellationToken);
         }
     }
 
     private int PartitionOf(EventBatch batch, in BatchedEvent item) => Murmur2.PartitionOf(batch.KeyOf(item).Span, _partitions[item.Topic]);
 
-    private StreamException Explain(RecordsRejectedException rejected, EventBatch batch)
+    private StreamException Explain(RecordsRejectedException rejected, EventBatch batch, CancellationToken cancellationToken)
     {
         var suspects = batch.Events.Where(e => e.Topic == rejected.Topic && PartitionOf(batch, e) == rejected.Partition).ToList();
-        if (rejected.IsTooLarge && suspects.Count > 0)
+        string? advice = rejected.IsTooLarge ? Topics.TryRaiseLimit(rejected.Topic, cancellationToken)
+            : !suspects.Exists(e => e.KeyLength == 0) ? "see the broker's log"
+            : "a compacted topic takes no event without a key, so set its cleanup.policy to delete"
+                + (definition.SkipTruncates ? "" : ", or skip truncates if the table has a key");
+        if (advice is null)
         {
-            var largest = suspects.MaxBy(SizeOf);
             return new StreamException(
-                StreamReasons.EventTooLarge,
-                $"Kafka rejects the event {Describe(batch, largest)}, or the record batch that holds it, as too large: "
-                + $"raise the topic's max.message.bytes to {(long)_maxEventBytes + KafkaSettings.FramingBytes}.",
+                StreamReasons.DestinationUnavailable,
+                $"The stream has raised the max.message.bytes of topic '{rejected.Topic}' to {Topics.BatchLimit}, and tries again.",
                 rejected);
         }
 
-        string advice = rejected.IsTooLarge ? "raise its max.message.bytes"
-            : suspects.Any(e => e.KeyLength == 0) ? "a compacted topic takes no event without a key, so set its cleanup.policy to delete"
-            : "see the broker's log";
-        return new StreamException(
-            StreamReasons.DestinationRefused,
-            $"Kafka rejects records for topic '{rejected.Topic}' ({rejected.Message}): {advice}.",
-            rejected);
-    }
-
-    private void PrepareStateTopic(CancellationToken cancellationToken)
-    {
-        if (Client.PartitionsOf(_state.Topic, cancellationToken) is null)
-        {
-            int made = Client.CreateTopic(_state.Topic, 1, compacted: true, cancellationToken);
-            logger.CreatedTopic(_state.Topic, made);
-        }
-
-        string? policy = Client.CleanupPolicyOf(_state.Topic, cancellationToken);
-        if (policy is null)
-        {
-            logger.CompactionUnverified(_state.Topic);
-        }
-        else if (policy.Trim() != "compact")
-        {
-            throw new StreamException(
+        return rejected.IsTooLarge && suspects.Count > 0
+            ? new StreamException(
+                StreamReasons.EventTooLarge,
+                $"Kafka rejects the event {Describe(batch, suspects.MaxBy(SizeOf))}, or the record batch that holds it, as too large: "
+                + $"{advice}.",
+                rejected)
+            : new StreamException(
                 StreamReasons.DestinationRefused,
-                $"The state topic '{_state.Topic}' has cleanup.policy {UserText.Quote(policy)}, which would delete the position: "
-                + "set it to 'compact'.");
-        }
-    }
-
-    /// <returns>The number of partitions that the topic's keys are spread over.</returns>
-    private int PrepareTopic(string topic, CancellationToken cancellationToken)
-    {
-        KafkaNames.CheckTopic(topic);
-        int? wanted = definition.Kafka!.Partitions;
-        int? found = Client.PartitionsOf(topic, cancellationToken);
-        if (_state.PartitionsOf(topic) is { } used && (found is null || found != wanted || found == used))
-        {
-            if (found is null || found < used)
-            {
-                throw new StreamException(
-                    StreamReasons.PositionLost,
-                    $"The topic '{topic}' was deleted with its events: create the stream again with another prefix, "
-                    + $"or create the topic with {Plural.Of(used, "partition")} to go on without them.");
-            }
-
-            if (found > used)
-            {
-                logger.PartitionsAdded(topic, found.Value, used);
-            }
-
-            return used;
-        }
-
-        int count = found ?? Client.CreateTopic(topic, wanted, compacted: false, cancellationToken);
-        if (found is null)
-        {
-            logger.CreatedTopic(topic, count);
-        }
-
-        if (wanted is not null && count != wanted)
-        {
-            logger.PartitionsDiffer(topic, count, wanted.Value);
-        }
-
-        _state.SetPartitions(topic, count);
-        return count;
+                $"Kafka rejects records for topic '{rejected.Topic}' ({rejected.Message}): {advice}.",
+                rejected);
     }
 }

@@ -8,6 +8,7 @@ namespace Redoubt.Streaming.Sinks;
 /// <summary>
 /// The records of a state topic, folded. <c>state.KEY</c> are the stream's own. <c>partitions.TOPIC</c> is the number of partitions that
 /// a topic's keys are spread over. <c>commit</c> ends each transaction with the format, the stream's id and a checksum of those.
+/// <c>generation</c> is the stream's id and the number of the pod that has opened the topic last.
 /// </summary>
 internal sealed class KafkaState(string topic, Guid stream)
 {
@@ -15,6 +16,7 @@ internal sealed class KafkaState(string topic, Guid stream)
     public const string OpenedKey = "opened";
 
     private const string CommitKey = "commit";
+    private const string GenerationKey = "generation";
     private const string StatePrefix = "state.";
     private const string PartitionsPrefix = "partitions.";
     private const string Format = "1";
@@ -27,6 +29,9 @@ internal sealed class KafkaState(string topic, Guid stream)
     private readonly Dictionary<string, byte[]> _values = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _changes = new(StringComparer.Ordinal);
     private string[]? _commit;
+
+    /// <summary>The highest of this stream, not the last: an old pod may have written after its successor.</summary>
+    private long? _generation;
 
     /// <summary>The sum of the records' CRCs, which does not depend on their order.</summary>
     private uint _checksum;
@@ -41,6 +46,14 @@ internal sealed class KafkaState(string topic, Guid stream)
         if (key == CommitKey)
         {
             _commit = value.Length == 0 ? null : Encoding.UTF8.GetString(value).Split(' ');
+        }
+        else if (key == GenerationKey)
+        {
+            if (Encoding.UTF8.GetString(value).Split(' ') is [var id, var number] && id == stream.ToString()
+                && long.TryParse(number, CultureInfo.InvariantCulture, out long generation))
+            {
+                _generation = Math.Max(generation, _generation ?? 0);
+            }
         }
         else if (key.StartsWith(StatePrefix, StringComparison.Ordinal) || key.StartsWith(PartitionsPrefix, StringComparison.Ordinal))
         {
@@ -75,6 +88,23 @@ internal sealed class KafkaState(string topic, Guid stream)
         }
     }
 
+    /// <exception cref="StreamException">A later pod has opened the topic.</exception>
+    public void CheckGeneration(long? own)
+    {
+        if (_generation > own)
+        {
+            throw new StreamException(
+                StreamReasons.Superseded, $"The stream's pod {_generation} has taken over from pod {own}, which publishes no more.")
+            {
+                SupersededBy = _generation,
+            };
+        }
+    }
+
+    /// <summary>The record that keeps earlier pods from fencing this one. Release 0.2.0 ignores it.</summary>
+    public KeyValuePair<string, byte[]> RecordOf(long generation) =>
+        new(GenerationKey, Encoding.UTF8.GetBytes(FormattableString.Invariant($"{stream} {generation}")));
+
     /// <summary>The stream's keys, once the topic is read to its end.</summary>
     /// <exception cref="StreamException">Some records are gone.</exception>
     public Dictionary<string, byte[]> Complete()
@@ -94,7 +124,11 @@ internal sealed class KafkaState(string topic, Guid stream)
 
     /// <summary>Null for a topic that has had no event.</summary>
     public int? PartitionsOf(string eventTopic) =>
-        _values.TryGetValue(PartitionsPrefix + eventTopic, out byte[]? count) ? int.Parse(count, CultureInfo.InvariantCulture) : null;
+        (_changes.GetValueOrDefault(PartitionsPrefix + eventTopic) ?? _values.GetValueOrDefault(PartitionsPrefix + eventTopic))
+            is { Length: > 0 } count ? int.Parse(count, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>Goes into the next commit.</summary>
+    public void ForgetPartitions(string eventTopic) => _changes[PartitionsPrefix + eventTopic] = [];
 
     /// <summary>Goes into the next commit.</summary>
     public void SetPartitions(string eventTopic, int count) =>

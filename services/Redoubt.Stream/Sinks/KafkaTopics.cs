@@ -1,17 +1,13 @@
+using System.Globalization;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Redoubt.Control.Streams;
 
 namespace Redoubt.Streaming.Sinks;
 
-/// <summary>Describes and creates topics over the producer's connections, which also gives the producer their leaders.</summary>
-internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSettings settings, KafkaErrors errors) : IDisposable
+/// <summary>Asks about topics over the producer's connections, which also gives the producer their leaders.</summary>
+internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSettings settings, KafkaErrors errors)
+    : IKafkaTopics, IDisposable
 {
-    private const string CleanupPolicy = "cleanup.policy";
-
-    /// <summary>Only closed segments are compacted, and every start reads the rest. Some hosted services allow nothing smaller.</summary>
-    private const string StateSegmentBytes = "52428800";
-
     private const int FirstSliceMs = 250;
     private const int LongestSliceMs = 1500;
     private const int RetryMs = 50;
@@ -23,25 +19,11 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
     /// <summary>Admin requests go to the controller. librdkafka's mock names none, and they would wait for it in vain.</summary>
     private bool _hasController;
 
-    /// <inheritdoc cref="IKafkaClient.PartitionsOf"/>
-    public int? PartitionsOf(string topic, CancellationToken cancellationToken) => Describe(_admin, topic, false, cancellationToken);
+    public TopicLayout? LayoutOf(string topic, CancellationToken cancellationToken) => Describe(_admin, topic, false, cancellationToken);
 
-    /// <inheritdoc cref="IKafkaClient.CreateTopic"/>
-    public int Create(string topic, int? partitions, bool compacted, CancellationToken cancellationToken)
-    {
-        if (!_hasController || !TryCreate(topic, partitions, compacted, cancellationToken))
-        {
-            _autoCreator ??= new AdminClientBuilder(settings.AutoCreator())
-                .SetLogHandler((_, message) => errors.Log(message)).SetErrorHandler((_, error) => errors.Report(error)).Build();
-            _ = Describe(_autoCreator, topic, false, cancellationToken)
-                ?? throw CannotCreate(topic, "the broker neither takes the request nor creates topics on first use", compacted);
-        }
+    public TopicLayout LayoutOfNew(string topic, CancellationToken cancellationToken) => Describe(_admin, topic, true, cancellationToken)!;
 
-        return Describe(_admin, topic, isComing: true, cancellationToken)!.Value;
-    }
-
-    /// <inheritdoc cref="IKafkaClient.CleanupPolicyOf"/>
-    public string? CleanupPolicyOf(string topic, CancellationToken cancellationToken)
+    public TopicSettings? SettingsOf(string topic, CancellationToken cancellationToken)
     {
         if (!_hasController)
         {
@@ -54,23 +36,127 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
         {
             try
             {
-                var described = _admin.DescribeConfigsAsync(
-                    [new ConfigResource { Type = ResourceType.Topic, Name = topic }], new() { RequestTimeout = settings.Timeout });
+                var described = _admin.DescribeConfigsAsync([ResourceOf(topic)], new() { RequestTimeout = settings.Timeout });
                 Await(described, doing, cancellationToken);
-                return described.GetAwaiter().GetResult()[0].Entries.GetValueOrDefault(CleanupPolicy)?.Value;
+                var entries = described.GetAwaiter().GetResult()[0].Entries;
+                return new TopicSettings(
+                    entries.GetValueOrDefault(TopicSettings.CleanupPolicyName)?.Value,
+                    BoundOf(entries.GetValueOrDefault(TopicSettings.MaxMessageBytesName)),
+                    BoundOf(entries.GetValueOrDefault(TopicSettings.SegmentBytesName)));
             }
             catch (KafkaException e)
             {
                 var error = e is DescribeConfigsException each ? each.Results[0].Error : e.Error;
                 if (error.Code != ErrorCode.UnknownTopicOrPart)
                 {
-                    bool isHidden = error.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed;
-                    return isHidden || IsUnsupported(error) ? null : throw errors.Failure(doing, error);
+                    return IsDenied(error) || IsUnsupported(error) ? null : throw errors.Failure(doing, error);
                 }
 
                 // This broker has not heard of the new topic yet.
                 BackOff(doing, error, cancellationToken);
             }
+        }
+
+        static int BoundOf(ConfigEntryResult? entry) =>
+            int.TryParse(entry?.Value, CultureInfo.InvariantCulture, out int bytes) && bytes >= 0 ? bytes : int.MaxValue;
+    }
+
+    public bool HasRecords(string topic, int partitions, CancellationToken cancellationToken)
+    {
+        string doing = $"list the offsets of topic '{topic}'";
+
+        // In this order, a partition that retention empties meanwhile counts as empty.
+        return _hasController && SumOf(OffsetSpec.Latest()) > SumOf(OffsetSpec.Earliest());
+
+        long SumOf(OffsetSpec end)
+        {
+            try
+            {
+                errors.Progress();
+                var all = Enumerable.Range(0, partitions)
+                    .Select(i => new TopicPartitionOffsetSpec { TopicPartition = new TopicPartition(topic, i), OffsetSpec = end });
+                var listed = _admin.ListOffsetsAsync(all, new ListOffsetsOptions { RequestTimeout = settings.Timeout });
+                Await(listed, doing, cancellationToken);
+                return listed.GetAwaiter().GetResult().ResultInfos.Sum(info => Math.Max(info.TopicPartitionOffsetError.Offset.Value, 0));
+            }
+            catch (KafkaException e)
+            {
+                var each = (e as ListOffsetsException)?.Result.ResultInfos?.Select(info => info.TopicPartitionOffsetError.Error);
+                throw errors.Failure(doing, each?.FirstOrDefault(error => error.IsError) ?? e.Error);
+            }
+        }
+    }
+
+    public IReadOnlyList<string> Names(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        try
+        {
+            return [.. _admin.GetMetadata(settings.Timeout).Topics.Select(topic => topic.Topic)];
+        }
+        catch (KafkaException e)
+        {
+            throw errors.Failure("list the topics", e.Error);
+        }
+    }
+
+    public TopicRefusal? TryCreate(NewTopic topic, bool validateOnly, CancellationToken cancellationToken)
+    {
+        string doing = $"create topic '{topic.Name}'";
+        var wanted = new TopicSpecification
+        {
+            Name = topic.Name,
+            NumPartitions = topic.Partitions ?? -1,
+            ReplicationFactor = (short)(topic.Replicas ?? -1),
+            Configs = new(topic.Settings),
+        };
+        try
+        {
+            if (_hasController)
+            {
+                errors.Progress();
+                var options = new CreateTopicsOptions
+                {
+                    RequestTimeout = settings.Timeout,
+                    OperationTimeout = settings.Timeout,
+                    ValidateOnly = validateOnly,
+                };
+                Await(_admin.CreateTopicsAsync([wanted], options), doing, cancellationToken);
+                return null;
+            }
+        }
+        catch (KafkaException e)
+        {
+            var error = e is CreateTopicsException each ? each.Results[0].Error : e.Error;
+            var refusal = new TopicRefusal(error.Code, KafkaErrors.Tidy(error.Reason));
+            if (!IsUnsupported(error))
+            {
+                return error.Code == ErrorCode.TopicAlreadyExists ? null
+                    : IsDenied(error) || refusal.IsOfName || refusal.IsNegotiable || error.Code == ErrorCode.InvalidPartitions ? refusal
+                    : throw errors.Failure(doing, error);
+            }
+        }
+
+        return validateOnly ? null : CreateByUse(topic.Name, cancellationToken);
+    }
+
+    public bool TrySet(string topic, string setting, string value, CancellationToken cancellationToken)
+    {
+        string doing = $"set {setting} of topic '{topic}'";
+        var entry = new ConfigEntry { Name = setting, Value = value, IncrementalOperation = AlterConfigOpType.Set };
+        try
+        {
+            errors.Progress();
+            var altered = _admin.IncrementalAlterConfigsAsync(
+                new() { [ResourceOf(topic)] = [entry] }, new() { RequestTimeout = settings.Timeout });
+            Await(altered, doing, cancellationToken);
+            return true;
+        }
+        catch (KafkaException e)
+        {
+            var error = e is IncrementalAlterConfigsException each ? each.Results[0].Error : e.Error;
+            return IsDenied(error) || IsUnsupported(error) || new TopicRefusal(error.Code, error.Reason).IsNegotiable ? false
+                : throw errors.Failure(doing, error);
         }
     }
 
@@ -82,42 +168,17 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
 
     private static bool IsUnsupported(Error error) => error.Code is ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion;
 
-    private static StreamException CannotCreate(string topic, string why, bool compacted) => new(
-        StreamReasons.DestinationRefused,
-        $"The stream cannot create the topic '{topic}' ({KafkaErrors.Tidy(why)}): "
-        + (compacted ? "create it with one partition and cleanup.policy=compact." : "create it."));
+    private static bool IsDenied(Error error) => error.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed;
 
-    /// <returns>False when the broker lacks the request.</returns>
-    private bool TryCreate(string topic, int? partitions, bool compacted, CancellationToken cancellationToken)
+    private static ConfigResource ResourceOf(string topic) => new() { Type = ResourceType.Topic, Name = topic };
+
+    /// <summary>For a broker that lacks the request. The topic gets the broker's defaults.</summary>
+    private TopicRefusal? CreateByUse(string topic, CancellationToken cancellationToken)
     {
-        string doing = $"create topic '{topic}'";
-        var wanted = new TopicSpecification
-        {
-            Name = topic,
-            NumPartitions = partitions ?? -1,
-            ReplicationFactor = -1,
-            Configs = compacted ? new() { [CleanupPolicy] = "compact", ["segment.bytes"] = StateSegmentBytes } : null,
-        };
-        try
-        {
-            errors.Progress();
-            var options = new CreateTopicsOptions { RequestTimeout = settings.Timeout, OperationTimeout = settings.Timeout };
-            Await(_admin.CreateTopicsAsync([wanted], options), doing, cancellationToken);
-            return true;
-        }
-        catch (KafkaException e)
-        {
-            var error = e is CreateTopicsException each ? each.Results[0].Error : e.Error;
-            return error.Code switch
-            {
-                ErrorCode.TopicAlreadyExists => true,
-                _ when IsUnsupported(error) => false,
-                ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.PolicyViolation
-                    or ErrorCode.InvalidConfig or ErrorCode.InvalidPartitions or ErrorCode.InvalidReplicationFactor
-                    or ErrorCode.InvalidRequest or ErrorCode.TopicException => throw CannotCreate(topic, error.Reason, compacted),
-                _ => throw errors.Failure(doing, error),
-            };
-        }
+        _autoCreator ??= new AdminClientBuilder(settings.AutoCreator())
+            .SetLogHandler((_, message) => errors.Log(message)).SetErrorHandler((_, error) => errors.Report(error)).Build();
+        return Describe(_autoCreator, topic, false, cancellationToken) is not null ? null
+            : new TopicRefusal(ErrorCode.UnsupportedVersion, "the broker neither takes the request nor creates topics on first use");
     }
 
     private void Await(Task request, string doing, CancellationToken cancellationToken)
@@ -135,7 +196,7 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
     /// <param name="topic">The topic.</param>
     /// <param name="isComing">The topic was just created, so a broker that does not know it is behind.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    private int? Describe(IAdminClient admin, string topic, bool isComing, CancellationToken cancellationToken)
+    private TopicLayout? Describe(IAdminClient admin, string topic, bool isComing, CancellationToken cancellationToken)
     {
         string doing = $"describe topic '{topic}'";
 
@@ -162,7 +223,8 @@ internal sealed class KafkaTopics(IProducer<byte[]?, byte[]?> producer, KafkaSet
                 switch (error.Code)
                 {
                     case ErrorCode.NoError when found!.Partitions.Count > 0:
-                        return found.Partitions.Count;
+                        int replicas = found.Partitions.Min(partition => partition.Replicas.Length);
+                        return new TopicLayout(found.Partitions.Count, replicas, metadata.Brokers.Count);
                     case ErrorCode.UnknownTopicOrPart when !isComing:
                         return null;
                     case not (ErrorCode.NoError or ErrorCode.UnknownTopicOrPart or ErrorCode.LeaderNotAvailable):

@@ -6,8 +6,15 @@ internal static partial class SinkLog
     [LoggerMessage(LogLevel.Information, "Cut {Bytes} uncommitted bytes off {File}")]
     public static partial void CutUncommitted(this ILogger logger, long bytes, string file);
 
-    [LoggerMessage(LogLevel.Information, "Created topic {Topic} with {Partitions} partition(s)")]
-    public static partial void CreatedTopic(this ILogger logger, string topic, int partitions);
+    [LoggerMessage(LogLevel.Information, "Created topic {Topic} with {Partitions} partition(s) and {Replicas} replica(s)")]
+    public static partial void CreatedTopic(this ILogger logger, string topic, int partitions, int replicas);
+
+    [LoggerMessage(
+        LogLevel.Warning, "Topic {Topic} has one replica: the stream waits while its broker restarts, and is lost with that broker's disk")]
+    public static partial void SingleReplica(this ILogger logger, string topic);
+
+    [LoggerMessage(LogLevel.Warning, "Topic {Topic} has {Replicas} replica(s); the stream's {Wanted} apply only to new topics")]
+    public static partial void ReplicasDiffer(this ILogger logger, string topic, int replicas, int wanted);
 
     [LoggerMessage(LogLevel.Warning, "Kafka does not show the settings of topic {Topic}; make sure that it has cleanup.policy=compact")]
     public static partial void CompactionUnverified(this ILogger logger, string topic);

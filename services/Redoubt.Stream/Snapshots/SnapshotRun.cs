@@ -30,6 +30,14 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
     /// <summary>Takes the snapshot of <paramref name="admission"/>, or goes on with an unfinished one, and leaves no pin.</summary>
     public async Task RunAsync(Admission? admission, CancellationToken cancellation)
     {
+        // The catalog at a pin never changes, so only the decoder would see that a table gets a name whose topic is free.
+        var topics = Unfinished.Select(table => table.Topic).Concat(admission?.Tables.Select(table => table.Topic) ?? []);
+        if (await destination.ObstacleAsync(topics, cancellation) is not null)
+        {
+            await destination.CommitAsync(null, state => state.Retire(Unfinished), cancellation);
+            admission = null;
+        }
+
         var pin = Unfinished.FirstOrDefault()?.Since;
         if (pin is null && admission is { Tables.Count: > 0 })
         {

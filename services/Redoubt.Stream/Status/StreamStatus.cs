@@ -163,6 +163,7 @@ internal sealed class StreamStatus
                 State = _problem is null ? _phase : _problem.IsTransient ? StreamStates.Waiting : StreamStates.Stopped,
                 Reason = _problem?.Reason,
                 Message = _problem?.Message ?? _wait ?? _message,
+                SupersededBy = _problem?.SupersededBy,
 
                 // Callers take a position as the sign that the definition's tables have been compared with the state.
                 Position = _selection is not null || _problem is { IsTransient: false } ? position?.Lsn.ToString() : null,

@@ -65,8 +65,8 @@ internal sealed class TableSelection
     public List<WantedTable> NewIn(StreamState state)
     {
         var oids = state.Live.Select(table => table.Oid).ToHashSet();
-        return _wanted.FindAll(
-            wanted => !oids.Contains(wanted.Table.Oid) && state.Tables.GetValueOrDefault(wanted.Topic) is null or { IsRetired: true });
+        var topics = state.Live.Select(table => TopicNames.CollisionKey(table.Topic)).ToHashSet(StringComparer.Ordinal);
+        return _wanted.FindAll(wanted => !oids.Contains(wanted.Table.Oid) && !topics.Contains(TopicNames.CollisionKey(wanted.Topic)));
     }
 
     /// <summary>Tables that were dropped, renamed or unpublished. Their changes up to then must still go out.</summary>

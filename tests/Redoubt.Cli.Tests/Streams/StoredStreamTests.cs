@@ -29,10 +29,12 @@ public sealed class StoredStreamTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
-    public async Task A_stream_of_format_1_is_read_and_listed_while_its_cluster_is_down()
+    [Theory]
+    [InlineData(1, "precise", false)]
+    [InlineData(2, "string", true)]
+    public async Task A_stream_of_each_format_is_read_and_listed_while_its_cluster_is_down(int format, string decimals, bool skips)
     {
-        string fixture = Path.Combine(RepositoryLayout.Root, "tests/releases/stream-format-1/orders/stream.json");
+        string fixture = Path.Combine(RepositoryLayout.Root, $"tests/releases/stream-format-{format}/orders/stream.json");
         File.Copy(fixture, Path.Combine(Directory.CreateDirectory(_streams.Of("orders")).FullName, "stream.json"));
         _streams.Write(_streams.Read("orders"));
         Assert.Equal((await File.ReadAllTextAsync(fixture)).Trim(), await File.ReadAllTextAsync(_streams.RecordFile("orders")));
@@ -41,13 +43,14 @@ public sealed class StoredStreamTests : IDisposable
         var stream = Assert.Single(JsonSerializer.Deserialize<StreamListing[]>(listed.Output, ClusterSpec.Json)!);
         Assert.Equal(("Down", "kafka://127.0.0.1:9092,127.0.0.1:9093/shop"), (stream.State, stream.Destination));
         Assert.Equal(["public.orders", "sales.\"Order, Items\""], stream.Tables.Select(table => table.Name));
+        Assert.Equal((true, decimals, skips), (stream.IncludeSchema, stream.DecimalHandling, stream.SkipTruncates));
         Assert.Contains("./redoubt up --name demo", stream.Message, StringComparison.Ordinal);
         Assert.Contains("has no stream other", (await RefusalAsync("stream", "status", "other")).Message, StringComparison.Ordinal);
         Assert.Contains("is not running", (await RefusalAsync("stream", "delete", "orders")).Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("\"format\": 1", "\"format\": 2", "has format 2")]
+    [InlineData("\"format\": 1", "\"format\": 99", "has format 99")]
     [InlineData("\"format\": 1,", "", "is damaged")]
     [InlineData("\"name\": \"s\"", "\"name\": \"t\"", "names another stream")]
     [InlineData("\"database\": \"app\"", "\"database\": null", "is damaged")]
@@ -60,6 +63,19 @@ public sealed class StoredStreamTests : IDisposable
         var stream = Assert.Single(await StreamClient.ListAsync(_paths, default));
         Assert.Equal(StreamStates.Stopped, stream.State);
         Assert.Contains(expected, stream.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_stream_has_format_2_only_while_it_uses_an_option_of_that()
+    {
+        var record = Add("s", Path.Combine(_folder, "out"));
+        foreach (bool skips in new[] { true, false })
+        {
+            var (changed, _) = new StreamChange { SkipTruncates = skips }.ApplyTo(record.Definition, new Dictionary<string, string>());
+            _streams.Write(record with { Definition = changed });
+            record = _streams.Read("s");
+            Assert.Equal((skips ? 2 : 1, skips), (record.Format, record.Definition.SkipTruncates));
+        }
     }
 
     [Fact]

@@ -42,6 +42,42 @@ public sealed class StreamPodTests
     }
 
     [Fact]
+    public void The_Secrets_of_a_Strimzi_user_are_mounted_under_the_names_that_the_process_reads()
+    {
+        var view = New("""
+            decimalHandling: string, skipTruncates: true, kafka: {brokers: ['kafka:9093'], replicationFactor: 2,
+            tls: {caSecretName: ca, caKey: bundle, clientSecretName: user, certificateKey: user.crt, privateKeyKey: user.key},
+            sasl: {mechanism: SCRAM-SHA-512, secretName: user, username: orders}}
+            """.ReplaceLineEndings(" "));
+        var ca = Secret("ca", "bundle");
+        var lacking = StreamPlanner.Plan(view with { KafkaSecrets = [ca, Secret("user", "user.crt", "password")] });
+        Assert.Contains("user.key, which spec.kafka.tls.clientSecretName needs: add it, or set", lacking.Status!.Message);
+
+        var pod = (view with { KafkaSecrets = [ca, Secret("user", "user.crt", "user.key", "password")] }).Reconcile().Pod();
+        Assert.Equal(
+            ["ca/bundle ca.crt", "user/user.crt tls.crt", "user/user.key tls.key", "user/password password"],
+            pod.Spec.Volumes.SelectMany(v => v.Projected?.Sources ?? []).Where(s => s.Secret?.Name is "ca" or "user")
+                .SelectMany(s => s.Secret.Items.Select(i => $"{s.Secret.Name}/{i.Key} {i.Path}")));
+        var definition = StreamFormats.Read(pod.Variable(Variables.StreamDefinition)!)!;
+        Assert.Equal(
+            ("string", true, "orders", 2),
+            (definition.DecimalHandling, definition.SkipTruncates, definition.Kafka!.SaslUser, definition.Kafka.ReplicationFactor ?? 0));
+    }
+
+    [Fact]
+    public void A_pod_knows_its_number_and_one_that_is_behind_its_destination_makes_way_for_a_higher()
+    {
+        var view = Running();
+        Assert.Equal("1", view.Pods[0].Variable(Variables.StreamGeneration));
+        var behind = Streaming with { State = StreamStates.Stopped, Reason = StreamReasons.Superseded, SupersededBy = 7 };
+        Assert.Equal("delete orders-stream-1", (view with { Report = behind }).Reconcile().Acts());
+
+        view = (view with { Pods = [], Report = null }).Started() with { Report = Streaming };
+        Assert.Equal(("orders-stream-8", "8"), (view.Pods[0].Name(), view.Pods[0].Variable(Variables.StreamGeneration)));
+        Assert.Empty(view.Reconcile().Acts());
+    }
+
+    [Fact]
     public void The_reader_has_the_clusters_image_placement_and_extensions_but_no_sidecar()
     {
         var view = New(ToFolder);

@@ -34,6 +34,9 @@ public sealed class StreamTests
         Refused("kafka: {brokers: [kafka]}", "such as kafka:9092");
         Refused("kafka: {brokers: ['a:1,b:1']}", "one HOST:PORT in each entry");
         Refused("kafka: {brokers: ['a:1'], sasl: {mechanism: GSSAPI, secretName: a}}", "SCRAM-SHA-512");
+        Refused("kafka: {brokers: ['a:1'], sasl: {mechanism: PLAIN, secretName: a, username: u, usernameKey: k}}", "either username or");
+        Refused("kafka: {brokers: ['a:1'], tls: {caKey: k}}", "write caSecretName too");
+        Refused("kafka: {brokers: ['a:1'], tls: {privateKeyKey: k}}", "write clientSecretName too");
         Refused("folder: {claimName: a, path: ../b}", "not a relative path");
 
         Apply(harness, Kafka);
@@ -41,7 +44,9 @@ public sealed class StreamTests
         Refused($"{Kafka}, topicPrefix: other", "spec.topicPrefix cannot change");
         Refused($"{Kafka}, includeSchema: true", "spec.includeSchema cannot change");
         Refused(StreamCases.ToFolder, "spec.folder cannot be changed");
-        Apply(harness, "kafka: {brokers: ['kafka:9092'], partitions: 3}");
+        Refused($"{Kafka}, decimalHandling: string", "spec.decimalHandling cannot change");
+        Apply(harness, "kafka: {brokers: ['kafka:9092'], partitions: 3, replicationFactor: 2}, skipTruncates: true");
+        Apply(harness, $"{Kafka}, decimalHandling: precise");
         Apply(harness, "kafka: {brokers: ['[::1]:9093'], tls: {}, maxEventBytes: 2000000}, tables: [a], reader: {cacheSize: 1Gi}");
 
         void Refused(string spec, string said, string name = "orders") =>
@@ -87,7 +92,9 @@ public sealed class StreamTests
         clock.Thaw();
 
         using var plugin = await PluginRunner.OfAsync(harness);
-        Assert.Matches(@"\npublic.orders +orders.public.orders +Streaming", await plugin.RunAsync(0, "stream", "status", "orders"));
+        Assert.Matches(
+            @"(?s)schemas.enable=false.*\npublic.orders +orders.public.orders +Streaming",
+            await plugin.RunAsync(0, "stream", "status", "orders"));
         Assert.Matches(@"\norders +demo +Streaming +1 +0/2000000 ", await plugin.RunAsync(0, "status", "demo"));
 
         harness.Registry.Delete(BuiltInTypes.Secrets, "default", "login", new DeleteOptions());

@@ -9,6 +9,9 @@ internal sealed class HookedSink(IEventSink sink, Func<SeenCommit, Task> before)
 
     public Task<IReadOnlyDictionary<string, byte[]>> OpenAsync(CancellationToken cancellationToken) => sink.OpenAsync(cancellationToken);
 
+    public Task<StreamException?> ObstacleAsync(IReadOnlyList<(string Topic, TopicUse Use)> topics, CancellationToken cancellationToken) =>
+        sink.ObstacleAsync(topics, cancellationToken);
+
     public async Task CommitAsync(EventBatch batch, IReadOnlyDictionary<string, byte[]> state, CancellationToken cancellationToken)
     {
         await before(new SeenCommit(batch.Events.Count, _batches, state)).WaitAsync(cancellationToken);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Streams;
 using Redoubt.Processes;
@@ -27,7 +28,33 @@ public sealed class OptionsTests
         Assert.True(Read(Valid with { Drop = true }).Drop);
     }
 
+    [Fact]
+    public void A_definition_that_release_0_2_0_would_misread_is_no_definition_for_it()
+    {
+        var plain = Valid.Definition;
+        var kafka = plain with { Folder = null, Kafka = new KafkaTarget { Brokers = ["k:1"], SaslMechanism = "PLAIN" } };
+        StreamDefinition[] later =
+        [
+            plain with { DecimalHandling = DecimalHandlings.AsString }, plain with { SkipTruncates = true },
+            kafka with { Kafka = kafka.Kafka! with { ReplicationFactor = 2 } }, kafka with { Kafka = kafka.Kafka with { SaslUser = "u" } },
+        ];
+
+        Assert.Equal(plain.Id, AsReleased(plain)!.Id);
+        Assert.All(later, stream =>
+        {
+            Assert.Throws<JsonException>(() => AsReleased(stream));
+            Assert.Equivalent(stream, Read(Valid with { Definition = stream }).Definition, strict: true);
+        });
+        Assert.Null(Read(Valid).Generation);
+        Assert.Equal(7, Read(Valid, Variables.StreamGeneration, "7").Generation);
+
+        static StreamDefinition? AsReleased(StreamDefinition stream) =>
+            JsonSerializer.Deserialize(StreamFormats.Write(stream), StreamJson.Default.StreamDefinition);
+    }
+
     [Theory]
+    [InlineData(Variables.StreamDefinition, """{"format":99,"definition":{}}""")]
+    [InlineData(Variables.StreamGeneration, "-1")]
     [InlineData(Variables.StreamDefinition, "")]
     [InlineData(Variables.StreamDefinition, "null")]
     [InlineData(Variables.StreamDefinition, "{")]

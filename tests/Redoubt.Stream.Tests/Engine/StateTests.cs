@@ -30,6 +30,22 @@ public sealed class StateTests
     }
 
     [Fact]
+    public void Decimals_as_strings_need_format_2_and_never_change()
+    {
+        var strings = Shop with { DecimalHandling = DecimalHandlings.AsString };
+        var state = StreamState.Read(Fixture(), Shop);
+        var values = (state with { Position = state.Position!.WithOptionsOf(strings) }).ChangesSince(StreamState.Empty);
+        Assert.Equal(Text(Fixture(2)), Text(values));
+        Assert.Equal(DecimalHandlings.AsString, StreamState.Read(Fixture(2), strings).Position!.DecimalHandling);
+        Assert.Equal(state.Position, state.Position.WithOptionsOf(Shop));
+
+        Assert.All([(1, strings), (2, Shop)], ((int Format, StreamDefinition Stream) other) => Assert.Contains(
+            "began with the decimal handling",
+            Assert.Throws<StreamException>(() => StreamState.Read(Fixture(other.Format), other.Stream)).Message,
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Only_what_has_changed_is_written()
     {
         var state = StreamState.Read(Fixture(), Shop);
@@ -40,7 +56,7 @@ public sealed class StateTests
     }
 
     [Theory]
-    [InlineData("position", "\"format\":1", "\"format\":2", StreamReasons.DestinationRefused, "format 2")]
+    [InlineData("position", "\"format\":1", "\"format\":99", StreamReasons.DestinationRefused, "format 99")]
     [InlineData("position", "0c0ffee0", "0c0ffee1", StreamReasons.DestinationRefused, "another stream")]
     [InlineData("position", "\"format\":1,", "", StreamReasons.PositionLost, "no format number")]
     [InlineData("position", "1/A0000028", "later", StreamReasons.PositionLost, "damaged")]
@@ -101,8 +117,8 @@ public sealed class StateTests
         Assert.Equal(7, clock.SecondsAt(now));
     }
 
-    private static Dictionary<string, byte[]> Fixture() =>
-        JsonElement.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engine", "state-1.json"))).EnumerateObject()
+    private static Dictionary<string, byte[]> Fixture(int format = 1) =>
+        JsonElement.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engine", $"state-{format}.json"))).EnumerateObject()
             .ToDictionary(member => member.Name, member => Encoding.UTF8.GetBytes(member.Value.GetRawText()));
 
     private static IEnumerable<string> Text(Dictionary<string, byte[]> values) =>

@@ -9,17 +9,19 @@ using Confluent.Kafka;
 namespace Redoubt.Streaming.Tests.Sinks;
 
 /// <summary>
-/// A proxy on loopback that adds to a <see cref="BundledMock"/> what it lacks: TLS, SASL, CreateTopics and DescribeConfigs.
+/// A proxy on loopback that adds to a <see cref="BundledMock"/> what it lacks: TLS, SASL, and the requests about topics.
 /// It allows no consumer group, and denies a topic's existence to the first DescribeConfigs, as a broker that is behind does.
 /// </summary>
 internal sealed class KafkaFront : IAsyncDisposable
 {
+    private const short Fetch = 1;
     private const short FindCoordinator = 10;
     private const short SaslHandshake = 17;
     private const short ApiVersions = 18;
     private const short CreateTopics = 19;
     private const short DescribeConfigs = 32;
     private const short SaslAuthenticate = 36;
+    private const short IncrementalAlterConfigs = 44;
     private const short None = 0;
     private const short NullText = -1;
 
@@ -50,7 +52,38 @@ internal sealed class KafkaFront : IAsyncDisposable
 
     public ErrorCode DescribeError { get; set; }
 
+    /// <summary>How long each fetch takes.</summary>
+    public TimeSpan FetchDelay { get; set; }
+
     public ConcurrentDictionary<string, (int Partitions, string CleanupPolicy)> Created { get; } = new();
+
+    /// <summary>The <c>max.message.bytes</c> of each topic. It is not enforced.</summary>
+    public ConcurrentDictionary<string, string> Limits { get; } = new();
+
+    public BundledMock Mock => _mock;
+
+    /// <summary>Appends commit markers without records between them, which is what compaction leaves of old transactions.</summary>
+    public async Task AppendMarkersAsync(string topic, int count, int bytesEach)
+    {
+        byte[] value = [.. VarInt(bytesEach), .. new byte[bytesEach]];
+        byte[] record = KafkaFrame.Of(new byte[3], VarInt(4), None, (short)1, value, VarInt(0));
+        byte[] batch = KafkaFrame.Of(
+            0, (byte)2, 0, (short)0x20, 0, new byte[16], -1, -1, (short)-1, -1, 1, VarInt(record.Length), record);
+        var records = new KafkaFrame(KafkaFrame.Of(new byte[8], new KafkaFrame(batch)));
+        byte[] request = KafkaFrame.Of(BundledMock.Produce, (short)3, 0, NullText, NullText, (short)1, 10_000, 1, topic, 1, 0, records);
+        using var broker = new TcpClient { NoDelay = true };
+        await broker.ConnectAsync(IPEndPoint.Parse(_mock.Address), _stop.Token);
+        for (int i = 0; i < count; i++)
+        {
+            await broker.GetStream().WriteAsync(KafkaFrame.Of(new KafkaFrame(request)), _stop.Token);
+            var answer = (await KafkaFrame.ReadAsync(broker.GetStream(), _stop.Token))!;
+            _ = (answer.Take(8), answer.Text(), answer.Take(8));
+            Assert.Equal(None, answer.Short());
+        }
+
+        static byte[] VarInt(int number) => Groups(2 * number);
+        static byte[] Groups(int bits) => bits < 0x80 ? [(byte)bits] : [(byte)(bits | 0x80), .. Groups(bits >> 7)];
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -125,8 +158,17 @@ internal sealed class KafkaFront : IAsyncDisposable
             case DescribeConfigs:
                 var (_, type, topic) = (request.Number(), request.Take(1), request.Text());
                 byte[] policy = KafkaFrame.Of("cleanup.policy", Created[topic].CleanupPolicy, (byte)0, (byte)1, (byte)0, 0);
+                byte[] limit = KafkaFrame.Of("max.message.bytes", Limits[topic], (byte)0, (byte)1, (byte)0, 0);
                 var error = _described.TryAdd(topic, true) ? ErrorCode.UnknownTopicOrPart : DescribeError;
-                return KafkaFrame.Of(correlation, 0, 1, (short)error, NullText, type, topic, 1, policy);
+                return KafkaFrame.Of(correlation, 0, 1, (short)error, NullText, type, topic, 2, policy, limit);
+            case IncrementalAlterConfigs:
+                var (_, resource, altered, _, name) = (request.Number(), request.Take(1), request.Text(), request.Number(), request.Text());
+                Assert.Equal(("max.message.bytes", (byte)0), (name, request.Take(1)[0]));
+                Limits[altered] = request.Text();
+                return KafkaFrame.Of(correlation, 0, 1, None, NullText, resource, altered);
+            case Fetch:
+                await Task.Delay(FetchDelay, _stop.Token);
+                break;
         }
 
         await broker.GetStream().WriteAsync(KafkaFrame.Of(request), _stop.Token);
@@ -137,7 +179,8 @@ internal sealed class KafkaFront : IAsyncDisposable
         }
 
         byte[] added = KafkaFrame.Of(SaslHandshake, None, (short)1, SaslAuthenticate, None, None);
-        added = HasAdminRequests ? KafkaFrame.Of(added, CreateTopics, None, (short)4, DescribeConfigs, None, (short)1) : added;
+        byte[] admin = KafkaFrame.Of(CreateTopics, None, (short)4, DescribeConfigs, None, (short)1, IncrementalAlterConfigs, None, None);
+        added = HasAdminRequests ? [.. added, .. admin] : added;
         return KafkaFrame.Of(answer.Take(6), answer.Number() + (added.Length / 6), added, answer.Bytes[10..]);
     }
 
@@ -145,8 +188,10 @@ internal sealed class KafkaFront : IAsyncDisposable
     {
         var (_, topic, partitions, _, _) = (request.Number(), request.Text(), request.Number(), request.Short(), request.Number());
         var settings = Enumerable.Range(0, request.Number()).ToDictionary(_ => request.Text(), _ => request.Text());
-        if (CreateError == ErrorCode.NoError)
+        bool validatesOnly = request.Take(5)[4] != 0;
+        if (CreateError == ErrorCode.NoError && !validatesOnly)
         {
+            Limits[topic] = settings.GetValueOrDefault("max.message.bytes", "1048588");
             Created[topic] = (partitions, settings.GetValueOrDefault("cleanup.policy", "delete"));
             _mock.CreateTopic(topic, partitions < 0 ? 1 : partitions);
         }

@@ -1,17 +1,23 @@
+using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Sinks;
+using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Redoubt.Streaming.Tests.Sinks;
 
 /// <summary>
 /// Kafka's transactions in memory. A new producer fences the old one and aborts its open transaction. Readers stop at the last stable
 /// offset and skip aborted records. A commit's marker is as late as Kafka allows: it arrives when a reader waits, or the next one begins.
+/// Topics follow Kafka's rules for names, replicas and the size of a record batch, with its defaults.
 /// </summary>
 internal sealed class KafkaModel
 {
+    /// <summary>A batch's header, and the least that a record with the position header adds to its key and value.</summary>
+    private const int FramingBytes = 61 + 58;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Topic> _topics = [];
     private readonly Dictionary<string, int> _epochs = [];
@@ -24,8 +30,19 @@ internal sealed class KafkaModel
     /// <summary>Readers also get open and aborted records, as from librdkafka's mock.</summary>
     public bool ShowsAborted { get; init; }
 
-    /// <summary>The brokers' <c>message.max.bytes</c>.</summary>
-    public int MaxRecordBytes { get; set; } = int.MaxValue;
+    /// <summary>The brokers' <c>message.max.bytes</c>, for topics without a limit of their own.</summary>
+    public int MaxMessageBytes { get; set; } = 1_048_588;
+
+    public int Brokers { get; set; } = 1;
+
+    /// <summary>Whether the stream's user may change a topic's settings.</summary>
+    public bool AllowsAlterConfigs { get; set; } = true;
+
+    /// <summary>The brokers' <c>CreateTopicPolicy</c>.</summary>
+    public Func<NewTopic, bool> Allows { get; set; } = _ => true;
+
+    /// <summary>Topics that the stream's user may not describe.</summary>
+    public HashSet<string> Hidden { get; } = [];
 
     public IReadOnlyList<string> Topics => Locked(() => _topics.Keys.Order(StringComparer.Ordinal).ToList());
 
@@ -33,10 +50,11 @@ internal sealed class KafkaModel
     public int OpenTransactions => Locked(() => _unmarked.Count(t => t.IsCommitted is null));
 
     /// <summary>The product's sink on this model.</summary>
-    public IEventSink Sink(StreamDefinition definition, ILogger? logger = null) => new KafkaSink(
+    public IEventSink Sink(StreamDefinition definition, ILogger? logger = null, long? generation = null) => new KafkaSink(
         definition with { Kafka = definition.Kafka ?? new KafkaTarget { Brokers = [] } },
         () => new Client(this, KafkaNames.TransactionalId(definition.TopicPrefix)),
-        logger ?? NullLogger.Instance);
+        logger ?? NullLogger.Instance,
+        generation);
 
     /// <summary>What a read_committed consumer gets in the end, in the order in which it was written.</summary>
     public IReadOnlyList<ModelRecord> Committed(string topic) => Locked(() =>
@@ -44,8 +62,13 @@ internal sealed class KafkaModel
             .Select(e => new ModelRecord(Text(e.Key), Text(e.Value), e.Partition, e.Position)).ToList());
 
     /// <summary>Creates a topic or changes its settings, as an administrator does.</summary>
-    public void SetTopic(string topic, int partitions, string? cleanupPolicy = "delete") =>
-        Locked(() => _topics[topic] = new Topic(partitions, cleanupPolicy, _topics.GetValueOrDefault(topic)?.Log ?? []));
+    public void SetTopic(string topic, int partitions, string? cleanupPolicy = "delete") => Locked(() => _topics[topic] = new Topic(
+        partitions, 1, new() { [TopicSettings.CleanupPolicyName] = cleanupPolicy }, _topics.GetValueOrDefault(topic)?.Log ?? []));
+
+    /// <summary>The settings that a topic has of its own. They can be changed.</summary>
+    public Dictionary<string, string?> SettingsOf(string topic) => Locked(() => _topics[topic].Settings);
+
+    public int ReplicasOf(string topic) => Locked(() => _topics[topic].Replicas);
 
     public void DeleteTopic(string topic) => Locked(() => _topics.Remove(topic));
 
@@ -76,7 +99,34 @@ internal sealed class KafkaModel
         }
     }
 
-    private sealed record Topic(int Partitions, string? CleanupPolicy, List<Entry> Log);
+    private TopicSettings Effective(Topic topic)
+    {
+        return new TopicSettings(
+            topic.Settings.GetValueOrDefault(TopicSettings.CleanupPolicyName, "delete"),
+            Number(TopicSettings.MaxMessageBytesName) ?? MaxMessageBytes,
+            Number(TopicSettings.SegmentBytesName) ?? 1 << 30);
+
+        int? Number(string name) =>
+            topic.Settings.GetValueOrDefault(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+    }
+
+    private TopicRefusal? Create(NewTopic topic, bool validateOnly)
+    {
+        string? other = _topics.Keys.FirstOrDefault(name => name.Replace('_', '.') == topic.Name.Replace('_', '.'));
+        var refusal = other == topic.Name ? null
+            : other is not null ? new TopicRefusal(ErrorCode.TopicException, $"collides with existing topic: {other}")
+            : topic.Replicas > Brokers ? new TopicRefusal(ErrorCode.InvalidReplicationFactor, $"only {Brokers} broker(s) are registered")
+            : Allows(topic) ? null : new TopicRefusal(ErrorCode.PolicyViolation, "against the policy");
+        if (refusal is null && !validateOnly)
+        {
+            var settings = topic.Settings.ToDictionary(setting => setting.Key, string? (setting) => setting.Value);
+            _topics.TryAdd(topic.Name, new Topic(topic.Partitions ?? 4, topic.Replicas ?? 1, settings, []));
+        }
+
+        return refusal;
+    }
+
+    private sealed record Topic(int Partitions, int Replicas, Dictionary<string, string?> Settings, List<Entry> Log);
 
     private sealed record Entry(string Topic, int Partition, byte[] Key, byte[] Value, EventPosition? Position, Transaction Transaction)
     {
@@ -90,7 +140,7 @@ internal sealed class KafkaModel
         public bool? IsCommitted { get; set; }
     }
 
-    private sealed class Client(KafkaModel kafka, string id) : IKafkaClient
+    private sealed class Client(KafkaModel kafka, string id) : IKafkaClient, IKafkaTopics
     {
         private readonly List<Entry> _queued = [];
         private Transaction? _transaction;
@@ -98,20 +148,29 @@ internal sealed class KafkaModel
         private long _readOffset;
         private bool _isDead;
 
-        public int? PartitionsOf(string topic, CancellationToken cancellationToken) =>
-            Call(ModelStep.Describe, () => kafka._topics.GetValueOrDefault(topic)?.Partitions, cancellationToken);
+        public IKafkaTopics Topics => this;
 
-        public int CreateTopic(string topic, int? partitions, bool compacted, CancellationToken cancellationToken) => Call(
-            ModelStep.Create,
-            () =>
-            {
-                kafka._topics.TryAdd(topic, new Topic(partitions ?? 4, compacted ? "compact" : "delete", []));
-                return kafka._topics[topic].Partitions;
-            },
+        public TopicLayout? LayoutOf(string topic, CancellationToken cancellationToken) => Call(
+            ModelStep.Describe,
+            () => kafka._topics.TryGetValue(topic, out var found) ? new TopicLayout(found.Partitions, found.Replicas, kafka.Brokers) : null,
             cancellationToken);
 
-        public string? CleanupPolicyOf(string topic, CancellationToken cancellationToken) =>
-            Call(ModelStep.Describe, () => kafka._topics[topic].CleanupPolicy, cancellationToken);
+        public TopicLayout LayoutOfNew(string topic, CancellationToken cancellationToken) => LayoutOf(topic, cancellationToken)!;
+
+        public TopicSettings? SettingsOf(string topic, CancellationToken cancellationToken) =>
+            Call(ModelStep.Describe, () => kafka.Effective(kafka._topics[topic]), cancellationToken);
+
+        public bool HasRecords(string topic, int partitions, CancellationToken cancellationToken) =>
+            Call(ModelStep.Describe, () => kafka._topics[topic].Log.Count > 0, cancellationToken);
+
+        public IReadOnlyList<string> Names(CancellationToken cancellationToken) =>
+            Call(ModelStep.Describe, () => kafka._topics.Keys.Except(kafka.Hidden).ToList(), cancellationToken);
+
+        public TopicRefusal? TryCreate(NewTopic topic, bool validateOnly, CancellationToken cancellationToken) =>
+            Call(ModelStep.Create, () => kafka.Create(topic, validateOnly), cancellationToken);
+
+        public bool TrySet(string topic, string setting, string value, CancellationToken cancellationToken) => kafka.AllowsAlterConfigs
+            && Call(ModelStep.Create, () => kafka._topics[topic].Settings[setting] = value, cancellationToken) is not null;
 
         public (string Key, byte[] Value)? Read(string topic, bool wait, CancellationToken cancellationToken) => Call<(string, byte[])?>(
             ModelStep.Read,
@@ -238,8 +297,10 @@ internal sealed class KafkaModel
                     throw Unavailable("The partition does not exist.");
                 }
 
-                bool isTooLarge = entry.Key.Length + entry.Value.Length > kafka.MaxRecordBytes;
-                if (isTooLarge || (topic.CleanupPolicy == "compact" && entry.Key.Length == 0))
+                var settings = kafka.Effective(topic);
+                int bytes = entry.Key.Length + entry.Value.Length + FramingBytes;
+                bool isTooLarge = bytes > Math.Min(settings.MaxMessageBytes, settings.SegmentBytes);
+                if (isTooLarge || (settings.CleanupPolicy == "compact" && entry.Key.Length == 0))
                 {
                     throw new RecordsRejectedException(entry.Topic, entry.Partition, isTooLarge, "rejected");
                 }

@@ -84,6 +84,53 @@ public sealed class KafkaSinkTests
     }
 
     [Fact]
+    public async Task Replaced_pod_does_not_fence_its_successor()
+    {
+        await using var old = _kafka.Sink(_stream, generation: 1);
+        await old.OpenAsync();
+        await using var successor = _kafka.Sink(_stream, generation: 2);
+        await successor.OpenAsync();
+        await old.CommitAsync("n=old").FailsAsync(StreamReasons.DestinationUnavailable, "fenced");
+
+        for (int n = 0; n < 3; n++)
+        {
+            var stop = await Assert.ThrowsAsync<StreamException>(() => _kafka.Sink(_stream, generation: 1).OnceAsync("n=old"));
+            Assert.Equal((StreamReasons.Superseded, false, 2L), (stop.Reason, stop.IsTransient, stop.SupersededBy));
+            await successor.CommitAsync($"n={n}");
+            _kafka.Compact(StateTopic);
+        }
+
+        Assert.Equal("n=2", await _kafka.Sink(_stream, generation: 2).OnceAsync());
+    }
+
+    [Fact]
+    public async Task Replaced_pod_that_looks_just_before_its_successor_opens_fences_it_once_and_commits_nothing()
+    {
+        bool isFirst = true;
+        _kafka.Fault = step =>
+        {
+            if (step == ModelStep.Init && isFirst)
+            {
+                isFirst = false;
+                _kafka.Sink(_stream, generation: 2).OnceAsync("n=new").GetAwaiter().GetResult();
+            }
+
+            return ModelFault.None;
+        };
+
+        await _kafka.Sink(_stream, generation: 1).OnceAsync("n=old").FailsAsync(StreamReasons.Superseded);
+        Assert.Equal("n=new", await _kafka.Sink(_stream, generation: 2).OnceAsync());
+    }
+
+    [Fact]
+    public async Task Generation_of_a_stream_that_never_committed_binds_no_other()
+    {
+        await _kafka.Sink(_stream with { Id = Guid.NewGuid() }, generation: 9).OnceAsync();
+        Assert.Equal("", await _kafka.Sink(_stream, generation: 1).OnceAsync("n=1"));
+        Assert.Equal("n=1", await _kafka.Sink(_stream).OnceAsync());
+    }
+
+    [Fact]
     public async Task Of_two_new_streams_with_one_prefix_only_one_commits()
     {
         await using var loser = _kafka.Sink(_stream);
@@ -174,7 +221,8 @@ public sealed class KafkaSinkTests
     [InlineData(5000, 1000)]
     public async Task Event_too_large_for_the_stream_or_the_broker_is_named_and_nothing_is_committed(int streamLimit, int brokerLimit)
     {
-        _kafka.MaxRecordBytes = brokerLimit;
+        (_kafka.MaxMessageBytes, _kafka.AllowsAlterConfigs) = (brokerLimit, false);
+        _kafka.SetTopic(Topic, 4);
         string key = $$$"""{"schema":{"name":"{{{new string('s', 200)}}}"},"payload":{"id":42}}""";
         var stream = _stream with { Kafka = _stream.Kafka! with { MaxEventBytes = streamLimit } };
 

@@ -155,6 +155,69 @@ public sealed class KafkaWireTests
     }
 
     [Fact]
+    public async Task Limit_of_a_topic_is_set_when_it_is_created_and_raised_when_it_rejects_an_event()
+    {
+        await using var front = new KafkaFront();
+        var stream = NewStream(front.Address);
+        string topic = stream.Topic();
+        await stream.Sink().OnceAsync("n=1", (topic, "k", "1"));
+        Assert.Equal("1049600", front.Limits[topic]);
+
+        await using var sink = (stream with { Kafka = stream.Kafka! with { MaxEventBytes = 2_000_000 } }).Sink();
+        await sink.OpenAsync();
+        front.Mock.FailNext(BundledMock.Produce, ErrorCode.MsgSizeTooLarge);
+        await sink.CommitAsync("n=2", (topic, "k", "2")).FailsAsync(StreamReasons.DestinationUnavailable, "has raised");
+        Assert.Equal("2001024", front.Limits[topic]);
+    }
+
+    [Fact]
+    public async Task Mock_that_creates_topics_when_asked_about_them_takes_a_snapshot()
+    {
+        await using var kafka = await MockKafka.StartAsync();
+        var stream = NewStream(kafka.Address);
+        await using var sink = stream.Sink();
+        await sink.OpenAsync();
+        Assert.Null(await sink.ObstacleAsync([(stream.Topic(), TopicUse.FirstSnapshot)], CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Topics_are_checked_for_a_snapshot_without_being_created()
+    {
+        await using var front = new KafkaFront();
+        var stream = NewStream(front.Address);
+        await using var sink = stream.Sink();
+        await sink.OpenAsync();
+        await sink.RequireAsync(stream.Topic("a.b"), TopicUse.FirstSnapshot);
+        await sink.RequireAsync(stream.Topic("a_b"), TopicUse.FirstSnapshot);
+        await sink.RequireAsync(KafkaNames.StateTopic(stream.TopicPrefix), TopicUse.FirstSnapshot)
+            .FailsAsync(StreamReasons.DestinationRefused, "has not written");
+        await sink.CommitAsync("n=1", (stream.Topic("a_b"), "k", "1"));
+
+        await sink.RequireAsync(stream.Topic("a.b"), TopicUse.FirstSnapshot)
+            .FailsAsync(StreamReasons.DestinationRefused, stream.Topic("a_b"));
+    }
+
+    [Fact]
+    public async Task Markers_that_take_longer_than_the_timeout_are_read_to_the_end_before_anybody_is_fenced()
+    {
+        await using var front = new KafkaFront();
+        var stream = NewStream(front.Address);
+        string state = KafkaNames.StateTopic(stream.TopicPrefix);
+        await stream.Sink().OnceAsync();
+
+        // A fetch has at most 1 MiB of a partition, so these take seven.
+        await front.AppendMarkersAsync(state, 7, 600_000);
+        await stream.Sink().OnceAsync("n=1");
+        front.FetchDelay = TimeSpan.FromMilliseconds(800);
+        front.Mock.FailNext(BundledMock.InitProducerId, ErrorCode.TransactionalIdAuthorizationFailed);
+
+        var stranger = stream with { Id = Guid.NewGuid() };
+        var settings = new KafkaSettings(stranger, null) { Timeout = TimeSpan.FromSeconds(4) };
+        await new KafkaSink(stranger, () => new KafkaClient(settings, NullLogger.Instance), NullLogger.Instance).OnceAsync()
+            .FailsAsync(StreamReasons.DestinationRefused, "another stream");
+    }
+
+    [Fact]
     public async Task Controller_without_admin_requests_creates_topics_on_first_use()
     {
         await using var front = new KafkaFront { HasAdminRequests = false };

@@ -53,6 +53,15 @@ internal static class SinkData
     public static Task CommitAsync(this IEventSink sink, string state, params IEnumerable<(string, string?, string?)> events) =>
         sink.CommitAsync(Batch(events), StateOf(state), CancellationToken.None);
 
+    /// <summary>Throws what the sink has against a snapshot into a topic.</summary>
+    public static async Task RequireAsync(this IEventSink sink, string topic, TopicUse use)
+    {
+        if (await sink.ObstacleAsync([(topic, use)], CancellationToken.None) is { } obstacle)
+        {
+            throw obstacle;
+        }
+    }
+
     /// <summary>Opens a sink, commits, and closes it.</summary>
     /// <returns>The state that it found.</returns>
     public static async Task<string> OnceAsync(

@@ -22,9 +22,14 @@ internal sealed class KafkaOptions
         Description = "Partitions of each topic that the stream creates (default: the broker's).",
     }.Within(1, StreamRules.MostPartitions);
 
+    private readonly Option<int?> _replicationFactor = new Option<int?>("--replication-factor")
+    {
+        Description = "Replicas of each topic that the stream creates (default: 3, or the number of brokers if that is lower).",
+    }.Within(1, StreamRules.MostReplicas);
+
     private readonly Option<int?> _maxEventBytes = new Option<int?>("--max-event-bytes")
     {
-        Description = "A larger event stops the stream. The topics must take this size (default: 1048576).",
+        Description = "A larger event stops the stream. Its topics are set to take this size (default: 1048576).",
     }.Within(StreamRules.LowestEventLimit, StreamRules.HighestEventLimit);
 
     private readonly Option<string?> _tls = new("--tls")
@@ -57,7 +62,8 @@ internal sealed class KafkaOptions
         _sasl.AcceptOnlyFromAmong([.. KafkaTarget.SaslMechanisms, StreamChange.NoSasl]);
     }
 
-    public Option[] All => [_partitions, _maxEventBytes, _tls, _authorities, _certificate, _key, _sasl, _user, _password, _plainPassword];
+    public Option[] All =>
+        [_partitions, _replicationFactor, _maxEventBytes, _tls, _authorities, _certificate, _key, _sasl, _user, _password, _plainPassword];
 
     /// <summary>What the given options say, with the contents of their files.</summary>
     public StreamChange Read(ParseResult parsed)
@@ -86,6 +92,7 @@ internal sealed class KafkaOptions
         return new StreamChange
         {
             Partitions = parsed.GetValue(_partitions),
+            ReplicationFactor = parsed.GetValue(_replicationFactor),
             MaxEventBytes = parsed.GetValue(_maxEventBytes),
             Tls = parsed.IsGiven(_tls) ? parsed.GetValue(_tls) != "off" : hasCertificates ? true : null,
             Sasl = parsed.GetValue(_sasl),

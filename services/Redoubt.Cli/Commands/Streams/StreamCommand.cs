@@ -26,13 +26,23 @@ internal static class StreamCommand
         };
         var database = new Option<string?>("--database") { Description = "Database (default: the application's, else postgres)." };
         var tables = Tables(" (default: all tables, also those created later).");
-        var schema = new Option<bool>("--include-schema") { Description = "Put the Kafka Connect schema into every key and value." };
+        var schema = new Option<bool>("--include-schema")
+        {
+            Description = "Put the Kafka Connect schema into every key and value. Without it, Kafka Connect needs schemas.enable=false. "
+                + "It cannot change later.",
+        };
+        var decimals = new Option<string?>("--decimal-handling")
+        {
+            Description = "How numeric and money values are written. It cannot change later (default: precise, which is base64).",
+        };
+        decimals.AcceptOnlyFromAmong([.. DecimalHandlings.All]);
+        var truncates = SkipTruncates();
         var kafka = new KafkaOptions();
         return OnOne(
             "create",
             "Create a stream. It publishes the existing rows, then every change. The first one may restart PostgreSQL once.",
             "orders --to kafka://localhost:9092/shop --tables orders,order_items",
-            [to, database, tables, schema, .. kafka.All],
+            [to, database, tables, schema, decimals, truncates, .. kafka.All],
             async (parsed, paths, name, say, cancellation) =>
             {
                 var stream = new StreamDefinition
@@ -42,6 +52,8 @@ internal static class StreamCommand
                     Database = parsed.GetValue(database) ?? paths.TryLoad()?.AppDatabase ?? "postgres",
                     TopicPrefix = name,
                     IncludeSchema = parsed.GetValue(schema),
+                    DecimalHandling = DecimalHandlings.Stored(parsed.GetValue(decimals)),
+                    SkipTruncates = IsOn(parsed, truncates) == true,
                 };
                 stream = parsed.GetValue(to) is { } url ? StreamDestination.Apply(url, stream)
                     : stream with { Folder = Path.Combine(paths.Events, name) };
@@ -52,7 +64,8 @@ internal static class StreamCommand
                 }
 
                 var made = await StreamClient.CreateAsync(paths, stream, cancellation, change, say);
-                return (made, $"Created stream {name}: {Scope(made)} to {made.Destination}{Snapshot(made, paths)}");
+                string format = $"\nEvents are {EventFormatText.Of(stream.IncludeSchema, stream.DecimalHandling, stream.SkipTruncates)}.";
+                return (made, $"Created stream {name}: {Scope(made)} to {made.Destination}{format}{Snapshot(made, paths)}");
             });
     }
 
@@ -62,7 +75,8 @@ internal static class StreamCommand
         var all = new Option<bool>("--all-tables") { Description = "Stream all tables, also those created later." };
         var brokers = new Option<string?>("--brokers") { Description = "Addresses of the same Kafka cluster: HOST:PORT[,HOST:PORT]." };
         var kafka = new KafkaOptions();
-        Option[] options = [tables, all, brokers, .. kafka.All];
+        var truncates = SkipTruncates();
+        Option[] options = [tables, all, truncates, brokers, .. kafka.All];
         foreach (var option in options)
         {
             option.Description = option.Description!.Split(" (default: ")[0].TrimEnd('.') + ".";
@@ -84,10 +98,11 @@ internal static class StreamCommand
                 {
                     Tables = parsed.GetValue(all) ? [] : ReadTables(parsed, tables),
                     Brokers = parsed.GetValue(brokers)?.Split(','),
+                    SkipTruncates = IsOn(parsed, truncates),
                 };
                 if (change == new StreamChange())
                 {
-                    throw Wrong("Nothing is to be changed; give --tables, --all-tables or an option for Kafka.");
+                    throw Wrong("Nothing is to be changed; give --tables, --all-tables, --skip-truncates or an option for Kafka.");
                 }
 
                 if (change.Brokers?.Select(StreamRules.BrokerProblem).FirstOrDefault(p => p is not null) is { } problem)
@@ -193,6 +208,21 @@ internal static class StreamCommand
         Description = $"Tables, with commas between them, named as in SQL; without a schema, in public{ending}",
         Arity = ArgumentArity.OneOrMore,
     };
+
+    private static Option<string?> SkipTruncates()
+    {
+        var option = new Option<string?>("--skip-truncates")
+        {
+            Description = "Publish no truncate events. Consumers then keep the rows that a TRUNCATE or a new snapshot has removed. "
+                + "Alone it means on (default: off).",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        option.AcceptOnlyFromAmong("on", "off");
+        return option;
+    }
+
+    private static bool? IsOn(ParseResult parsed, Option<string?> option) =>
+        parsed.IsGiven(option) ? parsed.GetValue(option) != "off" : null;
 
     private static List<string>? ReadTables(ParseResult parsed, Option<string[]> option)
     {

@@ -55,6 +55,8 @@ internal static class StreamText
             ("Warning", stream.SlotWarning),
             ("Database", stream.Database),
             ("Destination", stream.Destination),
+            ("Format", stream.DecimalHandling is null ? null
+                : EventFormatText.Of(stream.IncludeSchema, stream.DecimalHandling, stream.SkipTruncates)),
             ("Position", stream.Position),
             ("Lag", Lag(stream)),
             ("Events", stream.Pid is null ? null

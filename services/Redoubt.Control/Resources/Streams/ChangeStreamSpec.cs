@@ -20,6 +20,12 @@ public sealed record ChangeStreamSpec
     /// <summary>Whether keys and values carry their Kafka Connect schema.</summary>
     [JsonPropertyName("includeSchema")] public bool IncludeSchema { get; init; }
 
+    /// <inheritdoc cref="Streams.StreamDefinition.DecimalHandling"/>
+    [JsonPropertyName("decimalHandling")] public string? DecimalHandling { get; init; }
+
+    /// <inheritdoc cref="Streams.StreamDefinition.SkipTruncates"/>
+    [JsonPropertyName("skipTruncates")] public bool? SkipTruncates { get; init; }
+
     /// <summary>Null with <see cref="Folder"/>.</summary>
     [JsonPropertyName("kafka")] public KafkaSpec? Kafka { get; init; }
 

@@ -16,6 +16,9 @@ public sealed record KafkaSpec
     /// <inheritdoc cref="Streams.KafkaTarget.Partitions"/>
     [JsonPropertyName("partitions")] public int? Partitions { get; init; }
 
+    /// <inheritdoc cref="Streams.KafkaTarget.ReplicationFactor"/>
+    [JsonPropertyName("replicationFactor")] public int? ReplicationFactor { get; init; }
+
     /// <inheritdoc cref="Streams.KafkaTarget.MaxEventBytes"/>
     [JsonPropertyName("maxEventBytes")] public int? MaxEventBytes { get; init; }
 }

@@ -1,3 +1,5 @@
+using Redoubt.Control.Streams;
+
 namespace Redoubt.Streaming.Events.Values;
 
 /// <summary>How the values of a column are written.</summary>
@@ -45,6 +47,20 @@ internal sealed record ColumnType(ValueKind Kind)
         ValueKind.ZonedTimestamp or ValueKind.Bits => FormattableString.Invariant($"{Kind}({Precision})"),
         _ => Kind.ToString(),
     };
+
+    /// <summary>This type under one of <see cref="DecimalHandlings"/>. No key is a double: rounding would merge two rows.</summary>
+    public ColumnType WithDecimals(string? handling, bool isKey)
+    {
+        bool isRounded = handling == DecimalHandlings.AsDouble && !isKey;
+        return Kind switch
+        {
+            _ when handling is null or DecimalHandlings.Precise => this,
+            ValueKind.Array => this with { Element = Element!.WithDecimals(handling, isKey) },
+            ValueKind.Decimal or ValueKind.VariableDecimal => new(isRounded ? ValueKind.DecimalDouble : ValueKind.DecimalString),
+            ValueKind.Money => new(isRounded ? ValueKind.MoneyDouble : ValueKind.MoneyString),
+            _ => this,
+        };
+    }
 
     /// <summary>A type that is no domain, array or enum.</summary>
     /// <param name="output">The C name of its output function.</param>

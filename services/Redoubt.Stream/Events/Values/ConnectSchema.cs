@@ -19,7 +19,7 @@ internal static class ConnectSchema
 
         return (form.IsText ? ValueKind.Unknown : type.Kind) switch
         {
-            ValueKind.String => Plain("string", optional),
+            ValueKind.String or ValueKind.DecimalString or ValueKind.MoneyString => Plain("string", optional),
             ValueKind.Json or ValueKind.Hstore => Named("string", optional, Data + "Json"),
             ValueKind.Xml => Named("string", optional, Data + "Xml"),
             ValueKind.Uuid => Named("string", optional, Data + "Uuid"),
@@ -30,7 +30,7 @@ internal static class ConnectSchema
             ValueKind.Int32 => Plain("int32", optional),
             ValueKind.Int64 => Plain("int64", optional),
             ValueKind.Float32 => Plain("float", optional),
-            ValueKind.Float64 => Plain("double", optional),
+            ValueKind.Float64 or ValueKind.DecimalDouble or ValueKind.MoneyDouble => Plain("double", optional),
             ValueKind.Decimal => Named(
                 "bytes", optional, DecimalName,
                 $"{Parameter("scale", type.Scale)},{Parameter("connect.decimal.precision", type.Precision)}"),

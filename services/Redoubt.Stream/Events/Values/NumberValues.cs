@@ -10,6 +10,7 @@ internal static class NumberValues
 {
     private const int DigitsOfInt64 = 18;
     private const int DigitsOfInt128 = 38;
+    private const int LongestNumberBytes = 32;
 
     public static bool TryWriteInteger(ByteBuffer json, ReadOnlySpan<byte> text)
     {
@@ -72,9 +73,54 @@ internal static class NumberValues
         return true;
     }
 
-    /// <summary>Reads the C locale's form, <c>-$1,234.56</c>, whose digits are the stored integer.</summary>
+    /// <summary>Writes a decimal's digits as a string, or the nearest double. One beyond the range of doubles is declined.</summary>
+    public static bool TryWritePlainDecimal(ByteBuffer json, ReadOnlySpan<byte> text, bool asDouble)
+    {
+        if (!TrySplit(text, out _, out var whole, out var fraction))
+        {
+            var name = DebeziumNameOf(text);
+            json.WriteString(asDouble ? text : name);
+            return !name.IsEmpty;
+        }
+
+        if (!asDouble)
+        {
+            json.WriteString(text);
+            return true;
+        }
+
+        double value = double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
+        _ = value.TryFormat(json.Reserve(LongestNumberBytes), out int written, "R", CultureInfo.InvariantCulture);
+        json.Length += written;
+        return double.IsNormal(value) || !(whole.ContainsAnyExcept((byte)'0') || fraction.ContainsAnyExcept((byte)'0'));
+    }
+
     public static bool TryWriteMoney(ByteBuffer json, ReadOnlySpan<byte> text)
     {
+        bool isMoney = TryReadCents(text, out var cents);
+        WriteTwosComplement(json, cents);
+        return isMoney;
+    }
+
+    /// <summary>Writes money as <see cref="TryWritePlainDecimal"/> writes a decimal of scale 2.</summary>
+    public static bool TryWritePlainMoney(ByteBuffer json, ReadOnlySpan<byte> text, bool asDouble)
+    {
+        Span<byte> digits = stackalloc byte[LongestNumberBytes];
+        return TryReadCents(text, out var cents)
+            && ((decimal)cents / 100).TryFormat(digits, out int length, "F2", CultureInfo.InvariantCulture)
+            && TryWritePlainDecimal(json, digits[..length], asDouble);
+    }
+
+    /// <summary>The string for a <c>numeric</c> that is no number; empty for other text.</summary>
+    private static ReadOnlySpan<byte> DebeziumNameOf(ReadOnlySpan<byte> text) => text.SequenceEqual("NaN"u8) ? "NAN"u8
+        : text.SequenceEqual("Infinity"u8) ? "POSITIVE_INFINITY"u8
+        : text.SequenceEqual("-Infinity"u8) ? "NEGATIVE_INFINITY"u8
+        : default;
+
+    /// <summary>Reads the C locale's form, <c>-$1,234.56</c>, whose digits are the stored integer.</summary>
+    private static bool TryReadCents(ReadOnlySpan<byte> text, out Int128 value)
+    {
+        value = 0;
         var cursor = new TextCursor(text);
         bool isNegative = cursor.Skip('-');
         if (!cursor.Skip('$') || !cursor.TryReadNumber(3, out long group))
@@ -98,7 +144,7 @@ internal static class NumberValues
             return false;
         }
 
-        WriteTwosComplement(json, (isNegative ? -1 : 1) * ((whole * 100) + cents));
+        value = (isNegative ? -1 : 1) * ((whole * 100) + cents);
         return true;
     }
 

@@ -24,7 +24,8 @@ internal static class Placeholders
     {
         switch (type.Kind)
         {
-            case ValueKind.String or ValueKind.Json or ValueKind.Xml or ValueKind.Ltree or ValueKind.Enum:
+            case ValueKind.String or ValueKind.Json or ValueKind.Xml or ValueKind.Ltree or ValueKind.Enum
+                or ValueKind.DecimalString or ValueKind.MoneyString:
                 json.WriteString(Text);
                 return true;
             case ValueKind.Uuid:

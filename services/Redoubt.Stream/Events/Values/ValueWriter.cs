@@ -2,7 +2,7 @@ namespace Redoubt.Streaming.Events.Values;
 
 /// <summary>
 /// Converts PostgreSQL's text of a value to JSON. Each conversion is exact or declines, and a declined value takes the text form.
-/// So no input is an error, and none gives a wrong value.
+/// So no input is an error, and none gives a wrong value. Only a decimal that is asked for as a double is rounded.
 /// </summary>
 internal static class ValueWriter
 {
@@ -40,6 +40,10 @@ internal static class ValueWriter
         ValueKind.Decimal => NumberValues.TryWriteDecimal(json, text, type.Scale),
         ValueKind.VariableDecimal => NumberValues.TryWriteVariableDecimal(json, text),
         ValueKind.Money => NumberValues.TryWriteMoney(json, text),
+        ValueKind.DecimalString or ValueKind.DecimalDouble =>
+            NumberValues.TryWritePlainDecimal(json, text, asDouble: type.Kind == ValueKind.DecimalDouble),
+        ValueKind.MoneyString or ValueKind.MoneyDouble =>
+            NumberValues.TryWritePlainMoney(json, text, asDouble: type.Kind == ValueKind.MoneyDouble),
         ValueKind.Date => TimeValues.TryWriteDate(json, text),
         ValueKind.Time => TimeValues.TryWriteTime(json, text, type.IsInMillis),
         ValueKind.Timestamp => TimeValues.TryWriteTimestamp(json, text, type.IsInMillis),
