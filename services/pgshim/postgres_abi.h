@@ -1,5 +1,5 @@
 /*
- * What skip.c and session.c know of PostgreSQL 17 and 18: pgshim is compiled without PostgreSQL's headers, once for both.
+ * What skip.c and session*.c know of PostgreSQL 17 and 18: pgshim is compiled without PostgreSQL's headers, once for both.
  * tests/Redoubt.Shim.Tests/abi.c compares every line with the real headers.
  */
 #ifndef PGSHIM_POSTGRES_ABI_H
@@ -135,17 +135,19 @@ struct abi_setting
     const char *name;
     int context;
     uint64_t before[2];
-    int flags, vartype, status, source;
-    uint64_t between[12];
+    int flags, vartype, status, source, reset_source;
+    uint64_t between[11];
     void *variable;
     union { _Bool flag; int number; double real; const char *text; } boot_val;
 };
+struct abi_real_setting { struct abi_setting setting; double min, max; _Bool (*check_hook)(double *value, void **extra, int source); };
 #define ABI_PGC_BOOL 0
 #define ABI_PGC_INT 1
 #define ABI_PGC_REAL 2
 #define ABI_PGC_STRING 3
 #define ABI_PGC_ENUM 4
 #define ABI_PGC_INTERNAL 0
+#define ABI_PGC_BACKEND 4
 #define ABI_PGC_SUSET 5
 #define ABI_PGC_USERSET 6
 #define ABI_PGC_S_DEFAULT 0
@@ -154,26 +156,102 @@ struct abi_setting
 #define ABI_PGC_S_SESSION 13
 #define ABI_GUC_NO_SHOW_ALL 0x04
 #define ABI_GUC_NO_RESET 0x08
+#define ABI_GUC_NO_RESET_ALL 0x10
+#define ABI_GUC_REPORT 0x40
 #define ABI_GUC_NOT_IN_SAMPLE 0x80
 #define ABI_GUC_DISALLOW_IN_FILE 0x100
 #define ABI_GUC_CUSTOM_PLACEHOLDER 0x200
+#define ABI_GUC_ACTION_SET 0
 
-/* nodes/parsenodes.h: the beginning of Query, and RawStmt. utils/acl.h. parser/parse_node.h: p_coerce_param_hook in ParseState. */
+/* nodes/parsenodes.h: the beginning of Query, RawStmt, PrepareStmt. utils/acl.h. parser/parse_node.h: p_coerce_param_hook in ParseState. */
 struct abi_query { int type, commandType; };
-struct abi_raw_statement { uint64_t before[2]; int stmt_location, stmt_len; };
+struct abi_raw_statement { int type; void *stmt; int stmt_location, stmt_len; };
+struct abi_prepare_statement { uint64_t before[3]; void *query; };
+#define ABI_CURSOR_OPT_PARALLEL_OK 0x0800
 #define ABI_CMD_UTILITY 6
 #define ABI_ACL_SET (1 << 12)
 #define ABI_ACLCHECK_OK 0
 #define ABI_COERCE_PARAM_HOOK_AT(major) ((major) == 17 ? 208 : 216)
 
-/* utils/plancache.h: the beginning of CachedPlanSource; 18 has one more member before query_string. commands/prepare.h. */
+/* utils/plancache.h: the beginning of CachedPlanSource, and the offsets of later members. commands/prepare.h. */
 struct abi_plan_source { int magic; struct abi_raw_statement *raw_parse_tree; };
 #define ABI_QUERY_STRING_AT(major) ((major) == 17 ? 16 : 24)
+#define ABI_PARAM_TYPES_AT(major) ((major) == 17 ? 32 : 40)
+#define ABI_NUM_PARAMS_AT(major) ((major) == 17 ? 40 : 48)
+#define ABI_FIXED_RESULT_AT(major) ((major) == 17 ? 68 : 92)
+#define ABI_RESULT_DESC_AT(major) ((major) == 17 ? 72 : 96)
+#define ABI_CONTEXT_AT(major) ((major) == 17 ? 80 : 104)
+#define ABI_IS_VALID_AT(major) ((major) == 17 ? 147 : 171)
+#define ABI_NODE_AT(major) ((major) == 17 ? 152 : 176)
+#define ABI_CACHEDPLANSOURCE_MAGIC 195726186
 struct abi_prepared { char stmt_name[64]; struct abi_plan_source *plansource; _Bool from_sql; int64_t prepare_time; };
 
 /* executor/spi.h: the beginning of SPITupleTable. lib/stringinfo.h. */
 struct abi_rows { void *tupdesc, **vals; uint64_t numvals; };
 #define ABI_SPI_OK_SELECT 5
 struct abi_text { char *data; int len, rest[2]; };
+
+/* nodes/pg_list.h, lib/ilist.h. */
+struct abi_list { int type, length, max_length; void **elements; };
+struct abi_node { struct abi_node *prev, *next; };
+
+/* access/tupdesc.h: a TupleDesc begins with its number of columns. catalog/pg_attribute.h. */
+#define ABI_ATTRIBUTE_AT(major, count, i) ((major) == 17 ? 24 + 104 * (i) : 24 + 16 * (count) + 100 * (i))
+#define ABI_ATTNAME_AT 4
+#define ABI_ATTTYPID_AT(major) 68
+#define ABI_ATTTYPMOD_AT(major) ((major) == 17 ? 80 : 76)
+#define ABI_ATTCOLLATION_AT(major) ((major) == 17 ? 100 : 96)
+#define ABI_NAMEDATALEN 64
+#define ABI_MAX_TUPLE_ATTRIBUTES 1664
+
+/* fmgr.h, utils/fmgrtab.h, funcapi.h, nodes/execnodes.h: a call, and how it returns a set. */
+struct abi_function_info { uint64_t before[3]; void *fn_extra; };
+struct abi_call_context { uint64_t before[5]; void *tuple_desc; };
+struct abi_set_result { uint64_t before[5]; void *setResult, *setDesc; };
+struct abi_call
+{
+    struct abi_function_info *flinfo;
+    void *context;
+    struct abi_set_result *resultinfo;
+    uint32_t fncollation;
+    _Bool isnull;
+    short nargs;
+    struct { uintptr_t value; _Bool isnull; } args[];
+};
+typedef uintptr_t (*abi_function)(struct abi_call *);
+struct abi_builtin { uint32_t foid; const char *funcName; abi_function func; };
+
+/* access/htup.h, executor/tuptable.h, utils/array.h: an array of int4 without nulls, with one dimension or none. */
+struct abi_heap_tuple { uint32_t t_len, between[3]; void *t_data; };
+struct abi_slot { uint64_t before[3]; uintptr_t *tts_values; _Bool *tts_isnull; };
+struct abi_int_array { int32_t vl_len_, ndim, dataoffset, elemtype, length, lower_bound, values[]; };
+
+/* libpq/libpq.h. */
+struct abi_comm_methods { void *before[4]; int (*putmessage)(char type, const char *body, size_t length); void *after; };
+
+/* utils/syscache.h, and catalog/: pg_proc.h, pg_language.h, pg_type.h, pg_control.h. */
+#define ABI_PROCOID(major) ((major) == 17 ? 45 : 47)
+#define ABI_Anum_pg_proc_prolang 5
+#define ABI_Anum_pg_proc_provolatile 15
+#define ABI_Anum_pg_proc_prorettype 19
+#define ABI_Anum_pg_proc_probin 27
+#define ABI_INTERNALlanguageId 12
+#define ABI_ClanguageId 13
+#define ABI_SQLlanguageId 14
+#define ABI_UNKNOWNOID 705
+#define ABI_INTERNALOID 2281
+#define ABI_TABLE_AM_HANDLEROID 269
+#define ABI_INDEX_AM_HANDLEROID 325
+#define ABI_TSM_HANDLEROID 3310
+struct abi_control_file { uint64_t before[2]; int state; };
+#define ABI_DB_SHUTDOWNED 1
+
+/* utils/elog.h, access/xact.h, access/xlog.h, storage/lockdefs.h. */
+#define ABI_ERROR 21
+#define ABI_FATAL 22
+#define ABI_XACT_EVENT_PRE_COMMIT 5
+#define ABI_XACT_EVENT_PRE_PREPARE 7
+#define ABI_SESSION_BACKUP_NONE 0
+#define ABI_AccessShareLock 1
 
 #endif

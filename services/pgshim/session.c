@@ -1,9 +1,9 @@
 /*
- * The parameter redoubt.session_state: all that the gateway needs to move a session to another backend
- * (docs/internals/session-moves.md). Its reader is Redoubt.Gateway/Sessions/State/SessionState.cs.
+ * The parameters through which the gateway moves a session to another backend (docs/internals/session-moves.md).
  *
- * The value is ASCII: a format number, then one line for each fact. A line is a letter and fields, each after a space. In a field, "%XX"
- * stands for a byte in the server's encoding.
+ * redoubt.session_state lists all that the gateway needs. Its reader is Redoubt.Gateway/Sessions/State/SessionState.cs. The value is ASCII:
+ * a format number, then one line for each fact. A line is a letter and fields, each after a space. In a field, "%XX" stands for a byte in
+ * the server's encoding.
  *
  *   i DATABASE LOGIN SESSION CURRENT   the OIDs of the database, of the role that logged in, of session_user and of current_user
  *   s NAME VALUE              set by the session
@@ -14,194 +14,36 @@
  *   q NAME TEXT PARAMETERS RESULT SETTINGS...   the same for PREPARE; TEXT is that command alone
  *   u SETTINGS...             the settings under which the unnamed statement was parsed
  *   x REASON                  why the session cannot move
+ *
+ * That is format 1, which gateways of 0.2.0 read. A session with an ID (session_ids.c) has format 2. There RESULT describes the columns
+ * (session_statements.c), REASON may be followed by a name, and there are more lines:
+ *
+ *   D NAME VALUE [BUILT-IN]   for an s line: what RESET gives, if that comes from the login
+ *   F NAME VALUE [BUILT-IN]   the same, from the server's configuration
+ *   g GENERATION OID...       of the unlogged relations, and those that the session may not use (session_unlogged.c)
+ *   U PARAMETER... RESULT     the types of the unnamed statement; always the last line
+ *
+ * redoubt.session_restore takes a line p, q, D or g, and does what no SQL command can.
  */
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <stddef.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "postgres_abi.h"
-
-/* As in pgshim.c: older images lack the newer version. */
-#if defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__aarch64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
-
-#define FORMAT "1"
-#define MAX_PERIODS 16384
-#define MAX_STATE_BYTES (8 << 20)
-
-typedef void (*analyze_hook)(void *parse_state, void *query, void *jumble);
-
-/* PostgreSQL's variables and functions, by their own names. */
-static struct
-{
-    void (**shmem_request_hook)(void);
-    analyze_hook *post_parse_analyze_hook;
-    void **CurrentMemoryContext, **MessageContext, **ActivePortal;
-    const char **debug_query_string;
-    uint32_t *MyDatabaseId;
-    uint16_t *replorigin_session_origin;
-    struct abi_rows **SPI_tuptable;
-    void (*DefineCustomStringVariable)(const char *name, const char *summary, const char *details, char **value, const char *initial,
-                                       int context, int flags, void *check, void *assign, const char *(*show)(void));
-    void (*DefineCustomBoolVariable)(const char *name, const char *summary, const char *details, _Bool *value, _Bool initial,
-                                     int context, int flags, void *check, void *assign, void *show);
-    const char *(*GetConfigOption)(const char *name, _Bool missing_ok, _Bool restricted);
-    struct abi_setting *(*find_option)(const char *name, _Bool create, _Bool skip_errors, int level);
-    struct abi_setting **(*get_guc_variables)(int *count);
-    char *(*ShowGUCOption)(struct abi_setting *, _Bool with_units);
-    _Bool (*ConfigOptionIsVisible)(struct abi_setting *);
-    const char *(*config_enum_lookup_by_value)(struct abi_setting *, int value);
-    int (*pg_parameter_aclcheck)(const char *name, uint32_t role, uint64_t mode);
-    uint32_t (*GetAuthenticatedUserId)(void), (*GetSessionUserId)(void), (*GetOuterUserId)(void);
-    void (*GetTempNamespaceState)(uint32_t *schema, uint32_t *toast_schema);
-    struct abi_prepared *(*FetchPreparedStatement)(const char *name, _Bool must_exist);
-    int64_t (*GetCurrentStatementStartTimestamp)(void);
-    int (*CreateCommandTag)(void *node);
-    const char *(*GetCommandTagName)(int tag);
-    int (*SPI_connect)(void), (*SPI_finish)(void), (*SPI_keepplan)(void *plan);
-    void *(*SPI_prepare)(const char *query, int count, uint32_t *types);
-    int (*SPI_execute_plan)(void *plan, void *values, const char *nulls, _Bool read_only, long limit);
-    char *(*SPI_getvalue)(void *row, void *description, int column);
-    void (*initStringInfo)(struct abi_text *), (*appendStringInfoChar)(struct abi_text *, char);
-    void (*appendStringInfoString)(struct abi_text *, const char *);
-    void (*pfree)(void *);
-} pg;
-
-/* What decides the meaning of a statement's text when it is parsed. The gateway has the same list (ParseSettings.cs). */
-static const char *const parse_setting_names[] = {
-    "standard_conforming_strings", "backslash_quote", "array_nulls", "transform_null_equals", "xmloption", "DateStyle", "IntervalStyle",
-    "TimeZone", "timezone_abbreviations", "lc_monetary", "search_path", "session_authorization", "role", "client_encoding",
-};
-#define PARSE_SETTINGS ((int) (sizeof parse_setting_names / sizeof *parse_setting_names))
-static struct abi_setting *parse_settings[PARSE_SETTINGS];
-
-/* Statements that began from first to last were prepared under these settings: strings, one after the other. */
-struct period { int64_t first, last; char *settings; _Bool in_use; };
-static struct period *periods;
-static int period_count;
-static char *unnamed_settings;
+#include "session.h"
 
 static void (*next_request_hook)(void);
 static analyze_hook next_analyze_hook;
-static int major;
-static char *state_value;
+static char *state_value, *restore_value, *branch_value;
 static _Bool moves = 1, has_loaded;
 
-/* ---- the settings under which statements are prepared ---- */
-
-/* Returns its argument if that equals the present settings, and else a new copy of them; NULL without memory. */
-static char *present_settings(char *known)
-{
-    char *values[PARSE_SETTINGS], *result = known, *at = known;
-    size_t length = 0;
-    for (int i = 0; i < PARSE_SETTINGS; i++)
-    {
-        values[i] = pg.ShowGUCOption(parse_settings[i], 0);
-        length += strlen(values[i]) + 1;
-        at = at && !strcmp(at, values[i]) ? at + strlen(at) + 1 : NULL;
-    }
-    if (!at && (at = result = malloc(length)))
-        for (int i = 0; i < PARSE_SETTINGS; i++) at = stpcpy(at, values[i]) + 1;
-    for (int i = 0; i < PARSE_SETTINGS; i++) pg.pfree(values[i]);
-    return result;
-}
-
-/* A statement that falls into no period keeps its session from moving. When the table is full, the last period gives way. */
-static void note_preparation(void)
-{
-    int64_t now = pg.GetCurrentStatementStartTimestamp();
-    struct period *last = period_count ? &periods[period_count - 1] : NULL;
-    char *known = last && last->last <= now ? last->settings : NULL, *settings;
-    if (!periods && !(periods = malloc(MAX_PERIODS * sizeof *periods))) return;
-    if (!(settings = present_settings(known))) return;
-    if (settings == known) last->last = now;
-    else
-    {
-        if (period_count == MAX_PERIODS) free(periods[--period_count].settings);
-        periods[period_count++] = (struct period) { now, now, settings, 0 };
-    }
-}
-
-/*
- * Only Parse and PREPARE infer the types of parameters. The unnamed statement is parsed outside a portal, in a context of its own.
- * So is a PREPARE in a login trigger, but then there is no query string.
- */
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
-    if (*(void **) ((char *) parse_state + ABI_COERCE_PARAM_HOOK_AT(major)))
-    {
-        if (*pg.ActivePortal || !*pg.debug_query_string || *pg.CurrentMemoryContext == *pg.MessageContext) note_preparation();
-        else
-        {
-            char *settings = present_settings(unnamed_settings);
-            if (settings != unnamed_settings) free(unnamed_settings), unnamed_settings = settings;
-        }
-    }
+    note_analysis(parse_state);
     if (((struct abi_query *) query)->commandType == ABI_CMD_UTILITY && !strcmp(pg.GetCommandTagName(pg.CreateCommandTag(query)), "LOAD"))
         has_loaded = 1;
     if (next_analyze_hook) next_analyze_hook(parse_state, query, jumble);
 }
 
-/* NULL unless exactly one period has that time: one command may prepare several statements under different settings. */
-static const char *settings_at(int64_t time)
-{
-    const char *found = NULL;
-    int matches = 0;
-    for (int i = 0; i < period_count; i++)
-    {
-        if (time < periods[i].first || time > periods[i].last) continue;
-        periods[i].in_use = 1;
-        found = periods[i].settings;
-        matches++;
-    }
-    return matches == 1 ? found : NULL;
-}
-
-/* Call it when settings_at has seen every statement. The last period stays: it may still grow. */
-static void drop_unused_periods(void)
-{
-    int kept = 0;
-    for (int i = 0; i < period_count; i++)
-    {
-        if (periods[i].in_use || i == period_count - 1) periods[i].in_use = 0, periods[kept++] = periods[i];
-        else free(periods[i].settings);
-    }
-    period_count = kept;
-}
-
-/* ---- the value ---- */
-
-static void add_bytes(struct abi_text *out, const char *bytes, size_t length)
-{
-    pg.appendStringInfoChar(out, ' ');
-    for (size_t i = 0; i < length && out->len <= MAX_STATE_BYTES; i++)
-    {
-        unsigned char c = (unsigned char) bytes[i];
-        char escaped[] = { '%', "0123456789ABCDEF"[c >> 4], "0123456789ABCDEF"[c & 15], 0 };
-        if (c > ' ' && c < 127 && c != '%') pg.appendStringInfoChar(out, (char) c);
-        else pg.appendStringInfoString(out, escaped);
-    }
-}
-
-static void add_field(struct abi_text *out, const char *text) { add_bytes(out, text ? text : "", text ? strlen(text) : 0); }
-
-static void add_line(struct abi_text *out, char kind, const char *first)
-{
-    pg.appendStringInfoChar(out, '\n');
-    pg.appendStringInfoChar(out, kind);
-    if (first) add_field(out, first);
-}
-
-static void add_parse_settings(struct abi_text *out, const char *settings)
-{
-    for (int i = 0; i < PARSE_SETTINGS; i++, settings += strlen(settings) + 1) add_field(out, settings);
-}
+/* ---- the list ---- */
 
 /* SHOW rounds to six digits. */
 static void add_real(struct abi_text *out, double value)
@@ -231,11 +73,13 @@ static int can_set_again(const struct abi_setting *s)
         || pg.pg_parameter_aclcheck(s->name, pg.GetOuterUserId(), ABI_ACL_SET) == ABI_ACLCHECK_OK;
 }
 
-/* GUC_NO_RESET marks what belongs to one transaction, and the seed of random(), which cannot be read. */
+static int is_of_login(int source) { return source >= ABI_PGC_S_GLOBAL && source <= ABI_PGC_S_CLIENT; }
+
+/* GUC_NO_RESET marks what belongs to one transaction, the seed of random(), and redoubt.session_restore. */
 static void add_setting(struct abi_text *out, struct abi_setting *s)
 {
     int is_placeholder = s->flags & ABI_GUC_CUSTOM_PLACEHOLDER;
-    char kind = s->source == ABI_PGC_S_SESSION ? 's' : s->source >= ABI_PGC_S_GLOBAL && s->source <= ABI_PGC_S_CLIENT ? 'd' : 'f';
+    char kind = s->source == ABI_PGC_S_SESSION ? 's' : is_of_login(s->source) ? 'd' : 'f';
     if (s->context < ABI_PGC_SUSET || (s->flags & ABI_GUC_NO_RESET)) return;
     if (s->source == ABI_PGC_S_DEFAULT)
     {
@@ -248,26 +92,10 @@ static void add_setting(struct abi_text *out, struct abi_setting *s)
     if (s->vartype == ABI_PGC_REAL) add_real(out, *(double *) s->variable);
     else add_field(out, pg.ShowGUCOption(s, 0));
     if (kind == 'd' && !is_placeholder) add_built_in(out, s);
-}
-
-static void add_statement(struct abi_text *out, const char *name, const char *parameters, const char *result)
-{
-    const struct abi_prepared *prepared = pg.FetchPreparedStatement(name, 1);
-    const struct abi_raw_statement *raw = prepared->plansource->raw_parse_tree;
-    const char *text = *(const char **) ((char *) prepared->plansource + ABI_QUERY_STRING_AT(major));
-    const char *settings = settings_at(prepared->prepare_time);
-    size_t length = strlen(text);
-    if (prepared->from_sql && raw && raw->stmt_location >= 0 && (size_t) raw->stmt_location + (size_t) raw->stmt_len <= length)
-    {
-        text += raw->stmt_location;
-        length = raw->stmt_len > 0 ? (size_t) raw->stmt_len : length - (size_t) raw->stmt_location;
-    }
-    add_line(out, prepared->from_sql ? 'q' : 'p', name);
-    add_bytes(out, text, length);
-    add_field(out, parameters);
-    add_field(out, result);
-    if (settings) add_parse_settings(out, settings);
-    else if (raw) add_line(out, 'x', "statement");
+    if (kind != 's' || !session_id || s->reset_source == ABI_PGC_S_DEFAULT) return;
+    add_line(out, is_of_login(s->reset_source) ? 'D' : 'F', s->name);
+    add_field(out, pg.GetConfigOptionResetString(s->name));
+    if (!is_placeholder) add_built_in(out, s);
 }
 
 /* Every name is qualified, operators too: the session chooses search_path. A row without a second column is a reason not to move. */
@@ -276,7 +104,9 @@ static const char state_query[] =
     " UNION ALL SELECT 'listen', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_listening_channels())"
     " UNION ALL SELECT 'cursor', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_cursor() WHERE is_holdable)"
     " UNION ALL SELECT 'lock', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_lock_status()"
-    " WHERE locktype OPERATOR(pg_catalog.=) 'advisory' AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())";
+    " WHERE locktype OPERATOR(pg_catalog.=) 'advisory' AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())"
+    " UNION ALL SELECT 'slot', NULL, NULL WHERE EXISTS (SELECT FROM pg_catalog.pg_get_replication_slots()"
+    " WHERE temporary AND active_pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())";
 static const char temporary_query[] =
     "SELECT 'temporary'::pg_catalog.text, NULL::pg_catalog.text FROM pg_catalog.pg_depend"
     " WHERE refclassid OPERATOR(pg_catalog.=) 'pg_catalog.pg_namespace'::pg_catalog.regclass::pg_catalog.oid"
@@ -311,61 +141,99 @@ static const char *show_state(void)
     static void *state_plan, *temporary_plan;
     struct abi_text out;
     int count;
-    char identity[48];
     uint32_t schema, toast_schema;
     struct abi_setting **settings = pg.get_guc_variables(&count);
     pg.initStringInfo(&out);
-    pg.appendStringInfoString(&out, FORMAT);
-    snprintf(identity, sizeof identity, "\ni %u %u %u %u", *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
-             pg.GetOuterUserId());
-    pg.appendStringInfoString(&out, identity);
+    pg.appendStringInfo(&out, "%d\ni %u %u %u %u", session_id ? 2 : 1, *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
+                        pg.GetOuterUserId());
     if (!moves) add_line(&out, 'x', "off");
     if (has_loaded) add_line(&out, 'x', "library");
     if (*pg.replorigin_session_origin) add_line(&out, 'x', "origin");
+    if (pg.get_backup_status() != ABI_SESSION_BACKUP_NONE) add_line(&out, 'x', "backup");
+    if (session_id) add_memory_obstacles(&out), add_unlogged(&out);
     for (int i = 0; i < count; i++) add_setting(&out, settings[i]);
-    if (unnamed_settings) add_line(&out, 'u', NULL), add_parse_settings(&out, unnamed_settings);
 
     pg.GetTempNamespaceState(&schema, &toast_schema);
     pg.SPI_connect();
-    if (add_rows(&out, state_query, &state_plan)) drop_unused_periods();
     if (schema) add_rows(&out, temporary_query, &temporary_plan);
+    begin_statements();
+    if (add_rows(&out, state_query, &state_plan)) end_statements(&out, state_plan);
     pg.SPI_finish();
-    return out.len > MAX_STATE_BYTES ? FORMAT "\nx size" : out.data;
+    return out.len > MAX_STATE_BYTES ? "1\nx size" : out.data;
 }
+
+/* ---- restoring ---- */
+
+/* As a startup option of the role that logged in, so it needs the same privilege. A value that the session has set stays in force. */
+static void restore_default(char *line)
+{
+    char *name = next_field(&line), *value = next_field(&line);
+    if (!value) raise_error(ABI_ERROR, "22023", "redoubt.session_restore has a malformed default", NULL);
+    pg.set_config_option_ext(name, value, ABI_PGC_USERSET, ABI_PGC_S_CLIENT, pg.GetAuthenticatedUserId(), ABI_GUC_ACTION_SET, 1,
+                             ABI_ERROR, 0);
+}
+
+/* No rollback undoes these, so no function may do them to its caller: only the client, by a FunctionCall. The parameter stays empty. */
+static _Bool check_restore(char **value, void **extra, int source)
+{
+    char *line = *value, *kind;
+    if (!line || !*line) return 1;
+    if (source != ABI_PGC_S_SESSION) return 0;
+    if (!session_id || *pg.ActivePortal || *pg.debug_query_string || pg.InLocalUserIdChange() || pg.InSecurityRestrictedOperation())
+        raise_error(ABI_ERROR, "55P02", "only the gateway sets redoubt.session_restore", NULL);
+    line = strcpy(pg.palloc(strlen(line) + 1), line);
+    **value = 0;
+    switch (*(kind = next_field(&line)))
+    {
+    case 'p': case 'q': restore_statement(line, *kind == 'q'); return 1;
+    case 'D': restore_default(line); return 1;
+    case 'g': restore_unlogged(line), pg.ResetSequenceCaches(); return 1; /* or lastval() would be that of a login trigger */
+    default: return 0;
+    }
+}
+
+/* ---- the branch ---- */
+
+/* The gateway removes this option. A client that gets it here would believe itself in a branch, and change the parent. */
+static const char branch_is_not_here[] =
+    "redoubt.branch is an option for connecting to the gateway; connect to the gateway's address with options=-c redoubt.branch=NAME";
+
+static _Bool check_branch(char **value, void **extra, int source)
+{
+    if (source >= ABI_PGC_S_CLIENT) raise_error(ABI_ERROR, "55P02", branch_is_not_here, NULL);
+    return 1;
+}
+
+static const char *show_branch(void) { raise_error(ABI_ERROR, "55P02", branch_is_not_here, NULL); }
 
 /* ---- start ---- */
 
 /* The postmaster calls this once, after it has read its configuration and loaded shared_preload_libraries. */
 static void define_parameters(void)
 {
-    const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE;
+    const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE, internal = hidden | ABI_GUC_DISALLOW_IN_FILE;
     const char *version = pg.GetConfigOption("server_version_num", 0, 0);
-    major = (version[0] - '0') * 10 + version[1] - '0';
+    pg_major = (version[0] - '0') * 10 + version[1] - '0';
     if (next_request_hook) next_request_hook();
-    if (major < ABI_OLDEST_MAJOR || major > ABI_NEWEST_MAJOR) return;
-    for (int i = 0; i < PARSE_SETTINGS; i++)
-        if (!(parse_settings[i] = pg.find_option(parse_setting_names[i], 0, 1, 0))) return;
+    if (pg_major < ABI_OLDEST_MAJOR || pg_major > ABI_NEWEST_MAJOR || !start_statements()) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
+    start_session_ids();
+    start_unlogged();
+    start_memory();
     pg.DefineCustomBoolVariable("redoubt.session_moves", "Lets the gateway move this session to another backend.", NULL, &moves, 1,
                                 ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
     pg.DefineCustomStringVariable("redoubt.session_state", "Shows what the gateway restores when it moves this session.", NULL,
-                                  &state_value, "", ABI_PGC_INTERNAL, hidden | ABI_GUC_DISALLOW_IN_FILE, NULL, NULL, show_state);
+                                  &state_value, "", ABI_PGC_INTERNAL, internal, NULL, NULL, show_state);
+    pg.DefineCustomStringVariable("redoubt.session_restore", "Restores a line of redoubt.session_state.", NULL, &restore_value, "",
+                                  ABI_PGC_USERSET, internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_restore, NULL, NULL);
+    pg.DefineCustomStringVariable("redoubt.branch", "Selects a branch at the gateway.", NULL, &branch_value, "", ABI_PGC_USERSET,
+                                  internal | ABI_GUC_NO_RESET | ABI_GUC_NO_RESET_ALL, check_branch, NULL, show_branch);
 }
-
-#define FIND(name) (*(void **) &pg.name = dlsym(RTLD_DEFAULT, #name))
 
 __attribute__((constructor)) static void start(void)
 {
-    if (!(FIND(shmem_request_hook) && FIND(post_parse_analyze_hook) && FIND(CurrentMemoryContext) && FIND(MessageContext)
-          && FIND(ActivePortal) && FIND(replorigin_session_origin) && FIND(SPI_tuptable) && FIND(DefineCustomStringVariable)
-          && FIND(DefineCustomBoolVariable) && FIND(GetConfigOption) && FIND(find_option) && FIND(get_guc_variables) && FIND(ShowGUCOption)
-          && FIND(ConfigOptionIsVisible) && FIND(config_enum_lookup_by_value) && FIND(pg_parameter_aclcheck)
-          && FIND(GetAuthenticatedUserId) && FIND(GetOuterUserId) && FIND(GetTempNamespaceState) && FIND(FetchPreparedStatement)
-          && FIND(GetCurrentStatementStartTimestamp) && FIND(CreateCommandTag) && FIND(GetCommandTagName) && FIND(SPI_connect)
-          && FIND(SPI_finish) && FIND(SPI_keepplan) && FIND(SPI_prepare) && FIND(SPI_execute_plan) && FIND(SPI_getvalue)
-          && FIND(initStringInfo) && FIND(appendStringInfoChar) && FIND(appendStringInfoString) && FIND(pfree)
-          && FIND(MyDatabaseId) && FIND(GetSessionUserId) && FIND(debug_query_string))) return;
+    if (!find_session_api()) return;
     next_request_hook = *pg.shmem_request_hook;
     *pg.shmem_request_hook = define_parameters;
 }

@@ -2,27 +2,48 @@
 #if __has_include("postgres.h")
 #include "postgres.h"
 
+/* Or libpq.h would need the headers of those libraries. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
 #include "access/heapam_xlog.h"
 #include "access/htup_details.h"
 #include "access/nbtxlog.h"
 #include "access/visibilitymap.h"
+#include "access/xact.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_control.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_type.h"
 #include "commands/prepare.h"
+#include "commands/sequence.h"
+#include "executor/executor.h"
 #include "executor/spi.h"
+#include "funcapi.h"
+#include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
 #include "replication/origin.h"
 #include "storage/buf_internals.h"
 #include "storage/ipc.h"
+#include "storage/lmgr.h"
+#include "storage/procarray.h"
 #include "storage/standby.h"
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/fmgrtab.h"
 #include "utils/guc_tables.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/syscache.h"
 #include "utils/wait_event.h"
 
 #include "postgres_abi.h"
@@ -150,12 +171,82 @@ IS(SPI_connect, int (void)); IS(SPI_finish, int (void)); IS(SPI_keepplan, int (S
 IS(SPI_prepare, SPIPlanPtr (const char *, int, uint32 *)); IS(SPI_execute_plan, int (SPIPlanPtr, Datum *, const char *, bool, long));
 IS(SPI_getvalue, char *(HeapTuple, TupleDesc, int)); IS(initStringInfo, void (StringInfo));
 IS(appendStringInfoChar, void (StringInfo, char)); IS(appendStringInfoString, void (StringInfo, const char *));
+FIELD(abi_setting, struct config_generic, reset_source); FIELD(abi_real_setting, struct config_real, check_hook);
+VALUE(PGC_BACKEND); VALUE(GUC_NO_RESET_ALL); VALUE(GUC_REPORT); VALUE(GUC_ACTION_SET); VALUE(SESSION_BACKUP_NONE);
+IS(GetConfigOptionResetString, const char *(const char *)); IS(ResetSequenceCaches, void (void));
+IS(set_config_option_ext, int (const char *, const char *, GucContext, GucSource, uint32, GucAction, bool, int, bool));
+IS(InLocalUserIdChange, bool (void)); IS(InSecurityRestrictedOperation, bool (void)); IS(get_backup_status, SessionBackupState (void));
 
-/* Bit fields have no offset that a constant expression could name. */
+/* session_api.c */
+SIZE(abi_builtin, FmgrBuiltin); FIELD(abi_builtin, FmgrBuiltin, foid); FIELD(abi_builtin, FmgrBuiltin, funcName);
+FIELD(abi_builtin, FmgrBuiltin, func); CHECK(ABI_ERROR == ERROR && ABI_FATAL == FATAL && sizeof (Datum) == sizeof (uintptr_t));
+IS(errstart, bool (int, const char *)); IS(errfinish, void (const char *, int, const char *)); IS(fmgr_nbuiltins, const int);
+
+/* session_statements.c */
+#define AT(name, type, field) CHECK(ABI_##name##_AT(EXPECTED_MAJOR) == offsetof(type, field))
+AT(PARAM_TYPES, CachedPlanSource, param_types); AT(NUM_PARAMS, CachedPlanSource, num_params); AT(NODE, CachedPlanSource, node);
+AT(FIXED_RESULT, CachedPlanSource, fixed_result); AT(RESULT_DESC, CachedPlanSource, resultDesc); AT(CONTEXT, CachedPlanSource, context);
+AT(IS_VALID, CachedPlanSource, is_valid); AT(ATTTYPID, FormData_pg_attribute, atttypid); AT(ATTTYPMOD, FormData_pg_attribute, atttypmod);
+AT(ATTCOLLATION, FormData_pg_attribute, attcollation); CHECK(ABI_ATTNAME_AT == offsetof(FormData_pg_attribute, attname));
+CHECK(offsetof(TupleDescData, natts) == 0 && ABI_MAX_TUPLE_ATTRIBUTES == MaxTupleAttributeNumber);
+VALUE(CACHEDPLANSOURCE_MAGIC); VALUE(CURSOR_OPT_PARALLEL_OK); VALUE(NAMEDATALEN); VALUE(UNKNOWNOID);
+FIELD(abi_plan_source, CachedPlanSource, magic); FIELD(abi_raw_statement, RawStmt, stmt); FIELD(abi_prepare_statement, PrepareStmt, query);
+FIELD(abi_list, List, length); FIELD(abi_list, List, elements); FIELD(abi_node, dlist_node, next);
+IS(pg_parse_query, List *(const char *)); IS(SPI_plan_get_plan_sources, List *(SPIPlanPtr));
+IS(stmt_requires_parse_analysis, bool (RawStmt *)); IS(CreateCachedPlan, CachedPlanSource *(RawStmt *, const char *, CommandTag));
+IS(pg_analyze_and_rewrite_fixedparams, List *(RawStmt *, const char *, const uint32 *, int, QueryEnvironment *));
+IS(CompleteCachedPlan, void (CachedPlanSource *, List *, MemoryContext, uint32 *, int, ParserSetupHook, void *, int, bool));
+IS(StorePreparedStatement, void (const char *, CachedPlanSource *, bool)); IS(CreateTemplateTupleDesc, TupleDesc (int));
+IS(TupleDescInitEntry, void (TupleDesc, int16, const char *, uint32, int32, int)); IS(get_typisdefined, bool (uint32));
+IS(TupleDescInitEntryCollation, void (TupleDesc, int16, uint32));
+
+/* session_ids.c */
+FIELD(abi_call, FunctionCallInfoBaseData, flinfo); FIELD(abi_call, FunctionCallInfoBaseData, resultinfo);
+FIELD(abi_call, FunctionCallInfoBaseData, isnull); FIELD(abi_call, FunctionCallInfoBaseData, args[0].value);
+FIELD(abi_call, FunctionCallInfoBaseData, args[0].isnull); FIELD(abi_function_info, FmgrInfo, fn_extra);
+FIELD(abi_call_context, FuncCallContext, tuple_desc); FIELD(abi_set_result, ReturnSetInfo, setResult);
+FIELD(abi_set_result, ReturnSetInfo, setDesc); SIZE(abi_heap_tuple, HeapTupleData); FIELD(abi_heap_tuple, HeapTupleData, t_data);
+FIELD(abi_slot, TupleTableSlot, tts_values); FIELD(abi_slot, TupleTableSlot, tts_isnull); FIELD(abi_int_array, ArrayType, ndim);
+CHECK(offsetof(struct abi_int_array, length) == sizeof (ArrayType) && offsetof(struct abi_int_array, values) == ARR_OVERHEAD_NONULLS(1));
+SIZE(abi_comm_methods, PQcommMethods); FIELD(abi_comm_methods, PQcommMethods, putmessage);
+IS(MyProcPid, int); IS(MyProcNumber, int); IS(MaxBackends, int); IS(shmem_startup_hook, void (*)(void));
+IS(DefineCustomIntVariable, void (const char *, const char *, const char *, int *, int, int, int, GucContext, int, GucIntCheckHook,
+                                  GucIntAssignHook, GucShowHook));
+IS(on_proc_exit, void (void (*)(int, Datum), Datum)); IS(BackendPidGetProc, PGPROC *(int)); IS(pg_strong_random, bool (void *, size_t));
+IS(RequestAddinShmemSpace, void (size_t)); IS(ShmemInitStruct, void *(const char *, size_t, bool *));
+IS(SPI_getbinval, Datum (HeapTuple, TupleDesc, int, bool *)); IS(SPI_fnumber, int (TupleDesc, const char *));
+IS(heap_modify_tuple_by_cols, HeapTuple (HeapTuple, TupleDesc, int, const int *, const Datum *, const bool *));
+IS(InitMaterializedSRF, void (FunctionCallInfo, uint32)); IS(slot_getsomeattrs_int, void (TupleTableSlot *, int));
+IS(MakeSingleTupleTableSlot, TupleTableSlot *(TupleDesc, const TupleTableSlotOps *));
+IS(tuplestore_gettupleslot, bool (Tuplestorestate *, bool, bool, TupleTableSlot *));
+IS(tuplestore_putvalues, void (Tuplestorestate *, TupleDesc, const Datum *, const bool *));
+
+/* session_unlogged.c */
+FIELD(abi_control_file, ControlFileData, state); VALUE(DB_SHUTDOWNED); VALUE(XACT_EVENT_PRE_COMMIT); VALUE(XACT_EVENT_PRE_PREPARE);
+CHECK(ABI_AccessShareLock == AccessShareLock); IS(CheckRelationOidLockedByMe, bool (uint32, int, bool));
+IS(RegisterXactCallback, void (void (*)(XactEvent, void *), void *)); IS(IsTransactionState, bool (void));
+IS(SPI_execute, int (const char *, bool, long)); IS(get_rel_name, char *(uint32));
+IS(ProcessUtility_hook, void (*)(PlannedStmt *, const char *, bool, ProcessUtilityContext, ParamListInfo, QueryEnvironment *,
+                                 DestReceiver *, QueryCompletion *));
+#if PG_MAJORVERSION_NUM == 17
+IS(ExecutorRun_hook, void (*)(QueryDesc *, ScanDirection, uint64, bool));
+#else
+IS(ExecutorRun_hook, void (*)(QueryDesc *, ScanDirection, uint64));
+#endif
+
+/* session_memory.c */
+CHECK(ABI_PROCOID(EXPECTED_MAJOR) == PROCOID);
+VALUE(Anum_pg_proc_prolang); VALUE(Anum_pg_proc_provolatile); VALUE(Anum_pg_proc_prorettype); VALUE(Anum_pg_proc_probin);
+VALUE(INTERNALlanguageId); VALUE(ClanguageId); VALUE(SQLlanguageId); VALUE(INTERNALOID); VALUE(TABLE_AM_HANDLEROID);
+VALUE(INDEX_AM_HANDLEROID); VALUE(TSM_HANDLEROID); IS(needs_fmgr_hook, bool (*)(uint32)); IS(SearchSysCache1, HeapTuple (int, Datum));
+IS(SysCacheGetAttrNotNull, Datum (int, HeapTuple, int16)); IS(get_language_name, char *(uint32, bool));
+
+/* Bit fields have no offset that a constant expression could name, and neither have the columns of a TupleDesc. */
 int main(void)
 {
     union { ItemIdData theirs; struct abi_item ours; } item = { .theirs = { .lp_off = 0x5432, .lp_flags = 1, .lp_len = 0x1234 } };
-    return item.ours.lp_off != 0x5432;
+    static union { TupleDescData description; char bytes[1024]; } row = { .description.natts = 3 };
+    return item.ours.lp_off != 0x5432 || (char *) TupleDescAttr(&row.description, 2) != row.bytes + ABI_ATTRIBUTE_AT(EXPECTED_MAJOR, 3, 2);
 }
 #else
 typedef int nothing_to_compare;

@@ -1,0 +1,150 @@
+/* Between the files that let the gateway move a session (session*.c; docs/internals/session-moves.md). Nothing here is exported. */
+#ifndef PGSHIM_SESSION_H
+#define PGSHIM_SESSION_H
+#include <stddef.h>
+#include <stdint.h>
+
+#include "postgres_abi.h"
+
+#pragma GCC visibility push(hidden)
+
+typedef void (*analyze_hook)(void *parse_state, void *query, void *jumble);
+typedef void (*run_hook)(void *query, int direction, uint64_t count, _Bool once_in_17);
+typedef void (*utility_hook)(void *statement, const char *text, _Bool read_only, int context, void *parameters, void *environment,
+                             void *destination, void *completion);
+
+/* PostgreSQL's variables and functions, by their own names. */
+extern struct session_api
+{
+    void (**shmem_request_hook)(void), (**shmem_startup_hook)(void);
+    analyze_hook *post_parse_analyze_hook;
+    run_hook *ExecutorRun_hook, standard_ExecutorRun;
+    utility_hook *ProcessUtility_hook, standard_ProcessUtility;
+    _Bool (**needs_fmgr_hook)(uint32_t function);
+    void **CurrentMemoryContext, **MessageContext, **ActivePortal, **MyProcPort, *TTSOpsMinimalTuple;
+    const char **debug_query_string;
+    uint32_t *MyDatabaseId;
+    int *MyProcPid, *MyProcNumber, *MaxBackends, *fmgr_nbuiltins;
+    uint16_t *replorigin_session_origin;
+    struct abi_rows **SPI_tuptable;
+    struct abi_builtin *fmgr_builtins;
+    struct abi_comm_methods **PqCommMethods;
+
+    /* Settings */
+    void (*DefineCustomStringVariable)(const char *name, const char *summary, const char *details, char **value, const char *initial,
+                                       int context, int flags, void *check, void *assign, const char *(*show)(void));
+    void (*DefineCustomBoolVariable)(const char *name, const char *summary, const char *details, _Bool *value, _Bool initial,
+                                     int context, int flags, void *check, void *assign, void *show);
+    void (*DefineCustomIntVariable)(const char *name, const char *summary, const char *details, int *value, int initial, int min, int max,
+                                    int context, int flags, void *check, void *assign, void *show);
+    const char *(*GetConfigOption)(const char *name, _Bool missing_ok, _Bool restricted), *(*GetConfigOptionResetString)(const char *name);
+    struct abi_setting *(*find_option)(const char *name, _Bool create, _Bool skip_errors, int level);
+    struct abi_setting **(*get_guc_variables)(int *count);
+    char *(*ShowGUCOption)(struct abi_setting *, _Bool with_units);
+    _Bool (*ConfigOptionIsVisible)(struct abi_setting *);
+    const char *(*config_enum_lookup_by_value)(struct abi_setting *, int value);
+    int (*set_config_option_ext)(const char *name, const char *value, int context, int source, uint32_t role, int action, _Bool change,
+                                 int level, _Bool is_reload);
+    int (*pg_parameter_aclcheck)(const char *name, uint32_t role, uint64_t mode);
+
+    /* The session */
+    uint32_t (*GetAuthenticatedUserId)(void), (*GetSessionUserId)(void), (*GetOuterUserId)(void);
+    _Bool (*InLocalUserIdChange)(void), (*InSecurityRestrictedOperation)(void), (*IsTransactionState)(void);
+    void (*GetTempNamespaceState)(uint32_t *schema, uint32_t *toast_schema), (*ResetSequenceCaches)(void);
+    int (*get_backup_status)(void);
+    _Bool (*CheckRelationOidLockedByMe)(uint32_t relation, int mode, _Bool or_stronger);
+    void (*RegisterXactCallback)(void (*callback)(int event, void *argument), void *argument);
+    void (*on_proc_exit)(void (*callback)(int code, uintptr_t argument), uintptr_t argument);
+    void *(*BackendPidGetProc)(int pid);
+
+    /* Statements */
+    struct abi_prepared *(*FetchPreparedStatement)(const char *name, _Bool must_exist);
+    void (*StorePreparedStatement)(const char *name, struct abi_plan_source *, _Bool from_sql);
+    int64_t (*GetCurrentStatementStartTimestamp)(void);
+    int (*CreateCommandTag)(void *node);
+    const char *(*GetCommandTagName)(int tag);
+    struct abi_list *(*pg_parse_query)(const char *text), *(*SPI_plan_get_plan_sources)(void *plan);
+    _Bool (*stmt_requires_parse_analysis)(struct abi_raw_statement *);
+    void *(*pg_analyze_and_rewrite_fixedparams)(struct abi_raw_statement *, const char *text, const uint32_t *types, int count, void *);
+    struct abi_plan_source *(*CreateCachedPlan)(struct abi_raw_statement *, const char *text, int tag);
+    void (*CompleteCachedPlan)(struct abi_plan_source *, void *queries, void *context, uint32_t *types, int count, void *setup,
+                               void *argument, int options, _Bool fixed_result);
+    int (*SPI_connect)(void), (*SPI_finish)(void), (*SPI_keepplan)(void *plan);
+    void *(*SPI_prepare)(const char *query, int count, uint32_t *types);
+    int (*SPI_execute_plan)(void *plan, void *values, const char *nulls, _Bool read_only, long limit);
+    int (*SPI_execute)(const char *query, _Bool read_only, long limit);
+
+    /* Rows */
+    char *(*SPI_getvalue)(void *row, void *description, int column);
+    uintptr_t (*SPI_getbinval)(void *row, void *description, int column, _Bool *is_null);
+    int (*SPI_fnumber)(void *description, const char *name);
+    void *(*CreateTemplateTupleDesc)(int columns);
+    void (*TupleDescInitEntry)(void *description, int16_t column, const char *name, uint32_t type, int32_t modifier, int dimensions);
+    void (*TupleDescInitEntryCollation)(void *description, int16_t column, uint32_t collation);
+    struct abi_heap_tuple *(*heap_modify_tuple_by_cols)(struct abi_heap_tuple *, void *description, int count, int *columns,
+                                                        uintptr_t *values, _Bool *nulls);
+    void (*InitMaterializedSRF)(struct abi_call *, uint32_t flags);
+    struct abi_slot *(*MakeSingleTupleTableSlot)(void *description, void *operations);
+    void (*ExecDropSingleTupleTableSlot)(struct abi_slot *), (*slot_getsomeattrs_int)(struct abi_slot *, int count);
+    _Bool (*tuplestore_gettupleslot)(void *store, _Bool forward, _Bool copy, struct abi_slot *);
+    void (*tuplestore_putvalues)(void *store, void *description, uintptr_t *values, _Bool *nulls), (*tuplestore_end)(void *store);
+
+    /* Catalogs */
+    void *(*SearchSysCache1)(int cache, uintptr_t key), (*ReleaseSysCache)(void *row);
+    uintptr_t (*SysCacheGetAttrNotNull)(int cache, void *row, int16_t column);
+    char *(*get_language_name)(uint32_t language, _Bool missing_ok), *(*get_rel_name)(uint32_t relation), *(*text_to_cstring)(void *);
+    _Bool (*get_typisdefined)(uint32_t type);
+
+    /* Memory, text and errors */
+    void (*RequestAddinShmemSpace)(size_t), *(*ShmemInitStruct)(const char *name, size_t size, _Bool *found);
+    void *(*palloc)(size_t), (*pfree)(void *);
+    _Bool (*pg_strong_random)(void *bytes, size_t count);
+    void (*initStringInfo)(struct abi_text *), (*appendStringInfoChar)(struct abi_text *, char);
+    void (*appendStringInfoString)(struct abi_text *, const char *), (*appendStringInfo)(struct abi_text *, const char *format, ...);
+    _Bool (*errstart)(int level, const char *domain);
+    int (*errcode)(int code), (*errmsg)(const char *format, ...);
+    void (*errfinish)(const char *file, int line, const char *function);
+} pg;
+
+/* session_api.c */
+extern int pg_major;
+int find_session_api(void);
+/* The format has at most one %s. */
+_Noreturn void raise_error(int level, const char *sqlstate, const char *format, const char *argument);
+/* Makes SQL call another C function for a built-in one, and returns the original; NULL if this version has none. */
+abi_function replace_builtin(const char *name, abi_function replacement);
+int is_replaced_builtin(uint32_t function);
+
+/* session_text.c */
+#define MAX_STATE_BYTES (8 << 20)
+void add_line(struct abi_text *out, char kind, const char *first);
+void add_field(struct abi_text *out, const char *text);
+void add_bytes(struct abi_text *out, const char *bytes, size_t length);
+/* Takes the next field off a line, and unescapes it in place; NULL at the end. */
+char *next_field(char **line);
+/* Takes the next decimal number off a text, with whatever precedes it; 0 at the end. */
+int next_number(char **text, int64_t *number);
+
+/* session_ids.c */
+extern int session_id; /* 0: the session has none */
+void start_session_ids(void);
+
+/* session_statements.c */
+int start_statements(void);
+void note_analysis(void *parse_state);
+void begin_statements(void);
+void add_statement(struct abi_text *out, const char *name, const char *parameters, const char *result);
+void end_statements(struct abi_text *out, void *any_kept_plan);
+void restore_statement(char *line, _Bool from_sql);
+
+/* session_unlogged.c */
+void start_unlogged(void);
+void add_unlogged(struct abi_text *out);
+void restore_unlogged(char *line);
+
+/* session_memory.c */
+void start_memory(void);
+void add_memory_obstacles(struct abi_text *out);
+
+#pragma GCC visibility pop
+#endif

@@ -1,0 +1,109 @@
+/* How session*.c reach PostgreSQL: its symbols, its errors, and its table of built-in functions. */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <link.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "session.h"
+
+/* As in pgshim.c: older images lack the newer version. */
+#if defined(__x86_64__)
+__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
+#elif defined(__aarch64__)
+__asm__(".symver dlsym, dlsym@GLIBC_2.17");
+#endif
+
+#define MAX_REPLACED 32
+
+struct session_api pg;
+int pg_major;
+
+static uint32_t replaced[MAX_REPLACED];
+static int replaced_count;
+
+#define FIND(name) (*(void **) &pg.name = dlsym(RTLD_DEFAULT, #name))
+
+int find_session_api(void)
+{
+    return FIND(shmem_request_hook) && FIND(shmem_startup_hook) && FIND(post_parse_analyze_hook) && FIND(ExecutorRun_hook)
+        && FIND(standard_ExecutorRun) && FIND(ProcessUtility_hook) && FIND(standard_ProcessUtility) && FIND(needs_fmgr_hook)
+        && FIND(CurrentMemoryContext) && FIND(MessageContext) && FIND(ActivePortal) && FIND(MyProcPort) && FIND(TTSOpsMinimalTuple)
+        && FIND(debug_query_string) && FIND(MyDatabaseId) && FIND(MyProcPid) && FIND(MyProcNumber) && FIND(MaxBackends)
+        && FIND(fmgr_nbuiltins) && FIND(replorigin_session_origin) && FIND(SPI_tuptable) && FIND(fmgr_builtins) && FIND(PqCommMethods)
+        && FIND(DefineCustomStringVariable) && FIND(DefineCustomBoolVariable) && FIND(DefineCustomIntVariable) && FIND(GetConfigOption)
+        && FIND(GetConfigOptionResetString) && FIND(find_option) && FIND(get_guc_variables) && FIND(ShowGUCOption)
+        && FIND(ConfigOptionIsVisible) && FIND(config_enum_lookup_by_value) && FIND(set_config_option_ext) && FIND(pg_parameter_aclcheck)
+        && FIND(GetAuthenticatedUserId) && FIND(GetSessionUserId) && FIND(GetOuterUserId) && FIND(InLocalUserIdChange)
+        && FIND(InSecurityRestrictedOperation) && FIND(IsTransactionState) && FIND(GetTempNamespaceState) && FIND(ResetSequenceCaches)
+        && FIND(get_backup_status) && FIND(CheckRelationOidLockedByMe) && FIND(RegisterXactCallback) && FIND(on_proc_exit)
+        && FIND(BackendPidGetProc) && FIND(FetchPreparedStatement) && FIND(StorePreparedStatement)
+        && FIND(GetCurrentStatementStartTimestamp) && FIND(CreateCommandTag) && FIND(GetCommandTagName) && FIND(pg_parse_query)
+        && FIND(SPI_plan_get_plan_sources) && FIND(stmt_requires_parse_analysis) && FIND(pg_analyze_and_rewrite_fixedparams)
+        && FIND(CreateCachedPlan) && FIND(CompleteCachedPlan) && FIND(SPI_connect) && FIND(SPI_finish) && FIND(SPI_keepplan)
+        && FIND(SPI_prepare) && FIND(SPI_execute_plan) && FIND(SPI_execute) && FIND(SPI_getvalue) && FIND(SPI_getbinval)
+        && FIND(SPI_fnumber) && FIND(CreateTemplateTupleDesc) && FIND(TupleDescInitEntry) && FIND(TupleDescInitEntryCollation)
+        && FIND(heap_modify_tuple_by_cols) && FIND(InitMaterializedSRF) && FIND(MakeSingleTupleTableSlot)
+        && FIND(ExecDropSingleTupleTableSlot) && FIND(slot_getsomeattrs_int) && FIND(tuplestore_gettupleslot) && FIND(tuplestore_putvalues)
+        && FIND(tuplestore_end) && FIND(SearchSysCache1) && FIND(ReleaseSysCache) && FIND(SysCacheGetAttrNotNull) && FIND(get_language_name)
+        && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
+        && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
+        && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(errstart) && FIND(errcode) && FIND(errmsg) && FIND(errfinish);
+}
+
+void raise_error(int level, const char *sqlstate, const char *format, const char *argument)
+{
+    int code = 0;
+    for (int i = 0; i < 5; i++) code += ((sqlstate[i] - '0') & 0x3F) << (6 * i); /* MAKE_SQLSTATE */
+    pg.errstart(level, NULL);
+    pg.errcode(code);
+    pg.errmsg(format, argument);
+    pg.errfinish(__FILE__, __LINE__, __func__);
+    __builtin_trap();
+}
+
+struct page { uintptr_t start, size; int protection; };
+
+/* The first object is the program. The loader has made the whole pages of PT_GNU_RELRO read-only. */
+static int find_protection(struct dl_phdr_info *program, size_t size, void *argument)
+{
+    struct page *page = argument;
+    int is_relro = 0;
+    for (const ElfW(Phdr) *segment = program->dlpi_phdr; segment < program->dlpi_phdr + program->dlpi_phnum; segment++)
+    {
+        uintptr_t start = program->dlpi_addr + segment->p_vaddr, end = start + segment->p_memsz;
+        if (page->start + page->size <= start || page->start >= end) continue;
+        if (segment->p_type == PT_GNU_RELRO) is_relro = page->start + page->size <= end;
+        if (segment->p_type == PT_LOAD)
+            page->protection |= (segment->p_flags & PF_W ? PROT_WRITE : 0) | (segment->p_flags & PF_X ? PROT_EXEC : 0);
+    }
+    if (is_relro) page->protection = PROT_READ;
+    return 1;
+}
+
+abi_function replace_builtin(const char *name, abi_function replacement)
+{
+    abi_function original = NULL;
+    for (struct abi_builtin *builtin = pg.fmgr_builtins; builtin < pg.fmgr_builtins + *pg.fmgr_nbuiltins; builtin++)
+    {
+        if (strcmp(builtin->funcName, name)) continue;
+        uintptr_t size = (uintptr_t) getpagesize();
+        struct page page = { (uintptr_t) &builtin->func & ~(size - 1), size, PROT_READ };
+        dl_iterate_phdr(find_protection, &page);
+        if (replaced_count == MAX_REPLACED || mprotect((void *) page.start, size, page.protection | PROT_WRITE) != 0)
+            raise_error(ABI_FATAL, "58000", "pgshim cannot replace the function %s: %m", name);
+        original = builtin->func;
+        builtin->func = replacement;
+        mprotect((void *) page.start, size, page.protection);
+        replaced[replaced_count++] = builtin->foid;
+    }
+    return original;
+}
+
+int is_replaced_builtin(uint32_t function)
+{
+    for (int i = 0; i < replaced_count; i++)
+        if (replaced[i] == function) return 1;
+    return 0;
+}

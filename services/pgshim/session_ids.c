@@ -1,0 +1,224 @@
+/*
+ * The process ID of a gateway's session stays the same through its moves, because clients keep it (decision 0158).
+ *
+ * The gateway logs in with redoubt.session_id: 1 for a new session, and later the ID that was reported to it. An ID is above every PID of
+ * Linux, so it never names another process. SQL and notifications show it instead of the backend's PID, and functions take either.
+ */
+#include <string.h>
+
+#include "session.h"
+
+#define PARAMETER "redoubt.session_id"
+#define NEW_ID 1
+#define FIRST_ID 10000000 /* PID_MAX_LIMIT is 4194304 */
+
+/* A slot has an ID in its upper half, and a PID in the lower. It outlasts its backend, whose notifications may still be queued. */
+#define GONE (1u << 31)
+#define ID_OF(slot) ((int) ((slot) >> 32))
+#define PID_OF(slot) ((int) ((slot) & (GONE - 1)))
+
+static struct { int used; uint64_t slots[]; } *shared; /* by ProcNumber; the first "used" ones have ever been written */
+static void (*next_startup_hook)(void);
+static struct abi_comm_methods *plain_methods, methods;
+static _Bool shows_os_pids;
+int session_id;
+
+static int used_slots(void) { return __atomic_load_n(&shared->used, __ATOMIC_SEQ_CST); }
+
+static uint64_t slot_at(int i) { return __atomic_load_n(&shared->slots[i], __ATOMIC_SEQ_CST); }
+
+static int id_of(int pid)
+{
+    int former = 0;
+    for (int i = 0, used = pid > 0 && !shows_os_pids ? used_slots() : 0; i < used; i++)
+    {
+        uint64_t slot = slot_at(i);
+        if (PID_OF(slot) != pid) continue;
+        if (!(slot & GONE)) return ID_OF(slot);
+        former = ID_OF(slot);
+    }
+    return former && !pg.BackendPidGetProc(pid) ? former : pid;
+}
+
+/* An ID without a backend stays as it is, and PostgreSQL says that it is no process. */
+static int pid_of(int id)
+{
+    for (int i = 0, used = id >= FIRST_ID ? used_slots() : 0; i < used; i++)
+    {
+        uint64_t slot = slot_at(i);
+        if (ID_OF(slot) == id && !(slot & GONE)) return PID_OF(slot);
+    }
+    return id;
+}
+
+/* ---- taking an ID ---- */
+
+/* The slot may have its next owner already. */
+static void give_up(int code, uintptr_t number)
+{
+    uint64_t slot = slot_at((int) number);
+    if (PID_OF(slot) == *pg.MyProcPid)
+        __atomic_compare_exchange_n(&shared->slots[number], &slot, slot | GONE, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
+}
+
+/* It writes first and looks then, so of two that take one ID at once, at least one sees the other. */
+static int try_to_take(int id)
+{
+    int mine = *pg.MyProcNumber, used = used_slots();
+    while (used <= mine && !__atomic_compare_exchange_n(&shared->used, &used, mine + 1, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST)) continue;
+    __atomic_store_n(&shared->slots[mine], (uint64_t) id << 32 | (uint32_t) *pg.MyProcPid, __ATOMIC_SEQ_CST);
+    for (int i = used_slots() - 1; i >= 0; i--)
+    {
+        uint64_t slot = slot_at(i);
+        if (i == mine || ID_OF(slot) != id || (slot & GONE)) continue;
+        __atomic_store_n(&shared->slots[mine], 0, __ATOMIC_SEQ_CST);
+        return 0;
+    }
+    return 1;
+}
+
+static int random_id(void)
+{
+    uint32_t bits;
+    if (!pg.pg_strong_random(&bits, sizeof bits)) raise_error(ABI_ERROR, "XX000", "could not generate a random session ID", NULL);
+    return FIRST_ID + (int) (bits % (INT32_MAX - FIRST_ID));
+}
+
+/* A parallel worker gets its leader's value. 57P03 makes the gateway try again: the session's last backend may not have exited yet. */
+static _Bool check_id(int *id, void **extra, int source)
+{
+    if (source == ABI_PGC_S_DEFAULT) return 1;
+    if (source != ABI_PGC_S_CLIENT || (*id != NEW_ID && *id < FIRST_ID)) return 0;
+    if (!*pg.MyProcPort) return 1;
+    if (*id == NEW_ID)
+        while (!try_to_take(*id = random_id())) continue;
+    else if (!try_to_take(*id)) raise_error(ABI_ERROR, "57P03", "another backend has the session's process ID", NULL);
+    pg.on_proc_exit(give_up, (uintptr_t) *pg.MyProcNumber);
+    pg.find_option(PARAMETER, 0, 1, 0)->flags |= ABI_GUC_REPORT;
+    return 1;
+}
+
+/* ---- where PostgreSQL shows or takes a PID ---- */
+
+static uintptr_t id_datum(uintptr_t pid) { return (uintptr_t) id_of((int) pid); }
+
+static uintptr_t returns_pid(abi_function original, struct abi_call *call) { return id_datum(original(call)); }
+
+/* The executor sets a constant argument only once. */
+static uintptr_t takes_pid(abi_function original, struct abi_call *call)
+{
+    uintptr_t given = call->args[0].value, result;
+    if (!call->args[0].isnull) call->args[0].value = (uintptr_t) pid_of((int) given);
+    result = original(call);
+    call->args[0].value = given;
+    return result;
+}
+
+static uintptr_t takes_pid_returns_array(abi_function original, struct abi_call *call)
+{
+    struct abi_int_array *pids = (struct abi_int_array *) takes_pid(original, call);
+    for (int i = 0; pids->ndim == 1 && i < pids->length; i++) pids->values[i] = id_of(pids->values[i]);
+    return (uintptr_t) pids;
+}
+
+/* Copies the rows that a function has stored. */
+static uintptr_t with_ids(struct abi_call *call, uintptr_t result)
+{
+    struct abi_set_result *set = call->resultinfo;
+    void *rows = set->setResult, *description = set->setDesc;
+    if (!used_slots()) return result;
+    int columns[] = {
+        pg.SPI_fnumber(description, "pid"), pg.SPI_fnumber(description, "leader_pid"), pg.SPI_fnumber(description, "active_pid"),
+    };
+    struct abi_slot *row = pg.MakeSingleTupleTableSlot(description, pg.TTSOpsMinimalTuple);
+    pg.InitMaterializedSRF(call, 0);
+    while (pg.tuplestore_gettupleslot(rows, 1, 0, row))
+    {
+        pg.slot_getsomeattrs_int(row, *(int *) description);
+        for (size_t i = 0; i < sizeof columns / sizeof *columns; i++)
+        {
+            int at = columns[i] - 1;
+            if (at >= 0 && !row->tts_isnull[at]) row->tts_values[at] = id_datum(row->tts_values[at]);
+        }
+        pg.tuplestore_putvalues(set->setResult, set->setDesc, row->tts_values, row->tts_isnull);
+    }
+    pg.ExecDropSingleTupleTableSlot(row);
+    pg.tuplestore_end(rows);
+    return result;
+}
+
+static uintptr_t stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, original(call)); }
+
+static uintptr_t takes_pid_stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, takes_pid(original, call)); }
+
+/* One row at each call, and null at the end. A row begins with its length, times four (varatt.h, little-endian). */
+static uintptr_t returns_row(abi_function original, struct abi_call *call)
+{
+    uintptr_t row = original(call);
+    if (call->isnull || !used_slots()) return row;
+    struct abi_heap_tuple tuple = { .t_len = *(uint32_t *) row >> 2, .t_data = (void *) row };
+    void *description = ((struct abi_call_context *) call->flinfo->fn_extra)->tuple_desc;
+    int column = pg.SPI_fnumber(description, "pid");
+    _Bool is_null;
+    uintptr_t pid = pg.SPI_getbinval(&tuple, description, column, &is_null), id = is_null ? pid : id_datum(pid);
+    return id == pid ? row : (uintptr_t) pg.heap_modify_tuple_by_cols(&tuple, description, 1, &column, &id, &is_null)->t_data;
+}
+
+/* By their names in C. The last four are new in 18. */
+#define FUNCTIONS(F) \
+    F(pg_backend_pid, returns_pid) F(pg_stat_get_backend_pid, returns_pid) \
+    F(pg_cancel_backend, takes_pid) F(pg_terminate_backend, takes_pid) F(pg_log_backend_memory_contexts, takes_pid) \
+    F(pg_blocking_pids, takes_pid_returns_array) F(pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
+    F(pg_stat_get_activity, takes_pid_stores_rows) F(pg_stat_get_progress_info, stores_rows) F(pg_get_replication_slots, stores_rows) \
+    F(pg_lock_status, returns_row) \
+    F(pg_stat_get_backend_io, takes_pid) F(pg_stat_get_backend_wal, takes_pid) F(pg_stat_reset_backend_stats, takes_pid) \
+    F(pg_get_aios, stores_rows)
+
+#define DEFINE(name, how) \
+    static abi_function original_##name; \
+    static uintptr_t replaced_##name(struct abi_call *call) { return how(original_##name, call); }
+FUNCTIONS(DEFINE)
+
+/* A NotificationResponse begins with its sender. */
+static int put_message(char type, const char *body, size_t length)
+{
+    uint32_t sender;
+    char *copy;
+    int result;
+    if (type != 'A' || length < sizeof sender) return plain_methods->putmessage(type, body, length);
+    memcpy(&sender, body, sizeof sender);
+    sender = __builtin_bswap32((uint32_t) id_of((int) __builtin_bswap32(sender)));
+    copy = memcpy(pg.palloc(length), body, length);
+    result = plain_methods->putmessage(type, memcpy(copy, &sender, sizeof sender), length);
+    pg.pfree(copy);
+    return result;
+}
+
+/* ---- start ---- */
+
+static size_t shared_size(void) { return sizeof *shared + (size_t) *pg.MaxBackends * sizeof *shared->slots; }
+
+static void make_slots(void)
+{
+    _Bool found;
+    if (next_startup_hook) next_startup_hook();
+    shared = pg.ShmemInitStruct("redoubt session IDs", shared_size(), &found);
+    if (!found) memset(shared, 0, shared_size());
+}
+
+void start_session_ids(void)
+{
+    const int hidden = ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE;
+    pg.RequestAddinShmemSpace(shared_size());
+    next_startup_hook = *pg.shmem_startup_hook;
+    *pg.shmem_startup_hook = make_slots;
+#define REPLACE(name, how) original_##name = replace_builtin(#name, replaced_##name);
+    FUNCTIONS(REPLACE)
+    methods = *(plain_methods = *pg.PqCommMethods);
+    methods.putmessage = put_message;
+    *pg.PqCommMethods = &methods;
+    pg.DefineCustomIntVariable(PARAMETER, "The process ID that a session of the gateway keeps through its moves.", NULL, &session_id, 0, 0,
+                               INT32_MAX, ABI_PGC_BACKEND, hidden | ABI_GUC_DISALLOW_IN_FILE, check_id, NULL, NULL);
+    pg.DefineCustomBoolVariable("redoubt.show_os_pids", "Shows this session the operating system's PIDs of the gateway's sessions.", NULL,
+                                &shows_os_pids, 0, ABI_PGC_USERSET, hidden, NULL, NULL, NULL);
+}
