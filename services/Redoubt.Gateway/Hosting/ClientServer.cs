@@ -116,7 +116,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
             try
             {
                 Admit();
-                var key = await GreetAsync(client, prompt, backend, connector.Startup.Protocol, login);
+                var key = await GreetAsync(client, prompt, backend, connector.Startup, login);
                 metrics.Logins.WithLabels("ok").Inc();
                 sessions.Adopt(new LoggedInClient(client, key, connector), backend);
                 return true;
@@ -165,6 +165,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         Connection client, IPAddress address, Opening opening, CancellationToken cancellation)
     {
         var startup = StartupPacket.Parse(opening.Code, opening.Body.Span);
+        startup.Id = startup.Replication == ReplicationMode.None ? SessionId.New : null;
         if (startup.Negotiation is { } negotiation)
         {
             await client.WriteAsync(negotiation, cancellation);
@@ -180,9 +181,10 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     }
 
     private async Task<CancelKey> GreetAsync(
-        Connection client, ClientPrompt prompt, Backend backend, int protocol, CancellationTokenSource login)
+        Connection client, ClientPrompt prompt, Backend backend, StartupPacket startup, CancellationTokenSource login)
     {
-        var key = CancelKey.Create(backend.ProcessId, protocol);
+        startup.Id = SessionId.In(backend.Greeting);
+        var key = CancelKey.Create(startup.Id ?? backend.ProcessId, startup.Protocol);
         byte[] greeting =
         [
             .. prompt.SaslFinal, .. ClientPrompt.Request(AuthenticationCodes.Ok, []),

@@ -32,12 +32,17 @@ internal sealed class MessageTracker(int maxMessageBytes)
     public ReportedParameters Parameters { get; } = new();
 
     /// <summary>Whether everything is answered, no transaction is open, and no message has passed in part.</summary>
-    public bool IsIdle => Ledger.IsIdle && _client.IsBetweenMessages && _server.IsBetweenMessages && !HasTerminated;
+    public bool IsIdle => Ledger.IsIdle && IsBetweenMessages;
+
+    /// <inheritdoc cref="RequestLedger.LacksOnlySync"/>
+    public bool LacksOnlySync => Ledger.LacksOnlySync && IsBetweenMessages;
 
     /// <summary>Whether a message of the gateway's own can be sent to the client now.</summary>
     public bool IsServerBetweenMessages => _server.IsBetweenMessages;
 
     public bool HasTerminated { get; private set; }
+
+    private bool IsBetweenMessages => _client.IsBetweenMessages && _server.IsBetweenMessages && !HasTerminated;
 
     /// <summary>The longest length that PostgreSQL accepts for a type of message (<c>SocketBackend</c> in postgres.c).</summary>
     /// <exception cref="ProtocolViolationException">A client may not send that type.</exception>

@@ -23,6 +23,9 @@ internal sealed class RequestLedger
     private bool _copiesIn;
     private bool _inTransaction;
 
+    // Since the last ReadyForQuery.
+    private bool _hasBound;
+
     // A COPY FROM STDIN that fails may have read and ignored this many of the queued Syncs.
     private int _doubtfulSyncs;
 
@@ -39,6 +42,17 @@ internal sealed class RequestLedger
 
     /// <summary>Whether further requests can be held back without keeping an open transaction or a COPY from its end.</summary>
     public bool CanHold => IsIdle || (_lastWasSync && IsWaiting && !_copiesIn && _doubtfulSyncs == 0 && !IsLost);
+
+    /// <summary>
+    /// Whether the client waits for nothing, and a Sync of the gateway's own would make the session idle and commit nothing. Either
+    /// statements were prepared with Flush, as asyncpg does, or only Syncs are unanswered that a failed COPY has probably ignored.
+    /// </summary>
+    public bool LacksOnlySync => !(IsLost || _inTransaction || _skipsToSync || _needsSync || _copiesIn) && _current == None && (_isReady
+        ? _requests.Count > 0 && _requests.Count <= _doubtfulSyncs && _requests.All(request => request == 'S')
+        : _requests.Count == 0 && !_hasBound);
+
+    /// <summary>Whether a request may be running, and so may still commit.</summary>
+    public bool MayBeRunning => IsLost || (IsWaiting && !LacksOnlySync);
 
     private bool IsWaiting => _current != None || _requests.Count > 0;
 
@@ -138,8 +152,15 @@ internal sealed class RequestLedger
         }
 
         Complete();
-        (_isReady, _inTransaction, _needsSync) = (true, status != 'I', false);
+        (_isReady, _inTransaction, _needsSync, _hasBound) = (true, status != 'I', false, false);
         _doubtfulSyncs = IsWaiting ? _doubtfulSyncs : 0;
+    }
+
+    /// <summary>The server has answered the gateway's Sync; see <see cref="LacksOnlySync"/>.</summary>
+    public void Synced()
+    {
+        _requests.Clear();
+        (_isReady, _doubtfulSyncs) = (true, 0);
     }
 
     public void TrimExcess()
@@ -153,6 +174,7 @@ internal sealed class RequestLedger
         if (_current == None && _requests.TryDequeue(out byte next))
         {
             (_current, _isReady) = ((char)next, false);
+            _hasBound |= _current is 'B' or 'E';
         }
     }
 

@@ -14,9 +14,13 @@ internal sealed class Exchange(int steps)
     /// <summary>Fails with an <see cref="IOException"/> if the backend goes first.</summary>
     public Task<List<StepResult>> Results => _done.Task;
 
+    /// <summary>Whether the first answer has come. That is never ReadyForQuery, so an earlier one answers the client.</summary>
+    public bool HasBegun { get; private set; }
+
     /// <returns>Whether that was the last answer.</returns>
     public bool Receive(Message message)
     {
+        HasBegun |= message.Type != 'N';
         switch (message.Type)
         {
             case 'V' when BinaryPrimitives.ReadInt32BigEndian(message.Body) >= 0:

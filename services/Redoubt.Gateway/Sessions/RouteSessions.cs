@@ -84,11 +84,19 @@ internal sealed class RouteSessions(SessionHost host, Route route)
         }
     }
 
-    public ActivityAnswer GetActivity(ActivityQuery query) => new(
-        query.Id,
-        [.. _withBackend.Select(session => session.ProcessId)],
-        _sessions.Count(session => !session.IsIdle || session.Obstacle is not null),
-        Math.Min(host.Loop.Now - LastActive, int.MaxValue));
+    public ActivityAnswer GetActivity(ActivityQuery query)
+    {
+        int busy = _sessions.Count(session => session.IsBusy);
+
+        // No drain comes while a session is busy, so one failed read would keep the database awake for good.
+        foreach (var session in _withBackend.Where(session => session.Obstacle == State.Obstacle.Unreadable))
+        {
+            session.ForgetFailedSave();
+            Sweep();
+        }
+
+        return new(query.Id, [.. _withBackend.Select(s => s.ProcessId)], busy, Math.Min(host.Loop.Now - LastActive, int.MaxValue));
+    }
 
     /// <returns>How many sessions keep their backend or wait for one.</returns>
     public async Task<int> DrainAsync(DrainRequest request, CancellationToken cancellation)

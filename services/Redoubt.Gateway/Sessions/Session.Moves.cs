@@ -35,7 +35,7 @@ internal sealed partial class Session
     private Timer? _idleTimer;
 
     /// <summary>What is known to keep the session from moving.</summary>
-    public Obstacle? Obstacle => _birthObstacle ?? (_isSaved ? _savedObstacle : null);
+    public Obstacle? Obstacle => _birthObstacle ?? (_isSaved ? _savedObstacle ?? UnnamedObstacle : null);
 
     /// <summary>Whether the gateway is saving it, or closing or opening its backend.</summary>
     public bool IsWorking => _isWorking;
@@ -47,6 +47,10 @@ internal sealed partial class Session
     public long? SaveAt => MayRelease && !_isSaved
         ? LastActive + (_needlessSaves < SavesBeforeSlowing ? SaveDelayMs : SlowSaveDelayMs)
         : null;
+
+    // One that was too long to keep is a leftover unless its Bind follows soon. It is then given up, and using it is an error.
+    private Obstacle? UnnamedObstacle =>
+        _tracker.Ledger.Unnamed.IsUnknown && Loop.Now - LastActive < SlowSaveDelayMs ? Obstacle.TooLarge : null;
 
     private bool IsQuiet => IsIdle && _server is not null && !_isWorking && _collected.IsEmpty;
 
@@ -126,7 +130,7 @@ internal sealed partial class Session
         {
             _newParameters.Set(message.Body.ToArray());
         }
-        else if (message.Type is 'S' or 'A' || _exchange is null)
+        else if (message.Type is 'S' or 'A' || _exchange is null || (message.Type == 'Z' && !_exchange.HasBegun))
         {
             ToClient(message.Bytes);
         }
@@ -175,8 +179,7 @@ internal sealed partial class Session
         // The client's encoding may be any, and so may that of a name in the reason.
         reason = string.Concat(reason.Select(c => char.IsBetween(c, ' ', '~') ? c : '?'));
         _group.Host.NoteEnded(reason);
-        End(ErrorResponse.Fatal(
-            SqlStates.AdminShutdown, $"terminating connection because the session cannot move to another server process: {reason}"));
+        Expel($"the session cannot move to another server process: {reason}");
     }
 
     /// <summary>Runs a task of the gateway's own on the backend. The client's messages are held until it ends.</summary>
@@ -229,9 +232,9 @@ internal sealed partial class Session
     {
         byte[]? state = await new StateTransfer(ExchangeAsync).ReadAsync();
         var parsed = SessionState.Parse(state);
-        _needlessSaves = state.AsSpan().SequenceEqual(_state) ? Math.Min(_needlessSaves + 1, SavesBeforeSlowing) : 0;
-        _savedObstacle = state is null ? Obstacle.Unreadable
-            : parsed.Obstacle ?? (_tracker.Ledger.Unnamed.IsUnknown ? Obstacle.TooLarge : null);
+        bool isSame = SessionState.WithoutUnnamed(state).SequenceEqual(SessionState.WithoutUnnamed(_state));
+        _needlessSaves = isSame ? Math.Min(_needlessSaves + 1, SavesBeforeSlowing) : 0;
+        _savedObstacle = state is null ? Obstacle.Unreadable : parsed.Obstacle;
         (_state, _isSaved) = (_savedObstacle is null ? state : null, true);
         string? timeout = parsed.Settings.GetValueOrDefault("idle_session_timeout").Value;
         _idleTimeoutMs = int.TryParse(timeout, NumberStyles.None, CultureInfo.InvariantCulture, out int ms) ? ms : 0;
@@ -363,6 +366,11 @@ internal sealed partial class Session
         }
 
         Connect(backend);
+        if (_tracker.Ledger.Unnamed.IsUnknown)
+        {
+            _tracker.Ledger.Unnamed.Drop();
+        }
+
         try
         {
             // A Query or another unnamed Parse would drop the unnamed statement at once.

@@ -51,11 +51,16 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     /// <summary>When bytes last passed for a request, on the loop's clock.</summary>
     public long LastActive { get; private set; }
 
-    /// <summary>Of its present or its last backend.</summary>
+    /// <summary>What <c>pg_stat_activity</c> shows for its present or its last backend.</summary>
     public int ProcessId { get; private set; }
 
     /// <summary>Whether nothing is under way for the client, and no transaction is open.</summary>
     public bool IsIdle => _tracker.IsIdle && _held.IsEmpty;
+
+    /// <summary>Whether it keeps the database awake.</summary>
+    public bool IsBusy => !(IsIdle || LacksOnlySync) || Obstacle is not null;
+
+    private bool LacksOnlySync => _tracker.LacksOnlySync && _held.IsEmpty;
 
     private EventLoop Loop => _group.Host.Loop;
 
@@ -167,6 +172,10 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         {
             Work(DrainAsync);
         }
+        else if (_group.IsDraining && LacksOnlySync)
+        {
+            Work(SyncAsync);
+        }
         else if (!_held.IsEmpty)
         {
             _held.Consume(ToServer(_held.Span, holding: _group.IsDraining && !isIdle));
@@ -185,9 +194,17 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         SetPauses();
     }
 
-    /// <summary>Ends the session with 57P01.</summary>
-    public void Expel(string reason = "the gateway is shutting down") =>
-        End(ErrorResponse.Fatal(SqlStates.AdminShutdown, $"terminating connection because {reason}"));
+    /// <summary>
+    /// Ends the session with 57P01. A request under way may still commit, which no cancel request stops. Its client could take an error to
+    /// mean that it did not run, so it gets only a warning, and loses its connection.
+    /// </summary>
+    public void Expel(string reason = "the gateway is shutting down")
+    {
+        string message = $"terminating connection because {reason}";
+        End(_tracker.Ledger.MayBeRunning && _birthObstacle != Obstacle.Replication
+            ? ErrorResponse.Warning(SqlStates.AdminShutdown, $"{message}; the outcome of the current statement is unknown")
+            : ErrorResponse.Fatal(SqlStates.AdminShutdown, message));
+    }
 
     /// <summary>Ends the session without a word.</summary>
     public void Dispose()
@@ -204,6 +221,16 @@ internal sealed partial class Session : ISocketOwner, IDisposable
         _held.Clear();
         _group.Remove(this);
         _ = LingeringClose.CloseAsync(Loop, _client, ClientCloseTimeout);
+    }
+
+    // Only for a drain: until its Sync, a client that has prepared a statement holds locks that keep the statement valid.
+    private async Task SyncAsync()
+    {
+        if (_tracker.LacksOnlySync)
+        {
+            await ExchangeAsync(new RequestBatch().MarkedSync());
+            _tracker.Ledger.Synced();
+        }
     }
 
     private void DiscardCancelled(CancelledRequests cancelled)
@@ -238,7 +265,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
     }
 
     // A message that has passed in part cannot be followed by another.
-    private void End(ReadOnlySpan<byte> fatal)
+    private void End(ReadOnlySpan<byte> lastMessage)
     {
         if (_isEnded)
         {
@@ -247,7 +274,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
         if (_tracker.IsServerBetweenMessages)
         {
-            _client.Send(fatal);
+            _client.Send(lastMessage);
         }
 
         if (!_tracker.IsIdle)
@@ -260,7 +287,7 @@ internal sealed partial class Session : ISocketOwner, IDisposable
 
     private void Connect(Backend backend)
     {
-        (_backend, ProcessId) = (backend, backend.ProcessId);
+        (_backend, ProcessId) = (backend, SessionId.In(backend.Greeting) ?? backend.ProcessId);
         backend.Greeting.Clear();
         backend.Greeting.TrimExcess();
         _server = new RelaySocket(Loop, backend.Connection, this);

@@ -10,8 +10,14 @@ internal static class BranchOption
 {
     public const string Name = "redoubt.branch";
 
+    /// <summary>The largest edit distance of a mistyped name. One more would refuse <c>report.branch</c>.</summary>
+    private const int MaxSlips = 2;
+
     /// <summary>The switches of <c>process_postgres_switches</c> (tcop/postgres.c) that take an argument.</summary>
     private static readonly SearchValues<char> WithArgument = SearchValues.Create("BCcDdfhkNprStvW-");
+
+    /// <summary>pgshim's parameters that a client may set.</summary>
+    private static readonly string[] OtherNames = ["redoubt.session_moves", "redoubt.stateless_libraries", "redoubt.show_os_pids"];
 
     /// <summary>The name of the route that a client selects; empty for the cluster.</summary>
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>
@@ -27,10 +33,32 @@ internal static class BranchOption
                 $"the server name selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
     }
 
+    /// <summary>PostgreSQL accepts any name with a dot, so a typo in the option would silently lead a client to the cluster.</summary>
+    /// <param name="name">Of a setting that is not this parameter.</param>
+    /// <param name="value">Its value, in which the option lands when a separator is wrong.</param>
+    /// <exception cref="RefusedException">The setting looks as if it was meant to select a branch.</exception>
+    public static void RefuseMistyped(string name, string value)
+    {
+        string key = name.Trim().ToLowerInvariant().Replace('-', '_');
+        string letters = string.Concat(key.Where(char.IsAsciiLetter));
+        bool isUnknown = key.StartsWith("redoubt.", StringComparison.Ordinal) && !OtherNames.Contains(key);
+        bool hasBothWords = letters.Contains("redoubt", StringComparison.Ordinal) && letters.Contains("branch", StringComparison.Ordinal);
+        if (isUnknown || hasBothWords || IsNear(letters, "redoubtbranch", MaxSlips))
+        {
+            throw Mistyped($"unrecognized option {UserText.Quote(name)}");
+        }
+
+        if (value.Contains(Name + '=', StringComparison.OrdinalIgnoreCase))
+        {
+            throw Mistyped($"{Name} is part of the value of {UserText.Quote(name)}");
+        }
+    }
+
     /// <summary>Removes every setting of the parameter from the startup parameter <c>options</c>.</summary>
     /// <param name="options">Command-line switches for the backend.</param>
     /// <param name="branches">Gets the values.</param>
     /// <returns>The other switches, with their escapes as they were.</returns>
+    /// <exception cref="RefusedException">Another switch looks as if it was meant to select a branch.</exception>
     public static string Remove(string options, List<string> branches)
     {
         var words = Split(options);
@@ -56,11 +84,39 @@ internal static class BranchOption
             }
             else
             {
+                // PostgreSQL ignores the arguments of some switches, such as -C and -D.
+                string[] setting = (argument ?? word).Split('=', 2);
+                if (argument is not null && word[letter] is not ('c' or '-') && setting[0].Equals(Name, StringComparison.OrdinalIgnoreCase))
+                {
+                    throw Mistyped($"the switch -{word[letter]} does not set {Name}");
+                }
+
+                RefuseMistyped(setting[0], setting.ElementAtOrDefault(1) ?? "");
                 kept.AddRange(words[first..next].Select(w => w.Raw));
             }
         }
 
+        // PostgreSQL refuses all that follows "--".
         return branches.Count == found ? options : string.Join(' ', kept.Concat(words[next..].Select(w => w.Raw)));
+    }
+
+    private static RefusedException Mistyped(string problem) =>
+        new(SqlStates.InvalidParameterValue, $"{problem}; to select a branch, connect with the options \"-c {Name}=NAME\"");
+
+    /// <summary>Whether so many insertions, deletions, replacements or swaps of neighbours turn one text into the other.</summary>
+    private static bool IsNear(ReadOnlySpan<char> a, ReadOnlySpan<char> b, int edits)
+    {
+        int same = a.CommonPrefixLength(b);
+        a = a[same..];
+        b = b[same..];
+        if (a.IsEmpty || b.IsEmpty)
+        {
+            return a.Length + b.Length <= edits;
+        }
+
+        bool isSwap = a.Length > 1 && b.Length > 1 && a[0] == b[1] && a[1] == b[0];
+        return edits-- > 0 && (IsNear(a[1..], b, edits) || IsNear(a, b[1..], edits) || IsNear(a[1..], b[1..], edits)
+            || (isSwap && IsNear(a[2..], b[2..], edits)));
     }
 
     /// <summary><c>pg_split_opts</c>, utils/init/postinit.c.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using Redoubt.Control.Values;
@@ -12,9 +13,10 @@ internal sealed class StartupPacket
     /// <summary><c>NAMEDATALEN</c> - 1, pg_config_manual.h.</summary>
     private const int MaxNameBytes = 63;
 
-    private StartupPacket()
-    {
-    }
+    // The packet for PostgreSQL, without its length and its terminator.
+    private readonly byte[] _forBackend;
+
+    private StartupPacket(byte[] forBackend) => _forBackend = forBackend;
 
     /// <summary>The version that the gateway speaks with the client.</summary>
     public required int Protocol { get; init; }
@@ -32,7 +34,12 @@ internal sealed class StartupPacket
     public required byte[]? Negotiation { get; init; }
 
     /// <summary>The packet for PostgreSQL. It names user, database and replication once, exactly as the gateway has judged them.</summary>
-    public required byte[] ForBackend { get; init; }
+    public byte[] ForBackend => (Id is { } id
+        ? new MessageBuilder().Bytes(_forBackend).Text(SessionId.Parameter).Text(id.ToString(CultureInfo.InvariantCulture))
+        : new MessageBuilder().Bytes(_forBackend)).Byte('\0').ToArray();
+
+    /// <summary>The <see cref="SessionId"/> that the next backend is asked to take; null for none.</summary>
+    public int? Id { get; set; }
 
     /// <param name="version">The protocol version that the client asks for.</param>
     /// <param name="body">What follows it.</param>
@@ -54,19 +61,22 @@ internal sealed class StartupPacket
                     database = value;
                     break;
                 case "options":
-                    options = value;
+                    // The last one counts, as in PostgreSQL, but a branch in an earlier one is not dropped.
+                    options = BranchOption.Remove(value, branches);
                     break;
                 case "replication":
                     logical |= value == "database";
                     walSender = value == "database" || ParseReplication(value);
                     break;
                 case var _ when name.StartsWith("_pq_.", StringComparison.Ordinal):
+                    BranchOption.RefuseMistyped(name, value);
                     extensions.Add(name);
                     break;
                 case var _ when name.Equals(BranchOption.Name, StringComparison.OrdinalIgnoreCase):
                     branches.Add(value);
                     break;
                 default:
+                    BranchOption.RefuseMistyped(name, value);
                     others.Add((name, value));
                     break;
             }
@@ -85,13 +95,13 @@ internal sealed class StartupPacket
             packet.Text("replication").Text(logical ? "database" : "true");
         }
 
-        if (BranchOption.Remove(options, branches) is { Length: > 0 } rest)
+        if (options.Length > 0)
         {
-            others.Add(("options", rest));
+            others.Add(("options", options));
         }
 
         others.ForEach(other => packet.Text(Encoding.Latin1.GetBytes(other.Name)).Text(Encoding.Latin1.GetBytes(other.Value)));
-        return new StartupPacket
+        return new StartupPacket(packet.ToArray()[sizeof(int)..])
         {
             Protocol = protocol,
             User = user,
@@ -99,7 +109,6 @@ internal sealed class StartupPacket
             Replication = !walSender ? ReplicationMode.None : logical ? ReplicationMode.Logical : ReplicationMode.Physical,
             Branch = SingleBranch(branches),
             Negotiation = version == protocol && extensions.Count == 0 ? null : Negotiate(protocol, extensions),
-            ForBackend = packet.Byte('\0').ToArray(),
         };
     }
 

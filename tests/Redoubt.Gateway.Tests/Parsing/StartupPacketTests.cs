@@ -11,10 +11,9 @@ public sealed class StartupPacketTests
     [InlineData("-credoubt.branch=dev  -c a=b", "dev", "-c a=b")]
     [InlineData(@"-c a=x\ y\\ --REDOUBT.branch=d\ev -e", "dev", @"-c a=x\ y\\ -e")]
     [InlineData("-ec\tredoubt.branch=a=b", "a=b", "-e")]
-    [InlineData(@"-c a=\ -credoubt.branch=dev", null, @"-c a=\ -credoubt.branch=dev")]
-    [InlineData("-D --redoubt.branch=dev", null, "-D --redoubt.branch=dev")]
+    [InlineData("-c app.branch=dev -c report.branch=dev", null, "-c app.branch=dev -c report.branch=dev")]
     [InlineData("-- -c redoubt.branch=dev", null, "-- -c redoubt.branch=dev")]
-    [InlineData(" -c  redoubt.branches=dev -c", null, " -c  redoubt.branches=dev -c")]
+    [InlineData(" -c  Redoubt.session-moves=off -c", null, " -c  Redoubt.session-moves=off -c")]
     public void Branch_is_removed_from_options_and_the_rest_stays(string options, string? branch, string rest)
     {
         List<string> branches = [];
@@ -25,11 +24,31 @@ public sealed class StartupPacketTests
     [Theory]
     [InlineData("22023", "options", "-c redoubt.branch=a", "redoubt.branch", "b")]
     [InlineData("22023", "options", "-c redoubt.branch")]
+    [InlineData("22023", "options", "-c redoubt.branch=")]
+    [InlineData("22023", "options", "-c redoubt.branch=a", "options", "-c redoubt.branch=b")]
+    [InlineData("22023", "options", "-c redoubt.brnach=dev")]
+    [InlineData("22023", "options", "-c redoubt.db=dev")]
+    [InlineData("22023", "options", "-c redoubt.session_id=10000000")]
+    [InlineData("22023", "options", "-c REDUOBT.barnch=dev")]
+    [InlineData("22023", "options", "--redoubt-branch=dev")]
+    [InlineData("22023", "options", "-redoubt.branch=dev")]
+    [InlineData("22023", "options", "-C redoubt.branch=dev")]
+    [InlineData("22023", "options", "-D --redoubt.branch=dev")]
+    [InlineData("22023", "options", "-c branch.redoubt=dev")]
+    [InlineData("22023", "options", @"-c a=\ -credoubt.branch=dev")]
+    [InlineData("22023", "options", "-c search_path=app,redoubt.branch=dev")]
+    [InlineData("22023", "application_name", "shop?options=-c redoubt.branch=dev")]
+    [InlineData("22023", "redout.branch", "dev")]
+    [InlineData("22023", "_pq_.redoubt.branch", "dev")]
     [InlineData("22023", "replication", "o")]
     [InlineData("28000", "user", "")]
     [InlineData("08P01", "name")]
     public void Invalid_packet_is_refused(string sqlState, params string[] parameters) =>
         Assert.Equal(sqlState, Assert.Throws<RefusedException>(() => Parse(RawClient.Startup("app", 0, parameters))).SqlState);
+
+    [Fact]
+    public void Branch_counts_in_options_that_later_ones_replace() =>
+        Assert.Equal("dev", Parse(RawClient.Startup("app", 0, "options", "-c redoubt.branch=dev", "options", "-c a=b")).Branch);
 
     [Fact]
     public void PostgreSQL_gets_only_the_values_that_the_gateway_has_judged()

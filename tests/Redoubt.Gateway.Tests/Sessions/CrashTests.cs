@@ -20,7 +20,8 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
         await running.SendAsync(Query("select pg_sleep(1000)"));
         await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Busy == 2);
         string? pid = await idle.ScalarAsync(
-            "set app.tenant = a; prepare p as select current_setting('app.tenant'); select pg_backend_pid()");
+            "set app.tenant = a; prepare p as select current_setting('app.tenant'); set redoubt.show_os_pids = on;"
+            + "select pg_backend_pid()");
         await SavedAsync(5);
 
         using var successor = lost == "successor" ? await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2) : null;
@@ -40,6 +41,22 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
         Assert.Equal("TDCZ", (await fresh.AskAsync(Query("select 1"))).Types());
         Assert.Equal("a", await idle.ScalarAsync("execute p"));
         await Database.ExecuteAsync("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_statement_that_may_still_commit_gets_no_error_when_the_gateway_ends_its_session(bool stops)
+    {
+        var (client, open) = (await LogInAsync(), await LogInAsync());
+        await open.ScalarAsync("begin; select pg_advisory_xact_lock(7)");
+        await client.SendAsync(Query("select pg_advisory_xact_lock(7)"));
+        await Eventually.TrueAsync(async () => await Database.ScalarAsync("select count(*) from pg_locks where not granted") == "1");
+
+        await (stops ? Gateway.Server.Sessions.StopAsync(TimeSpan.Zero) : Agent.DrainAsync(force: true, deadlineMs: 0));
+        Assert.Equal("N", (await client.ReadUntilReadyAsync()).Types());
+        await AssertEndedAsync(open, "terminating connection");
+        await Eventually.TrueAsync(async () => await Database.ScalarAsync("select count(*) from pg_locks where objid = 7") == "0");
     }
 
     [Fact]

@@ -23,6 +23,8 @@ internal static class Requests
 
     public static byte[] Bind(string name = "") => new MessageBuilder('B').Text("").Text(name).Int16(0).Int16(0).Int16(0).ToArray();
 
+    public static byte[] Describe(string name) => new MessageBuilder('D').Byte('S').Text(name).ToArray();
+
     public static byte[] Close(string name = "") => new MessageBuilder('C').Byte('S').Text(name).ToArray();
 
     public static byte[] CopyData(string text) => new MessageBuilder('d').Bytes(Encoding.UTF8.GetBytes(text)).ToArray();

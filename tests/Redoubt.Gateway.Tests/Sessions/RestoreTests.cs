@@ -47,9 +47,10 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
             + " current_setting('timezone'), (select count(*) from pg_prepared_statements))";
         await AdministerAsync(
             $"""
-            create role greeted {Login}; grant app to greeted;
+            create role greeted {Login}; grant app to greeted; create sequence logins; grant all on logins to app;
             create function greet() returns event_trigger language plpgsql as $$ begin if session_user = 'greeted' then
                 set app.tenant = a; set work_mem = '9MB'; set timezone = 'Asia/Tokyo'; set role app; execute 'prepare p as select';
+                perform nextval('logins');
             end if; end $$;
             create event trigger greet on login execute function greet()
             """);
@@ -59,6 +60,7 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
         await MoveAsync();
         Assert.Equal(before, await discarding.ScalarAsync(State));
         Assert.Equal("app|a|9MB|Asia/Tokyo|1", await keeping.ScalarAsync(State));
+        Assert.Equal("55000", await keeping.OutcomeAsync(Query("select lastval()")));
         await Database.ExecuteAsync("drop event trigger greet");
     }
 
@@ -115,8 +117,10 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
         Assert.Equal("1", await client.ScalarAsync("execute a"));
     }
 
-    [Fact]
-    public async Task A_drain_reads_a_state_again_that_could_not_be_read()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_state_that_could_not_be_read_is_read_again(bool byDrain)
     {
         await Database.ExecuteAsync("revoke execute on function current_setting(text, bool) from public");
         try
@@ -129,6 +133,7 @@ public sealed class RestoreTests(ShimDatabases databases) : SessionTestBase(data
             await Database.ExecuteAsync("grant execute on function current_setting(text, bool) to public");
         }
 
+        await Eventually.TrueAsync(async () => byDrain || ((await Agent.GetActivityAsync()).Busy == 0 && Gateway.Metrics.Saves.Value > 1));
         await MoveAsync();
     }
 }

@@ -64,6 +64,15 @@ public abstract class SessionTestBase(ShimDatabases databases, int major) : IAsy
         return client;
     }
 
+    /// <summary>A session of the superuser that does not pass the gateway, and so never moves.</summary>
+    internal async Task<RawClient> LogInDirectlyAsync(params string[] parameters)
+    {
+        var client = await RawClient.ConnectAsync(Database.Server.Port);
+        _clients.Add(client);
+        Assert.Null(await client.LogInAsync(RawClient.Startup("postgres", RequestCodes.Protocol30, parameters)));
+        return client;
+    }
+
     /// <summary>Runs SQL that makes or changes roles.</summary>
     internal async Task AdministerAsync(string sql)
     {

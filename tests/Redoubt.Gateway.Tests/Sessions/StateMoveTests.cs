@@ -65,7 +65,7 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
         Assert.DoesNotContain('S', (await client.AskAsync(Query("select"))).Types());
         Assert.Equal(before[0], await client.ScalarAsync(AllSettings));
         Assert.Equal(before[1], await client.ScalarAsync(Who));
-        Assert.NotEqual(pid, await client.ScalarAsync("select pg_backend_pid()"));
+        Assert.Equal(pid, await client.ScalarAsync("select pg_backend_pid()"));
         Assert.Contains(" 1.2345678", await client.ScalarAsync("show redoubt.session_state"), StringComparison.Ordinal);
         Assert.Equal("postgres", await client.ScalarAsync("reset session authorization; select current_user"));
     }
@@ -82,6 +82,13 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
             "alter role changing set app.tenant = 'new'; alter role changing reset work_mem; alter role changing set enable_sort = off;"
             + "alter role changing set timezone = 'Asia/Tokyo'; alter role changing set role = changing");
         await MoveAsync();
+        Assert.Equal(before, await client.ScalarAsync(AllSettings));
+        Assert.Equal("old none", await client.ScalarAsync("select current_setting('app.tenant') || ' ' || current_setting('role')"));
+
+        // RESET gives the values of the login too, on every later backend.
+        await client.ScalarAsync("set app.tenant = own; set work_mem = '1MB'");
+        await MoveAsync();
+        await client.ScalarAsync("discard all");
         Assert.Equal(before, await client.ScalarAsync(AllSettings));
         Assert.Equal("old none", await client.ScalarAsync("select current_setting('app.tenant') || ' ' || current_setting('role')"));
 
@@ -140,28 +147,29 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
     }
 
     [Theory]
-    [InlineData("drop table changed")]
-    [InlineData("alter table changed add m int")]
-    public async Task A_statement_that_would_differ_is_dropped_and_the_others_stay(string change)
-    {
-        await Database.ExecuteAsync("drop table if exists changed; create table changed (n int)");
-        var client = await LogInAsync("postgres");
-        await client.ScalarAsync("prepare everything as select * from changed");
-        await client.AskAsync(Parse("select * from changed", "cached"), Parse("select 'kept'", "kept"), Sync);
-        await MoveAsync();
-        await Database.ExecuteAsync(change);
-        Assert.Equal("26000", await client.OutcomeAsync(Bind("cached"), Execute, Sync));
-        Assert.Equal("26000", await client.OutcomeAsync(Query("execute everything")));
-        Assert.Equal("kept", await client.OutcomeAsync(Bind("kept"), Execute, Sync));
-    }
-
-    [Theory]
     [InlineData("create temp table t ()", "drop table t", "temporary objects")]
     [InlineData("select pg_advisory_lock(1)", "select pg_advisory_unlock(1)", "advisory lock")]
     [InlineData("declare c cursor with hold for select", "close c", "WITH HOLD")]
     [InlineData("listen news", "unlisten *", "notifications")]
     [InlineData("set redoubt.session_moves = off", "reset all", "session_moves")]
     [InlineData("begin", "commit", "transaction")]
+    [InlineData("select setseed(0.5)", null, "seed")]
+    [InlineData("begin; set local seed = 0.5; rollback", null, "seed")]
+    [InlineData("select pg_create_physical_replication_slot('s', false, true)", "select pg_drop_replication_slot('s')", "slot")]
+    [InlineData("select pg_backup_start('b', true)", "select pg_backup_stop(false)", "base backup")]
+    [InlineData(
+        "create extension if not exists dblink; select dblink_connect('host=127.0.0.1 user=postgres port=' || current_setting('port'))",
+        "select dblink_disconnect()",
+        "dblink")]
+    [InlineData(
+        "reset all; create function c() returns bool as '$libdir/isn', 'weak_input_status' language c; select c(); drop function c",
+        "set redoubt.stateless_libraries = 'other, isn'",
+        "\"isn\"")]
+    [InlineData(
+        "create language pl handler plpgsql_call_handler; create function f() returns int language pl as 'begin return 1; end';"
+        + "select f(); drop language pl cascade",
+        null,
+        "\"pl\"")]
     [InlineData("load 'auto_explain'", null, "LOAD")]
     [InlineData("set dynamic_library_path = '$libdir'; set role app", "reset role", "may not read or set")]
     public async Task What_cannot_move_keeps_its_backend_until_a_forced_drain(string make, string? undo, string reason)
@@ -184,16 +192,40 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
     }
 
     [Fact]
+    public async Task Stateless_extensions_and_languages_let_a_session_move()
+    {
+        var client = await LogInAsync("postgres");
+        await client.ScalarAsync(
+            """
+            begin; create extension pgcrypto; create extension citext; create extension bloom; create table b (n int);
+            create index on b using bloom (n); select gen_random_bytes(1), 'a'::citext = 'A', to_tsvector('english', 'cats'), random();
+            do $$ begin end $$; rollback
+            """);
+        await MoveAsync();
+    }
+
+    [Fact]
+    public async Task The_branch_option_is_an_error_where_it_cannot_select_a_branch()
+    {
+        var client = await LogInAsync();
+        Assert.Equal("55P02", await client.OutcomeAsync(Query("set redoubt.branch = dev")));
+        Assert.Equal("55P02", await client.OutcomeAsync(Query("show redoubt.branch")));
+        using var direct = await RawClient.ConnectAsync(Database.Server.Port);
+        Assert.Equal("55P02", await direct.LogInAsync(RawClient.Startup("app", parameters: ["options", "-c redoubt.branch=dev"])));
+    }
+
+    [Fact]
     public async Task The_list_is_hidden_read_only_and_reveals_nothing_that_show_would_not()
     {
         await AdministerAsync(
             $"create role watched login password '{TestDatabase.Password}'; alter role watched set dynamic_library_path = '$libdir:/top'");
         var client = await LogInAsync("watched");
         Assert.Equal("55P02", await client.OutcomeAsync(Query("set redoubt.session_state = '1'")));
-        Assert.Equal("0", await client.ScalarAsync("set redoubt.branch = b; select count(*) from pg_settings where name like 'redoubt.%'"));
+        Assert.Equal("0", await client.ScalarAsync("set app.b = b; select count(*) from pg_settings where name like 'redoubt.%'"));
+        Assert.Equal("55P02", await client.OutcomeAsync(Query("select set_config('redoubt.session_restore', 'D search_path x', false)")));
         Assert.Equal("42501", await client.OutcomeAsync(Query("show dynamic_library_path")));
         string? state = await client.ScalarAsync("show redoubt.session_state");
-        Assert.Contains("\ns redoubt.branch b", state, StringComparison.Ordinal);
+        Assert.Contains("\ns app.b b", state, StringComparison.Ordinal);
         Assert.DoesNotContain("/top", state, StringComparison.Ordinal);
     }
 

@@ -31,8 +31,8 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
         var client = await LogInAsync();
         byte[][] copy = [Parse("copy numbers from stdin"), Bind(), Execute, Sync];
 
-        await client.SendAsync(Parse("select"), Flush);
-        Assert.Equal('1', (await client.ReadAsync())?.Type);
+        await client.SendAsync(Parse("select"), Bind(), Flush);
+        Assert.Equal(('1', '2'), ((await client.ReadAsync())?.Type, (await client.ReadAsync())?.Type));
         Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         await client.AskAsync(Sync);
         await MoveAsync();
@@ -48,8 +48,26 @@ public sealed class TrafficTests(ShimDatabases databases) : SessionTestBase(data
 
         // Only the next answer shows that the first Sync was ignored.
         Assert.Equal("12GEZ", (await client.AskAsync([.. copy, CopyData("x\n"), CopyDone, Sync])).Types());
-        Assert.Equal(1, (await Agent.GetActivityAsync()).Busy);
         Assert.Equal("1", await client.ScalarAsync("select count(*) from numbers"));
+        await MoveAsync();
+    }
+
+    [Fact]
+    public async Task A_client_that_waits_for_nothing_lets_the_database_sleep()
+    {
+        await Database.ExecuteAsync("create table copies (n int); grant all on copies to app");
+        var (preparing, copying, large) = (await LogInAsync(), await LogInAsync(), await LogInAsync());
+        await preparing.SendAsync(Parse("select 'kept'", "p"), Flush);
+        Assert.Equal('1', (await preparing.ReadAsync())?.Type);
+        byte[][] failedCopy = [Parse("copy copies from stdin"), Bind(), Execute, Sync, CopyData("x\n"), CopyDone, Sync];
+        Assert.Equal("12GEZ", (await copying.AskAsync(failedCopy)).Types());
+        Assert.Equal("1", await large.OutcomeAsync(Parse("select 1" + new string(' ', 2 << 20)), Bind(), Execute, Sync));
+
+        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()) is { Busy: 0, IdleMs: > 1000 });
+        await MoveAsync();
+        Assert.Equal("2DCZ", (await preparing.AskAsync(Bind("p"), Execute, Sync)).Types());
+        Assert.Equal("TDCZ", (await copying.AskAsync(Query("select"))).Types());
+        Assert.Equal("26000", await large.OutcomeAsync(Bind(), Execute, Sync));
         await MoveAsync();
     }
 

@@ -28,6 +28,17 @@ internal sealed class RequestBatch
     /// <summary>Sets a parameter for the session; null resets it.</summary>
     public RequestBatch Set(string name, string? value) => Call(SetConfig, name, value, "f");
 
+    /// <summary>Gives pgshim a line of a state back.</summary>
+    public RequestBatch Restore(string line) => Set("redoubt.session_restore", line);
+
+    /// <summary>A Sync, behind a request that changes nothing and whose answer shows where the gateway's own answers begin.</summary>
+    public RequestBatch MarkedSync()
+    {
+        _body.Write("P\0"u8);
+        End('C');
+        return Sync();
+    }
+
     /// <summary>Prepares a statement as a Parse message does.</summary>
     public RequestBatch Parse(string name, string text, IReadOnlyList<uint> types)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Redoubt.Gateway.Startup;
 
 namespace Redoubt.Gateway.Sessions.State;
 
@@ -11,14 +12,21 @@ internal sealed class SessionState
 {
     public const string Parameter = "redoubt.session_state";
 
-    private const string Format = "1";
-
     private SessionState()
     {
     }
 
+    /// <summary>False for format 1: the session logged in on a compute of 0.2.0, and has no <see cref="SessionId"/>.</summary>
+    public bool HasId { get; private init; }
+
     /// <summary>By name, with its ASCII letters in lower case.</summary>
     public Dictionary<string, Setting> Settings { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>What <c>RESET</c> gives, where that is not the built-in value. Complete only with <see cref="HasId"/>.</summary>
+    public Dictionary<string, Setting> Defaults { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The line that says which contents of unlogged relations the session knows; null in format 1.</summary>
+    public string? GenerationLine { get; private set; }
 
     /// <summary>The OIDs of the database and of the role that logged in. A name may come to mean another object.</summary>
     public (string Database, string Role) Login { get; private set; }
@@ -31,22 +39,34 @@ internal sealed class SessionState
     /// <summary>The settings under which the unnamed statement was parsed.</summary>
     public ParseSettings? UnnamedSettings { get; private set; }
 
+    /// <summary>The parameters and columns of the unnamed statement; null without one, and in format 1.</summary>
+    public string? UnnamedShape { get; private set; }
+
     /// <summary>Null if the session can move.</summary>
     public Obstacle? Obstacle { get; private set; }
 
     /// <summary>Reads the parameter's value. One that is missing or malformed gives a state with an obstacle.</summary>
     public static SessionState Parse(byte[]? value)
     {
-        var state = new SessionState();
         var shared = new Dictionary<string, ParseSettings>(StringComparer.Ordinal);
         string[] lines = Encoding.Latin1.GetString(value ?? []).Split('\n');
-        if (lines[0] != Format || !lines.Skip(1).All(line => state.Add([.. line.Split(' ').Select(Unescape)], shared)))
+        var state = new SessionState { HasId = lines[0] == "2" };
+        if (lines[0] is not ("1" or "2") || !lines.Skip(1).All(line => state.Add(line, shared)))
         {
             state.Obstacle = Obstacle.NoList;
         }
 
         return state;
     }
+
+    /// <summary>A value without its last line, which changes with each query of the extended protocol.</summary>
+    public static ReadOnlySpan<byte> WithoutUnnamed(ReadOnlySpan<byte> value) =>
+        value.LastIndexOf("\nU "u8) is >= 0 and var end ? value[..end] : value;
+
+    /// <summary>The line that makes <c>RESET</c> give a value.</summary>
+    public static string DefaultLine(string name, string value) => $"D {Escape(name)} {Escape(value)}";
+
+    private static string Escape(string text) => string.Concat(text.Select(c => $"%{Convert.ToHexString([(byte)c])}"));
 
     private static string Unescape(string field)
     {
@@ -81,12 +101,28 @@ internal sealed class SessionState
         return shared.TryGetValue(key, out var known) ? known : shared[key] = new ParseSettings(values);
     }
 
-    private bool Add(string[] fields, Dictionary<string, ParseSettings> shared)
+    private bool Add(string line, Dictionary<string, ParseSettings> shared)
     {
+        string[] fields = [.. line.Split(' ').Select(Unescape)];
         switch (fields)
         {
-            case ["s" or "d" or "f", var name, var value, .. var builtIn]:
-                Settings[KeyOf(name)] = new Setting((SettingOrigin)fields[0][0], value, builtIn.FirstOrDefault());
+            case ["d", SessionId.Parameter, ..]:
+                // A compute of 0.2.0 takes the gateway's option for a custom parameter.
+                return true;
+            case ["s", var name, var value]:
+                Settings[KeyOf(name)] = new Setting(SettingOrigin.Session, value);
+                return true;
+            case ["d" or "f", var name, var value, .. var builtIn]:
+                Settings[KeyOf(name)] = Defaults[KeyOf(name)] = new Setting((SettingOrigin)line[0], value, builtIn.FirstOrDefault());
+                return true;
+            case ["D" or "F", var name, var value, .. var builtIn]:
+                Defaults[KeyOf(name)] = new Setting((SettingOrigin)char.ToLowerInvariant(line[0]), value, builtIn.FirstOrDefault());
+                return true;
+            case ["g", ..]:
+                GenerationLine = line;
+                return true;
+            case ["U", ..]:
+                UnnamedShape = line;
                 return true;
             case ["i", var database, var login, var session, var current]:
                 (Login, Roles) = ((database, login), (session, current));
@@ -95,13 +131,13 @@ internal sealed class SessionState
                 Settings[KeyOf(name)] = new Setting(SettingOrigin.Reset, "");
                 return true;
             case ["p" or "q", var name, var text, var parameters, var result, .. var settings]:
-                Statements.Add(new PreparedStatement(name, fields[0] == "q", text, parameters, result, SettingsOf(settings, shared)));
+                Statements.Add(new PreparedStatement(name, line[0] == 'q', text, parameters, result, SettingsOf(settings, shared), line));
                 return parameters.All(c => c is '{' or '}' or ',' || char.IsAsciiDigit(c));
             case ["u", .. var settings]:
                 UnnamedSettings = SettingsOf(settings, shared);
                 return true;
-            case ["x", var word]:
-                Obstacle = Obstacle is { IsLasting: true } ? Obstacle : Obstacle.Named(word);
+            case ["x", var word, .. var name]:
+                Obstacle = Obstacle is { IsLasting: true } ? Obstacle : Obstacle.Named(word, name.FirstOrDefault());
                 return true;
             default:
                 return false;
