@@ -17,7 +17,8 @@ internal static class BranchOption
     private static readonly SearchValues<char> WithArgument = SearchValues.Create("BCcDdfhkNprStvW-");
 
     /// <summary>pgshim's parameters that a client may set.</summary>
-    private static readonly string[] OtherNames = ["redoubt.session_moves", "redoubt.stateless_libraries", "redoubt.show_os_pids"];
+    private static readonly string[] OtherNames =
+        ["redoubt.session_moves", "redoubt.stateless_libraries", "redoubt.show_os_pids", "redoubt.outbound"];
 
     /// <summary>The name of the route that a client selects; empty for the cluster.</summary>
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>
