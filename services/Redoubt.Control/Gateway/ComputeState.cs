@@ -21,4 +21,7 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
 
     /// <summary>How many backends PostgreSQL has for roles without reserved connections; 0 while unknown.</summary>
     public int Connections { get; init; }
+
+    /// <summary>What the gateway applies to logins; null while unknown, and from an earlier release.</summary>
+    public LoginPolicy? Policy { get; init; }
 }

@@ -36,6 +36,25 @@ public static partial class ParameterValue
         _ => (double?)null,
     };
 
+    /// <summary>A time in milliseconds, which a bare number is too; null when the value is none.</summary>
+    public static double? Ms(string? value) => Number(value) * Unit(value) switch
+    {
+        "us" => 0.001,
+        "" or "ms" => 1,
+        "s" => 1000,
+        "min" => 60_000,
+        "h" => 3_600_000,
+        "d" => 86_400_000,
+        _ => (double?)null,
+    };
+
+    /// <summary>The names in a list of libraries, without folders and suffixes.</summary>
+    public static IReadOnlyList<string> Libraries(string? value) =>
+    [
+        .. from library in (value ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+           select Path.GetFileNameWithoutExtension(library.Trim('"')),
+    ];
+
     private static string Unit(string? value) => Quantity().Match(value ?? "").Groups["unit"].Value;
 
     [GeneratedRegex("""

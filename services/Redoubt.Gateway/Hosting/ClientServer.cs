@@ -86,7 +86,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     {
         using var timeout = new CancellationTokenSource(options.LoginTimeout);
         using var place = Enter(_opening, timeout);
-        var opening = await Opening.ReadAsync(client, options, timeout.Token);
+        var opening = await Opening.ReadAsync(client, options, routes.Cluster.Policy, timeout.Token);
         if (opening?.Code is not (RequestCodes.Cancel or RequestCodes.ForwardedCancel))
         {
             return opening;

@@ -39,7 +39,24 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
     /// <exception cref="RefusedException">The client is not admitted.</exception>
     public async Task<Backend> LogInAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
     {
+        try
+        {
+            return await AuthenticateAsync(prompt, authenticated, cancellation);
+        }
+        catch (RefusedException) when (_credentials.FailedScram is { } login)
+        {
+            await new FailedLogin(route, startup, login, request, options).HandleAsync(cancellation);
+            throw;
+        }
+    }
+
+    private static RefusedException Unavailable(string reason) =>
+        new(SqlStates.CannotConnectNow, $"the database is not accepting connections: {reason}");
+
+    private async Task<Backend> AuthenticateAsync(ClientPrompt prompt, Action authenticated, CancellationToken cancellation)
+    {
         var (login, source) = route.FindSleepingLogin(startup.User) is { } sleeping ? (sleeping, null) : await AskAsync(cancellation);
+        prompt.RequireTlsVersion(route.Policy);
         var decision = await _credentials.AdmitAsync(login, prompt, cancellation);
         if (source is null && !login.CanLogIn)
         {
@@ -51,6 +68,7 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
             }
 
             await prompt.AskAsync(ClientPrompt.Request(AuthenticationCodes.Password, []));
+            await Task.Delay(route.Policy.FailureDelayMs, cancellation);
             throw Credentials.WrongPassword(startup.User);
         }
 
@@ -61,9 +79,6 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
         return await OpenAsync(prompt, source is null ? null : (login, source), cancellation);
     }
-
-    private static RefusedException Unavailable(string reason) =>
-        new(SqlStates.CannotConnectNow, $"the database is not accepting connections: {reason}");
 
     private async Task<(RoleLogin Login, Primary? Source)> AskAsync(CancellationToken cancellation)
     {
@@ -152,6 +167,8 @@ internal sealed class BackendConnector(Route route, StartupPacket startup, HbaRe
 
         try
         {
+            // Again, because a wake may have brought other parameters.
+            prompt?.RequireTlsVersion(route.Policy);
             using var attempt = BeginAttempt(primary, cancellation);
             login ??= await primary.Link.AskAsync(startup.User, attempt.Token) ?? throw Unavailable("its agent cannot look up roles");
             var decision = await _credentials.AdmitAsync(login, prompt, attempt.Token);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Scram;
 using Redoubt.Gateway.Wire;
@@ -15,6 +16,18 @@ internal sealed class ClientPrompt(Connection client, byte[]? binding, GatewayOp
 {
     /// <summary>The message AuthenticationSASLFinal, which is sent together with AuthenticationOk; empty without SCRAM.</summary>
     public byte[] SaslFinal { get; private set; } = [];
+
+    /// <summary>Checks the connection against its route's policy. The handshake knew only the cluster's, if any.</summary>
+    /// <exception cref="RefusedException">PostgreSQL would not admit its version of TLS.</exception>
+    public void RequireTlsVersion(LoginPolicy policy)
+    {
+        if (client.Tls is { } tls && (tls.SslProtocol & Connections.TlsVersions(policy)) == 0)
+        {
+            throw new RefusedException(
+                SqlStates.InvalidAuthorization,
+                "the TLS version of this connection is not between ssl_min_protocol_version and ssl_max_protocol_version; use one that is");
+        }
+    }
 
     /// <summary>Runs a SCRAM exchange; null when the password is wrong.</summary>
     /// <exception cref="RefusedException">The client violates the protocol.</exception>

@@ -23,6 +23,9 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
     /// </summary>
     public bool WasRelayed { get; private set; }
 
+    /// <summary>The role, if the client has completed a SCRAM exchange with the gateway and failed it.</summary>
+    public RoleLogin? FailedScram { get; private set; }
+
     public static RefusedException WrongPassword(string role) =>
         new(SqlStates.InvalidPassword, $"password authentication failed for user \"{role}\"");
 
@@ -60,6 +63,7 @@ internal sealed class Credentials(Route route, HbaRequest request, string mockSe
         if (_keys is null && prompt is not null)
         {
             _keys = await prompt.ScramAsync(verifier ?? ScramVerifier.Mock(login.Name, mockSeed));
+            FailedScram = _keys is null ? login : null;
         }
 
         return _keys is not null && verifier?.Accepts(_keys.ClientKey) == true ? _keys : throw WrongPassword(login.Name);

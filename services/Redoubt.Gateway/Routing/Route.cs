@@ -16,6 +16,7 @@ namespace Redoubt.Gateway.Routing;
 internal sealed class Route(string name, string volume, GatewayMetrics metrics, Action<Route> wanted)
 {
     private const int ConcurrentOpens = 32;
+    private const int ConcurrentFailureReports = 2;
 
     /// <summary>A branch's certificate is in less trusted hands than the cluster's. Dead links count until TCP notices them.</summary>
     private const int MaxLinksOfBranch = 8;
@@ -57,6 +58,12 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
 
     /// <summary>Limits concurrent logins to PostgreSQL, which starts a process for each, even to refuse it.</summary>
     public SemaphoreSlim Opens { get; } = new(ConcurrentOpens);
+
+    /// <summary>Limits the connections of PostgreSQL that failed logins take.</summary>
+    public SemaphoreSlim FailureReports { get; } = new(ConcurrentFailureReports);
+
+    /// <summary>The last one that a primary has sent.</summary>
+    public LoginPolicy Policy { get; private set; } = LoginPolicy.Default;
 
     /// <summary>Clients that wait for a ready primary.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
@@ -290,6 +297,7 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         }
 
         _primary = elected is null ? null : new Primary(elected, elected.State!, _replaced.Token);
+        Policy = elected?.State!.Policy ?? Policy;
         _isReady = elected is { State.State: ProcessStates.Ready, Drain: null };
         _logins = _isReady ? null : elected?.Logins ?? _logins;
         IsLocal = elected is null ? IsLocal : IPAddress.IsLoopback(elected.Address);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Wire;
 
@@ -16,7 +17,8 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
     /// <summary>Negotiates as <c>ProcessSSLStartup</c> and <c>ProcessStartupPacket</c> do (tcop/backend_startup.c).</summary>
     /// <returns>Null when the peer speaks another protocol; it gets no answer.</returns>
     /// <exception cref="RefusedException">The client violates the protocol.</exception>
-    public static async Task<Opening?> ReadAsync(Connection client, GatewayOptions options, CancellationToken cancellation)
+    public static async Task<Opening?> ReadAsync(
+        Connection client, GatewayOptions options, LoginPolicy policy, CancellationToken cancellation)
     {
         var (serverName, sslDone, gssDone) = ("", false, false);
         ServerCertificate? certificate = null;
@@ -28,7 +30,7 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
             }
 
             // ALPN keeps a connection that was meant for another protocol from being read as PostgreSQL's.
-            serverName = await client.AcceptTlsAsync(certificate.Context, cancellation);
+            serverName = await client.AcceptTlsAsync(certificate.Context, policy, cancellation);
             if (client.Tls!.NegotiatedApplicationProtocol != Connections.Alpn)
             {
                 return null;
@@ -57,7 +59,7 @@ internal sealed record Opening(int Code, ReadOnlyMemory<byte> Body, string Serve
             if (offered is not null)
             {
                 certificate = offered;
-                serverName = await client.AcceptTlsAsync(offered.Context, cancellation);
+                serverName = await client.AcceptTlsAsync(offered.Context, policy, cancellation);
             }
         }
 

@@ -5,6 +5,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Redoubt.Control.Gateway;
 using Redoubt.Gateway.Relay;
 
 namespace Redoubt.Gateway.Wire;
@@ -54,15 +55,21 @@ internal static class Connections
         }
     }
 
+    /// <summary>The versions of TLS that PostgreSQL and the gateway both admit.</summary>
+    [SuppressMessage("Security", "CA5398", Justification = "The user's parameters choose them.")]
+    public static SslProtocols TlsVersions(LoginPolicy policy) =>
+        (policy.AllowsTls12 ? SslProtocols.Tls12 : 0) | (policy.AllowsTls13 ? SslProtocols.Tls13 : 0);
+
     /// <summary>Makes the server's side of a TLS handshake.</summary>
     /// <returns>The server name that the client asked for; empty without one.</returns>
     public static async Task<string> AcceptTlsAsync(
-        this Connection connection, SslStreamCertificateContext certificate, CancellationToken cancellation)
+        this Connection connection, SslStreamCertificateContext certificate, LoginPolicy policy, CancellationToken cancellation)
     {
         string serverName = "";
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = certificate,
+            EnabledSslProtocols = policy is { AllowsTls12: true, AllowsTls13: true } ? SslProtocols.None : TlsVersions(policy),
             ApplicationProtocols = [Alpn],
             AllowRenegotiation = false,
             AllowTlsResume = OpenSslTuning.IsInForce,

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -56,7 +57,7 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>Makes a TLS handshake, without an SSLRequest if it is <paramref name="direct"/>.</summary>
-    public async Task StartTlsAsync(string serverName = "", bool direct = false, bool alpn = true)
+    public async Task StartTlsAsync(string serverName = "", bool direct = false, bool alpn = true, SslProtocols only = default)
     {
         Assert.True(direct || await RequestAsync(RequestCodes.Ssl) == 'S');
         var tls = new SslStream(Stream);
@@ -64,6 +65,7 @@ internal sealed class RawClient : IDisposable
         await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = serverName,
+            EnabledSslProtocols = only,
             ApplicationProtocols = alpn ? [Connections.Alpn] : null,
             RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
         });
