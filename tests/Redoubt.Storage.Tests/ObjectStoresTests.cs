@@ -14,6 +14,8 @@ public sealed class ObjectStoresTests
     [InlineData("s3://bucket?endpoint=minio", "not a URL")]
     [InlineData("s3://bucket?password=x", "write endpoint=URL")]
     [InlineData("s3://bucket?credentials=here", "credentials=/FOLDER")]
+    [InlineData("s3://bucket?sse=kms", "write sse=AES256")]
+    [InlineData("s3://bucket?sse=AES256&kms-key-id=a", "add sse=aws:kms")]
     [InlineData("file:///folder?region=eu", "write s3://bucket/prefix")]
     public void A_URL_that_says_something_else_is_refused_with_advice(string url, string advice) =>
         Assert.Contains(advice, Assert.Throws<FormatException>(() => ObjectStores.Open(url)).Message, StringComparison.Ordinal);

@@ -9,6 +9,12 @@ public sealed record S3Access(string? Endpoint, string? Region, string? Credenti
     /// <summary>File with CA certificates (PEM) that are trusted beside the system's, <c>ca=/file</c>; null: that of <c>AWS_CA_BUNDLE</c>, if any.</summary>
     public string? Authorities { get; init; }
 
+    /// <summary>The server-side encryption that uploads ask for, <c>sse=aws:kms</c>; null: the bucket's default.</summary>
+    public string? ServerSideEncryption { get; init; }
+
+    /// <summary>ID, ARN or alias of the KMS key, <c>kms-key-id=KEY</c>; null: the key that AWS manages.</summary>
+    public string? KmsKeyId { get; init; }
+
     /// <summary>Reads what is behind the <c>?</c> of a URL.</summary>
     /// <exception cref="FormatException">It says something else; the message is one sentence.</exception>
     public static S3Access Parse(string query)
@@ -25,10 +31,17 @@ public sealed record S3Access(string? Endpoint, string? Region, string? Credenti
                 "region" when value.Length > 0 => access with { Region = value },
                 "credentials" when value.StartsWith('/') => access with { Credentials = value },
                 "ca" when value.StartsWith('/') => access with { Authorities = value },
-                _ => throw new FormatException($"'{part}' is not a known URL parameter; after the ? write endpoint=URL, region=NAME, credentials=/FOLDER or ca=/FILE"),
+                "sse" when value is "AES256" or "aws:kms" or "aws:kms:dsse" => access with { ServerSideEncryption = value },
+                "sse" => throw new FormatException($"'{value}' is not a server-side encryption; write sse=AES256, aws:kms or aws:kms:dsse"),
+                "kms-key-id" when value.Length > 0 && value.All(c => c is > ' ' and <= '~') => access with { KmsKeyId = value },
+                _ => throw new FormatException(
+                    $"'{part}' is not a known URL parameter; after the ? write endpoint=URL, region=NAME, credentials=/FOLDER, ca=/FILE, "
+                    + "sse=METHOD or kms-key-id=KEY"),
             };
         }
 
-        return access;
+        return access is { KmsKeyId: not null, ServerSideEncryption: null or "AES256" }
+            ? throw new FormatException("kms-key-id has no effect without encryption by KMS; add sse=aws:kms to the URL")
+            : access;
     }
 }

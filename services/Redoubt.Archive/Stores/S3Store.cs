@@ -21,6 +21,7 @@ public sealed class S3Store : IObjectStore
     private readonly AmazonS3Client _client;
     private readonly string _bucket;
     private readonly string _prefix;
+    private readonly S3Access _access;
 
     /// <param name="bucket">It must be there.</param>
     /// <param name="prefix">Before all names; empty, or ends in <c>/</c>.</param>
@@ -35,7 +36,7 @@ public sealed class S3Store : IObjectStore
             throw new FormatException($"s3://{bucket} is a directory bucket, whose listings are not sorted; use a general purpose bucket");
         }
 
-        (_bucket, _prefix) = (bucket, prefix);
+        (_bucket, _prefix, _access) = (bucket, prefix, access);
         string? endpoint = access.Endpoint ?? Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL");
         var config = new AmazonS3Config
         {
@@ -79,6 +80,8 @@ public sealed class S3Store : IObjectStore
         {
             BucketName = _bucket, Key = _prefix + name, InputStream = stream, UseChunkEncoding = false, ContentType = "application/octet-stream",
             MD5Digest = Convert.ToBase64String(MD5.HashData(contents.Span)),
+            ServerSideEncryptionMethod = _access.ServerSideEncryption is { } method ? ServerSideEncryptionMethod.FindValue(method) : null,
+            ServerSideEncryptionKeyManagementServiceKeyId = _access.KmsKeyId,
         };
         return await _client.PutObjectAsync(request, deadline.Token).ConfigureAwait(false);
     }, cancellation).ConfigureAwait(false);

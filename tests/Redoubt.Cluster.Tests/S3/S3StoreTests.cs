@@ -55,6 +55,25 @@ public sealed class S3StoreTests : IDisposable
         Assert.Contains("Content-MD5: kAFQmDzST7DWlj99KOF/cg==", Assert.Single(server.Requests), StringComparison.OrdinalIgnoreCase);
     }
 
+    [Theory, Quick]
+    [InlineData("", "")]
+    [InlineData("&sse=AES256", ": AES256")]
+    [InlineData("&sse=aws:kms&kms-key-id=alias%2Fshop", "-aws-kms-key-id: alias/shop|: aws:kms")]
+    public async Task Only_uploads_ask_for_the_server_side_encryption_of_the_URL(string query, string expected)
+    {
+        const string Header = "x-amz-server-side-encryption";
+        using var server = new ScriptedServer((_, stream) => ScriptedServer.WriteAsync(stream, ""));
+        using var store = ObjectStores.Open($"s3://bucket?endpoint={server.Endpoint}&region=us-east-1&credentials={_folder}{query}");
+        await store.PutAsync("a", "abc"u8.ToArray(), None);
+        await store.GetAsync("a", null, None);
+        Assert.Equal([expected, ""], server.Requests.Select(request => string.Join('|', Headers(request).Order(StringComparer.Ordinal))));
+
+        static IEnumerable<string> Headers(string request) =>
+            from line in request.Split('\n', StringSplitOptions.TrimEntries)
+            where line.StartsWith(Header, StringComparison.OrdinalIgnoreCase)
+            select line[Header.Length..];
+    }
+
     [Fact, Quick]
     public async Task Keys_that_change_in_their_files_sign_later_requests()
     {
