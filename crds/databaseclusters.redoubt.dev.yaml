@@ -73,6 +73,11 @@ spec:
               message: a standby cluster (spec.bootstrap.restore.follow) replays its archive all the time and cannot sleep; remove spec.sleepAfter until spec.promote is set
             - rule: self.spec.bootstrap == oldSelf.spec.bootstrap || !has(oldSelf.status) || !has(oldSelf.status.lastGoodComputeImage)
               message: spec.bootstrap cannot change once the database was created; make a new cluster and move the data with pg_dump
+            # The first rule is for a new cluster and the second for a change, so that an existing cluster keeps its value.
+            - rule: "(has(self.status) && has(self.status.volumeId)) || !has(self.spec.postgres.parameters) || !has(self.spec.postgres.parameters.synchronous_standby_names) || self.spec.postgres.parameters.synchronous_standby_names.matches('(?i)^ *((any|first)? *[0-9]+ *[(] *)?(external[a-z0-9_]*( *, *external[a-z0-9_]*)*)? *[)]? *$')"
+              message: synchronous_standby_names would make every commit hang, because Redoubt's replicas never confirm one; remove it, since commits are on a storage quorum anyway, or name only standbys of your own as external_NAME
+            - rule: "!has(self.spec.postgres.parameters) || !has(self.spec.postgres.parameters.synchronous_standby_names) || self.spec.postgres.parameters.synchronous_standby_names.matches('(?i)^ *((any|first)? *[0-9]+ *[(] *)?(external[a-z0-9_]*( *, *external[a-z0-9_]*)*)? *[)]? *$') || (has(oldSelf.spec.postgres.parameters) && has(oldSelf.spec.postgres.parameters.synchronous_standby_names) && oldSelf.spec.postgres.parameters.synchronous_standby_names == self.spec.postgres.parameters.synchronous_standby_names)"
+              message: synchronous_standby_names would make every commit hang, because Redoubt's replicas never confirm one; remove it, since commits are on a storage quorum anyway, or name only standbys of your own as external_NAME
           properties:
             apiVersion:
               type: string
@@ -167,6 +172,7 @@ spec:
                         io_method: {x-kubernetes-int-or-string: true}
                         file_copy_method: {x-kubernetes-int-or-string: true}
                         dynamic_shared_memory_type: {x-kubernetes-int-or-string: true}
+                        synchronous_standby_names: {type: string, maxLength: 4096}
                       x-kubernetes-validations:
                         - rule: "!has(self.fsync)"
                           message: fsync is fixed at on; remove it, because a commit is durable on a quorum of storage segments and the disk of the compute pod is only a cache
@@ -933,6 +939,15 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^(@[a-z]+|[^ ]+( +[^ ]+){4})$')
                           message: spec.objectStore.verify is not a cron expression of five fields; write for example "0 3 * * 0" for every Sunday at three
+                    serverSideEncryption:
+                      description: Server-side encryption that every upload asks for, for a bucket whose policy demands the header. By default, the bucket's own setting applies.
+                      type: string
+                      enum: [AES256, "aws:kms", "aws:kms:dsse"]
+                    kmsKeyId:
+                      description: ID, ARN or alias of the KMS key for serverSideEncryption. Defaults to the key that AWS manages.
+                      type: string
+                      maxLength: 2048
+                      pattern: ^[!-~]+$
                     verifyTimeout:
                       description: Time after which a test restore fails, in minutes, hours or days, such as 90m. Defaults to 6h.
                       type: string
@@ -969,6 +984,8 @@ spec:
                       message: the object store has neither region nor endpoint; write region for Amazon S3, endpoint for any other server
                     - rule: self.url != oldSelf.url || has(self.encryptionSecretName) == has(oldSelf.encryptionSecretName)
                       message: the encryption of an existing archive cannot change; write another url together with the changed encryptionSecretName
+                    - rule: "!has(self.kmsKeyId) || (has(self.serverSideEncryption) && self.serverSideEncryption != 'AES256')"
+                      message: spec.objectStore.kmsKeyId has no effect without encryption by KMS; write aws:kms in serverSideEncryption, or remove kmsKeyId
                     - rule: '!has(self.verifyTimeout) || has(self.verify)'
                       message: spec.objectStore.verifyTimeout limits test restores, and none are scheduled; write verify, or remove verifyTimeout
                 retention:
@@ -1681,7 +1698,7 @@ spec:
                       description: Whether all pages have been copied. Until then, the cluster needs its source.
                       type: boolean
                 copyId:
-                  description: Identifies a cluster that was created from another cluster's data. Such a cluster disables its subscriptions once, before its first start.
+                  description: Identifies a cluster that was created from another cluster's data. Such a cluster detaches its subscriptions before its first start, and refuses outbound connections until they are allowed.
                   type: string
                 restoredTo:
                   description: The last spec.restoreTo.id that was processed.

@@ -47,6 +47,7 @@ public static class Phases
         ["SegmentsIncomplete"] = "segments",
         ["ServerError"] = "API server",
         ["ServerCertificate"] = "certificates",
+        ["StandbyMissing"] = "commits wait",
         ["StorageClassMissing"] = "storage class",
         ["Unfit"] = "scheduling",
         ["Unschedulable"] = "scheduling",

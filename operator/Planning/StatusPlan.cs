@@ -204,6 +204,11 @@ internal static class StatusPlan
             draft.Problems.Add(new Problem("ParametersInvalid", RejectionSentence(rejected), Blocks: report?.State == ProcessStates.Failed));
         }
 
+        if (!string.IsNullOrEmpty(report?.StandbyProblem))
+        {
+            draft.Problems.Add(new Problem("StandbyMissing", report.StandbyProblem));
+        }
+
         if (!string.IsNullOrEmpty(report?.AdministrationProblem))
         {
             draft.Problems.Add(new Problem("AdministrationFailed", report.AdministrationProblem));

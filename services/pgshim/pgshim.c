@@ -39,6 +39,7 @@
  *  - What replication slots are stands in small files of which the log knows nothing. Each goes into the log too, and is on a write quorum before PostgreSQL
  *    hears that it is saved (struct kept_file).
  *  - A replica skips records of pages that it does not hold (skip.c). A page that was asked for before one of its records was skipped is not put into the file after.
+ *  - A branch or a restored copy connects to no other server until a superuser allows it (outbound.c).
  *  - A standby never becomes a primary by itself (pg_promote(), pg_ctl promote): what it wrote then would be on its own disk alone.
  *
  * Environment, copied when the program starts (PostgreSQL overwrites it later for process titles):
@@ -96,6 +97,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "outbound.h"
 #include "skip.h"
 #include "wal.h"
 
@@ -1958,6 +1960,7 @@ EXPORT char *strerror_r(int error, char *buffer, size_t room)
 {
     static char *(*real)(int, char *, size_t);
     if (error == ENOSPC && *no_room_text && log_page && __atomic_load_n(&log_page->no_room, __ATOMIC_RELAXED)) return no_room_text;
+    if (outbound_error_text(error)) return outbound_error_text(error);
     if (!real) *(void **) &real = dlsym(RTLD_NEXT, "strerror_r");
     return real ? real(error, buffer, room) : "unknown error";
 }

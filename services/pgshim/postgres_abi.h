@@ -1,5 +1,5 @@
 /*
- * What skip.c and session*.c know of PostgreSQL 17 and 18: pgshim is compiled without PostgreSQL's headers, once for both.
+ * What skip.c, session*.c and outbound.c know of PostgreSQL 17 and 18: pgshim is compiled without PostgreSQL's headers, once for both.
  * tests/Redoubt.Shim.Tests/abi.c compares every line with the real headers.
  */
 #ifndef PGSHIM_POSTGRES_ABI_H
@@ -129,6 +129,9 @@ struct abi_heap_visible { uint32_t snapshotConflictHorizon; uint8_t flags; };
 
 struct abi_btree_delete { uint32_t snapshotConflictHorizon; uint16_t ndeleted, nupdated; _Bool isCatalogRel; };
 
+/* utils/elog.h. */
+#define ABI_LOG 15
+
 /* utils/guc_tables.h: config_generic, and the two members that follow it in config_bool, config_int and the others. utils/guc.h. */
 struct abi_setting
 {
@@ -153,6 +156,7 @@ struct abi_real_setting { struct abi_setting setting; double min, max; _Bool (*c
 #define ABI_PGC_S_DEFAULT 0
 #define ABI_PGC_S_GLOBAL 5
 #define ABI_PGC_S_CLIENT 9
+#define ABI_PGC_S_TEST 12
 #define ABI_PGC_S_SESSION 13
 #define ABI_GUC_NO_SHOW_ALL 0x04
 #define ABI_GUC_NO_RESET 0x08

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Redoubt.Cli.Local;
 using Redoubt.Cli.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
@@ -45,12 +46,24 @@ public sealed class ManifestTests : IDisposable
             Assert.True(right.ExitCode == 0, right.Error + right.Output);
             Assert.False((await StatusAsync(dir)).TryGetProperty("message", out _));
 
-            // One that it takes and that misleads is in force, with a warning.
+            // One that would make commits hang is refused. A cluster that has it starts, and says why they do.
+            const string Hanging = "{synchronous_standby_names: '*'}";
+            var hanging = await UpAsync(dir, Hanging);
+            Assert.True(hanging.ExitCode != 0 && hanging.Error.Contains("every commit hang", StringComparison.Ordinal), hanging.Error);
+            Assert.Equal(0, (await RunAsync("down", "--dir", dir)).ExitCode);
+            string stored = new ClusterPaths(dir).Spec;
+            var earlier = new Dictionary<string, string> { ["synchronous_standby_names"] = "*" };
+            (ClusterSpec.Load(stored)! with { Parameters = earlier }).Save(stored);
             const string Warning = "Warning: synchronous_standby_names = *: every commit waits";
-            var warned = await UpAsync(dir, "{synchronous_standby_names: '*'}");
-            Assert.Equal(0, warned.ExitCode);
+            var warned = await UpAsync(dir, Hanging);
+            Assert.True(warned.ExitCode == 0, warned.Error);
             Assert.Contains(Warning, warned.Error, StringComparison.Ordinal);
             Assert.Contains(Warning, (await RunAsync("status", "--dir", dir)).Output, StringComparison.Ordinal);
+            var waiting = await StatusAsync(dir);
+            Assert.Equal("Degraded", waiting.GetProperty("phase").GetString());
+            Assert.StartsWith("commits wait for a synchronous", waiting.GetProperty("message").GetString(), StringComparison.Ordinal);
+            Assert.Equal(0, (await UpAsync(dir, "{work_mem: 6MB}")).ExitCode);
+            await Wait.UntilAsync("the recovery", async () => (await StatusAsync(dir)).GetProperty("phase").GetString() == "Ready");
         }
         finally
         {

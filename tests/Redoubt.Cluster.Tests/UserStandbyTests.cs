@@ -19,10 +19,10 @@ public sealed class UserStandbyTests
         standby.Postgres.OwnData();
         var settings = new Dictionary<string, string>
         {
-            ["fsync"] = "off", ["primary_conninfo"] = $"host=127.0.0.1 port={port} user=postgres application_name=mine", ["wal_retrieve_retry_interval"] = "200",
+            ["fsync"] = "off", ["primary_conninfo"] = $"host=127.0.0.1 port={port} user=postgres application_name=external_a", ["wal_retrieve_retry_interval"] = "200",
         };
         await standby.Postgres.StartAsync(settings, default);
-        await cluster.SetParametersAsync(new Dictionary<string, string> { ["synchronous_standby_names"] = "mine" });
+        await cluster.SetParametersAsync(new Dictionary<string, string> { ["synchronous_standby_names"] = "external_a" });
         await TestCluster.UntilAsync(
             async () => await cluster.QueryAsync<long>("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'") == 1, "the standby to be synchronous");
         await using var session = await cluster.ConnectAsync();

@@ -43,6 +43,9 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     [InlineData("{postgres: {parameters: {wal_sync_method: fsync}}}", "remove it")]
     [InlineData("{postgres: {parameters: {recovery_target_time: now}}}", "remove them")]
     [InlineData("{postgres: {parameters: {logging_collector: 'on'}}}", "kubectl logs")]
+    [InlineData("{postgres: {parameters: {synchronous_standby_names: '*'}}}", "every commit hang")]
+    [InlineData("{postgres: {parameters: {synchronous_standby_names: 'ANY 1 (external_a, demo-1)'}}}", "every commit hang")]
+    [InlineData("{objectStore: {url: 's3://backups', region: r, kmsKeyId: alias/a}}", "write aws:kms")]
     [InlineData("{database: {name: postgres}}", "write another name")]
     [InlineData("{database: {owner: pg_me}}", "write for example app")]
     [InlineData("{compute: {prefetchMemory: 1Ki}}", "64Mi")]
@@ -156,13 +159,43 @@ public sealed partial class AdmissionTests : IAsyncLifetime
     {
         var schema = YamlText.ReadAll(File.ReadAllText(Repository.PathOf("crds", "databaseclusters.redoubt.dev.yaml"))).Single();
         var declared = schema["spec"]!["versions"]![0]!["schema"]!["openAPIV3Schema"]!["properties"]!["spec"]!["properties"]!["postgres"]!["properties"]!["parameters"]!["properties"]!.AsObject().Select(p => p.Key);
-        Assert.Equal(FixedParameters.All.Select(p => p.Name).Order(StringComparer.Ordinal), declared.Order(StringComparer.Ordinal));
+        var names = FixedParameters.All.Select(p => p.Name).Append(SynchronousStandbys.Parameter);
+        Assert.Equal(names.Order(StringComparer.Ordinal), declared.Order(StringComparer.Ordinal));
         foreach (var parameter in FixedParameters.All)
         {
             void Apply(string value) => harness.Apply($"{{postgres: {{parameters: {{{parameter.Name}: '{value}'}}}}}}");
             Assert.Throws<ApiException>(() => Apply(parameter.Value ?? "other"));
             Assert.All(parameter.Allowed ?? [], Apply);
         }
+    }
+
+    [Fact]
+    public void A_change_may_name_only_external_synchronous_standbys()
+    {
+        void Apply(string names) => harness.Apply($"{{postgres: {{parameters: {{synchronous_standby_names: '{names}'}}}}}}");
+        Apply("");
+        var status = new System.Text.Json.Nodes.JsonObject { ["volumeId"] = Guid.NewGuid().ToString() };
+        harness.Registry.SetStatusForTest(harness.ClusterType, harness.Registry.Get(harness.ClusterType, "default", "demo"), status);
+        Assert.Contains(SynchronousStandbys.Refusal, Assert.Throws<ApiException>(() => Apply("*")).Message, StringComparison.Ordinal);
+        Apply("First 1 (External_a, external_b)");
+        string definition = File.ReadAllText(Repository.PathOf("crds", "databaseclusters.redoubt.dev.yaml"));
+        Assert.Equal(2, Regex.Count(definition, Regex.Escape($"matches('{SynchronousStandbys.Allowed}')")));
+    }
+
+    [Theory]
+    [InlineData("Synchronous_Standby_Names", false)]
+    [InlineData("synchronous_standby_names", true)]
+    public void Synchronous_standbys_stay_in_force_unless_admission_cannot_see_their_spelling(string name, bool isInForce)
+    {
+        harness.Apply("{}");
+        var cluster = harness.Cluster()!;
+        cluster.Spec.Postgres.Parameters = new Dictionary<string, System.Text.Json.JsonElement>
+        {
+            [name] = System.Text.Json.JsonSerializer.SerializeToElement("*"),
+        };
+        var files = Planning.Builders.PostgresConfigBuilder.Build(cluster).Data.Values;
+        Assert.Equal(isInForce, files.Any(file => file.Contains("synchronous_standby_names = '*'", StringComparison.Ordinal)));
+        Assert.Equal(isInForce ? 0 : 1, SynchronousStandbys.Unadmitted(cluster.Spec.Postgres).Count);
     }
 
     [Fact]

@@ -36,5 +36,14 @@ public sealed class ObjectStoreAccessTests
             pod.Containers[0].Env.Single(variable => variable.Name == "REDOUBT_ARCHIVE").Value);
     }
 
+    [Fact]
+    public void The_archives_URL_names_the_server_side_encryption()
+    {
+        (_cluster.Spec.ObjectStore!.ServerSideEncryption, _cluster.Spec.ObjectStore.KmsKeyId) = ("aws:kms", "alias/shop");
+        Assert.Equal(
+            "s3://backups/shop?region=eu-central-1&sse=aws:kms&kms-key-id=alias%2Fshop",
+            Storage().Spec.Containers[0].Env.Single(variable => variable.Name == "REDOUBT_ARCHIVE").Value);
+    }
+
     private V1Pod Storage() => StoragePodBuilder.Build(_cluster, null, 0, "a", Guid.Empty.ToString(), "redoubt");
 }

@@ -28,6 +28,7 @@
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
+#include "postmaster/postmaster.h"
 #include "replication/origin.h"
 #include "storage/buf_internals.h"
 #include "storage/ipc.h"
@@ -134,6 +135,12 @@ IS(visibilitymap_set, set_result (Relation, uint32, int, uint64, int, uint32, ui
 IS(XLogReadBufferForRedoExtended, XLogRedoAction (XLogReaderState *, uint8, ReadBufferMode, bool, int *));
 IS(PageInit, void (Page, size_t, size_t)); IS(LockBuffer, void (int, int));
 IS(MarkBufferDirty, void (int)); IS(ReleaseBuffer, void (int)); IS(UnlockReleaseBuffer, void (int));
+
+/* outbound.c */
+VALUE(PGC_S_TEST); VALUE(LOG); IS(ClientAuthInProgress, bool); IS(GUC_check_errhint_string, char *);
+IS(guc_malloc, void *(int, size_t)); IS(guc_free, void (void *));
+CHECK(__builtin_types_compatible_p(GucStringCheckHook, bool (*)(char **, void **, GucSource)) && sizeof (GucSource) == sizeof (int));
+CHECK(__builtin_types_compatible_p(GucStringAssignHook, void (*)(const char *, void *)));
 
 /* session.c */
 FIELD(abi_setting, struct config_generic, name); FIELD(abi_setting, struct config_generic, context);

@@ -26,7 +26,7 @@ public static class ObjectStoreParts
         settings = settings with { RestoreFile = VolumeOrigin.Of(cluster) is VolumeOrigin.New ? null : $"{RestoreFolder}/{RestoreFile}" };
         return cluster.Spec.ObjectStore is not { } store ? settings : settings with
         {
-            Archive = store.Locator(ArchiveFolder),
+            Archive = store.UploadLocator(ArchiveFolder),
             ArchiveKeyFile = KeyFile(store, ArchiveFolder),
             ArchiveRetentionHours = cluster.Spec.RetentionHours(),
         };

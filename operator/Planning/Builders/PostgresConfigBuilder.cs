@@ -82,6 +82,11 @@ public static class PostgresConfigBuilder
             parameters[name] = value;
         }
 
+        if (SynchronousStandbys.Unadmitted(spec.Postgres).Count > 0)
+        {
+            parameters.Remove(SynchronousStandbys.Parameter);
+        }
+
         if (isLogical)
         {
             parameters["wal_level"] = "logical";

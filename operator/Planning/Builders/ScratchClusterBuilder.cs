@@ -1,5 +1,6 @@
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 
 namespace Redoubt.Operator.Planning.Builders;
@@ -32,6 +33,7 @@ public static class ScratchClusterBuilder
         {
             Restore = new RestoreSpec { ObjectStore = spec.ObjectStore!, VolumeId = source.Status!.VolumeId },
         };
+        spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote) = (null, null, null, null);
         (spec.Storage.Copies, spec.Replicas, spec.Paused, spec.DeletionPolicy) = (1, 0, false, "Delete");
 

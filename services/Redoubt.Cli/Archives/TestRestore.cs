@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Redoubt.Archive;
 using Redoubt.Cli.Commands;
 using Redoubt.Cli.Local;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Wal;
 
@@ -28,7 +29,8 @@ internal static class TestRestore
     {
         var point = await archive.AskAsync(found => new RestorePlanner(found).EndAsync(cancellation));
         var wanted = new ClusterSpec { Name = "verify", Volume = Guid.NewGuid(), Port = FreePorts.Take(1)[0] };
-        wanted = source is null ? wanted : wanted with { Parameters = source.Parameters, CacheSizeMb = source.CacheSizeMb };
+        wanted = source is null ? wanted
+            : wanted with { Parameters = SynchronousStandbys.Without(source.Parameters), CacheSizeMb = source.CacheSizeMb };
         var spec = ArchiveRestore.Of(wanted, archive, point, follows: false) with { Copies = 1 };
 
         using var scratch = ScratchFolder.Create();

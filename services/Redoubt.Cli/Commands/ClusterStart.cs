@@ -175,9 +175,9 @@ internal static class ClusterStart
             $"The cluster was not ready within {ReadyDeadline.TotalMinutes:0} minutes{(said is null ? "" : $": {said}")}; {remedy}");
     }
 
-    /// <summary>Whether some processes have failed and all others are ready: waiting longer changes nothing.</summary>
+    /// <summary>Whether some processes have failed or lack a standby, and all others are ready: waiting longer changes nothing.</summary>
     private static bool IsSettled(ClusterStatus status) =>
-        status.Processes.Any(p => p.State == ProcessStates.Failed)
+        status.Processes.Any(p => p.State == ProcessStates.Failed || p.StandbyProblem is not null)
         && status.Processes.All(p => p.State is ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed);
 
     private static string ReadFrom(string file, long offset)

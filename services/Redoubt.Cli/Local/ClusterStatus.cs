@@ -158,6 +158,9 @@ public sealed record ClusterStatus
         /// <summary>A sentence for each parameter that compute took and that does not have its usual effect.</summary>
         public IReadOnlyList<string>? ParameterWarnings { get; init; }
 
+        /// <summary>Why the primary's commits wait for synchronous standbys.</summary>
+        public string? StandbyProblem { get; init; }
+
         /// <summary>The subscriptions that the primary of a copy holds back.</summary>
         public IReadOnlyList<HeldSubscription>? HeldSubscriptions { get; init; }
 

@@ -242,6 +242,7 @@ internal sealed class StatusReader : IDisposable
             Branches = storage?.Branches,
             Disk = storage?.Disk is { } disk ? disk with { State = disk.State ?? DiskStates.Ample, Message = Text(disk.Message) } : null,
             ParametersRejected = compute?.ParametersRejected is { Count: > 0 } rejected ? rejected : null,
+            StandbyProblem = Text(compute?.StandbyProblem),
             ParameterWarnings = compute?.ParameterWarnings is { Count: > 0 } warnings ? warnings : null,
             HeldSubscriptions = compute?.HeldSubscriptions is { Count: > 0 } held ? held : null,
             CollationMismatches = compute?.CollationMismatches is { Count: > 0 } mismatches ? mismatches : null,
@@ -293,6 +294,7 @@ internal sealed class StatusReader : IDisposable
         if (compute.State == ProcessStates.Ready || sleeps)
         {
             return !quorum ? (ClusterPhases.Unavailable, $"{(sleeps ? null : compute.Message) ?? $"commits wait for {Plural.Of(spec.WriteQuorum, "copy", "copies")}"}; down: {string.Join(", ", down)}")
+                : compute.StandbyProblem is not null ? (ClusterPhases.Degraded, compute.Message)
                 : compute.Follows?.Superseded is { } warning ? (ClusterPhases.Degraded, $"{warning}; follow that volume with a new cluster (./redoubt restore --follow)")
                 : down.Count > 0 ? (ClusterPhases.Degraded, $"down: {string.Join(", ", down)}")
                 : storage.SelectMany(m => (m.Segments ?? []).Select(s => (m.Name, Segment: s))).FirstOrDefault(s => s.Segment.State != SegmentStates.Complete) is { Name: { } name } found

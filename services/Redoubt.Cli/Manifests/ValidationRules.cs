@@ -33,8 +33,9 @@ internal sealed partial class ValidationRules
         Dictionary<string, object?>? variables = null;
         foreach (var validation in schema["x-kubernetes-validations"]?.Items ?? [])
         {
-            // A rule with oldSelf is about changes.
+            // A rule with oldSelf is about changes, and one with the status spares clusters that exist.
             if (validation["rule"]!.Text is var rule && !rule.Contains("oldSelf", StringComparison.Ordinal)
+                && !rule.Contains("self.status", StringComparison.Ordinal)
                 && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
             {
                 var named = FieldPattern().Matches(rule).Select(field => written.At(field.Groups[1].Value))

@@ -14,7 +14,7 @@ internal static class DesiredArchive
         string? url = request.Archive switch
         {
             "none" => null,
-            null => store?.Locator(credentials: null) ?? (manifest is not null && spec.ArchiveIsDeclared ? null : spec.Archive),
+            null => store?.UploadLocator(credentials: null) ?? (manifest is not null && spec.ArchiveIsDeclared ? null : spec.Archive),
             var given => given,
         };
         if (url is null)

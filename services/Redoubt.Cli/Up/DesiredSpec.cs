@@ -72,6 +72,7 @@ internal static class DesiredSpec
     private static ClusterSpec With(ClusterSpec spec, Manifest manifest)
     {
         RequireUnchanged(spec, manifest);
+        RequireNoMissingStandby(spec, manifest);
         var declared = DeclaredObjects.Of(manifest.Spec);
         if (spec is { AppDatabase: null, Bootstrap: null } && manifest.Has("spec.database"))
         {
@@ -92,6 +93,18 @@ internal static class DesiredSpec
             CacheSizeMb = Mebibytes(manifest, "spec.compute.cacheSize", LeastCacheMb) ?? 0,
             PrefetchMb = Mebibytes(manifest, "spec.compute.prefetchMemory", 1),
         };
+    }
+
+    /// <summary>As in the custom resource, a cluster keeps the value that it has.</summary>
+    private static void RequireNoMissingStandby(ClusterSpec spec, Manifest manifest)
+    {
+        const string Name = SynchronousStandbys.Parameter;
+        if (ParameterText.Of(manifest.Spec.Postgres).Good.TryGetValue(Name, out string? names) && SynchronousStandbys.IsRefused(Name, names)
+            && !spec.Parameters.Any(has => SynchronousStandbys.Is(has.Key) && has.Value == names))
+        {
+            string written = manifest.Spec.Postgres.Parameters!.Keys.First(SynchronousStandbys.Is);
+            throw manifest.Refusal($"spec.postgres.parameters.{written}", SynchronousStandbys.Refusal);
+        }
     }
 
     /// <summary>The custom resource's rules about changes, for the fields that are written.</summary>

@@ -6,12 +6,13 @@ using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Copies;
 
-/// <summary>Keeps the list of held subscriptions in the status. A subscription leaves it when its owner alters or drops it.</summary>
+/// <summary>Keeps the list of held subscriptions in the status. A subscription leaves it when its owner reconnects or drops it.</summary>
 internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, ServerStatus status, ILogger logger)
 {
     private const string Query =
-        "SELECT s.xmin::text, d.datname::text, s.subname::text FROM pg_catalog.pg_subscription s "
-        + "JOIN pg_catalog.pg_database d ON d.oid = s.subdbid WHERE NOT s.subenabled ORDER BY 2, 3";
+        "SELECT s.xmin::text, d.datname::text, s.subname::text, s.subenabled, "
+        + $"starts_with(s.subconninfo, '{SubscriptionHold.Marker}') FROM pg_catalog.pg_subscription s "
+        + "JOIN pg_catalog.pg_database d ON d.oid = s.subdbid ORDER BY 2, 3";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
@@ -62,9 +63,11 @@ internal sealed class HeldSubscriptions(HoldRecord record, AgentLogin login, Ser
         var held = new List<HeldSubscription>();
         while (await rows.ReadAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (record.Wrote(uint.Parse(rows.GetString(0), CultureInfo.InvariantCulture)))
+            // The hold of an earlier release only disabled them.
+            var (isEnabled, isDetached) = (rows.GetBoolean(3), rows.GetBoolean(4));
+            if (isDetached || (!isEnabled && record.Wrote(uint.Parse(rows.GetString(0), CultureInfo.InvariantCulture))))
             {
-                held.Add(new HeldSubscription(rows.GetString(1), rows.GetString(2)));
+                held.Add(new HeldSubscription(rows.GetString(1), rows.GetString(2)) { Detached = isDetached });
             }
         }
 

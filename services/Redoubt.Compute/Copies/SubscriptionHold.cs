@@ -6,21 +6,30 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Copies;
 
 /// <summary>
-/// Disables the subscriptions of a copy once, before its first primary starts (docs/decisions/0122). One start records that the hold has
-/// begun and disables them in single-user mode, which runs no worker. The next start records that it is finished, and serves.
+/// Detaches the subscriptions of a copy once, before its first primary starts (docs/decisions/0122). One start records that the hold has
+/// begun and detaches them in single-user mode, which runs no worker. The next start records that it is finished, and serves.
 /// </summary>
 /// <remarks>Belongs to the agent, not to one start. After a crash in between the work is repeated; no client has been in.</remarks>
 internal sealed class SubscriptionHold(ComputeOptions options, OsAccount account)
 {
+    /// <summary>How the connection string of a detached subscription begins. libpq parses it, and fails before it connects.</summary>
+    public const string Marker = "sslmode=held_in_a_copy ";
+
     private const uint SubscriptionRelation = 6100; // SubscriptionRelationId, catalog/pg_subscription.h
 
     /// <summary>
-    /// What ALTER SUBSCRIPTION … DISABLE does, for all databases at once. Only a prepared transaction can hold a lock here, and it never
-    /// lets go.
+    /// For all databases at once. Without a slot name a subscription cannot be enabled or refreshed, and without a connection DROP
+    /// SUBSCRIPTION leaves the slots of table synchronization alone. The new connection string keeps what they were, for the statement in
+    /// docs/operating/restored-copies.md. Only a prepared transaction can hold a lock here, and it never lets go.
     /// </summary>
     private static readonly string Commands =
         Sql.Command("SET lock_timeout = '100ms'")
-        + Sql.Command("UPDATE pg_catalog.pg_subscription SET subenabled = false WHERE subenabled");
+        + Sql.Command($"""
+            UPDATE pg_catalog.pg_subscription SET subenabled = false, subslotname = NULL, subconninfo = CASE
+              WHEN starts_with(subconninfo, '{Marker}') THEN subconninfo
+              ELSE format($f${Marker}dbname=%s user='%s' password='=%s'$f$, CASE WHEN subenabled THEN 'enabled' ELSE 'disabled' END,
+                          substring(subslotname FROM '^[a-z0-9_]+$'), replace(replace(subconninfo, $$\$$, $$\\$$), $$'$$, $$\'$$)) END
+            """);
 
     private bool _hasDisabled;
 

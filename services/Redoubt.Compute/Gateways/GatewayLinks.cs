@@ -26,6 +26,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
     private ComputeState _told;
     private LoginReader? _reader;
     private Logins? _logins;
+    private LoginPolicy? _policy;
     private int _connections;
     private bool _isHeld;
     private bool _isDraining;
@@ -49,6 +50,17 @@ internal sealed class GatewayLinks : IAsyncDisposable
         set
         {
             _connections = value;
+            Publish();
+        }
+    }
+
+    /// <summary>See <see cref="ComputeState.Policy"/>.</summary>
+    public LoginPolicy? Policy
+    {
+        get => _policy;
+        set
+        {
+            _policy = value;
             Publish();
         }
     }
@@ -176,6 +188,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
         {
             Message = state != ProcessStates.Ready && _status.Message is { Length: > 0 } message ? message : null,
             Connections = _connections,
+            Policy = _policy,
             Route = _options.Branch,
             Volume = _options.Branch is null ? null : _options.Volume,
             Refusal = _status.ScriptError,

@@ -38,7 +38,7 @@ public static class StatusEndpoints
             .Append(status.Writer?.MayGrow == false ? $"{status.WhyFull}: tables cannot grow" : "").Append(status.Follow?.Problem ?? "").Append(status.Message).Where(m => m.Length > 0));
 
     private static IEnumerable<string> Problems(AgentStatus status, ParametersJudgement parameters) =>
-        parameters.Rejected.Select(p => $"not applied: {p}")
+        parameters.Rejected.Select(p => $"not applied: {p}").Prepend(status.StandbyProblem)
             .Append(status.AdministrationProblem).Append(status.DeclarationProblem).Append(status.TlsProblem).Append(status.GatewayProblem);
 
     /// <summary>What waits for a write quorum longer than a commit ever should; null when nothing does.</summary>
@@ -79,7 +79,7 @@ public static class StatusEndpoints
             StartedMs = status.StartedMs,
             PendingRestart = status.PendingRestart,
             ParametersRejected = parameters.Rejected,
-            ParameterWarnings = status.ParameterWarnings,
+            ParameterWarnings = [.. status.ParameterWarnings, .. status.HasGateways ? status.GatewayWarnings : []],
             HeldSubscriptions = status.HeldSubscriptions,
             CollationMismatches = status.CollationMismatches,
             ParametersHash = parameters.Hash,
@@ -87,6 +87,7 @@ public static class StatusEndpoints
             DeclarationProblem = status.DeclarationProblem,
             ScriptError = status.ScriptError,
             TlsProblem = status.TlsProblem,
+            StandbyProblem = status.StandbyProblem,
             LastWords = status.LastWords,
             LogBytesSent = status.EarlierLogBytes + streams.Sum(s => s.BytesSent),
             PageBytesReceived = (long)metrics.Pages.Bytes.Value,

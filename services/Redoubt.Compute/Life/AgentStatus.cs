@@ -37,6 +37,9 @@ public sealed class AgentStatus : ServerStatus
     /// <summary>Why the gateway file is not in force; empty when it is.</summary>
     public string GatewayProblem { get; set; } = string.Empty;
 
+    /// <summary>A sentence for each parameter that a gateway cannot apply to its clients.</summary>
+    public IReadOnlyList<string> GatewayWarnings { get; set; } = [];
+
     /// <summary>Whether the volume is a branch.</summary>
     public bool IsBranch { get; init; }
 

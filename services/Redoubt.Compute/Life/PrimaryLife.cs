@@ -11,6 +11,7 @@ using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Volume;
 using Redoubt.Compute.Warming;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Processes;
 using Redoubt.Protocol;
@@ -174,6 +175,7 @@ internal sealed class PrimaryLife(
 
         string configuration = ConfigurationWatch.Read(options);
         bool isDone = await _administration!.ReloadAsync(_server, cancellationToken).ConfigureAwait(false);
+        ApplyLoginPolicy();
         if (!_server.Exited.IsCompleted && status.AdministrationProblem.Length == 0)
         {
             sleeper.AppliedConfiguration = configuration;
@@ -240,6 +242,12 @@ internal sealed class PrimaryLife(
 
         status.PostgresPid = 0;
         ProcessTree.BeginKillIn(options.PgData);
+    }
+
+    private void ApplyLoginPolicy()
+    {
+        status.GatewayWarnings = [.. LoginPolicy.Warnings(settings.InForce)];
+        sleeper.Links.Policy = LoginPolicy.Of(settings.InForce);
     }
 
     private async Task EndIdleWatchAsync()
@@ -324,6 +332,7 @@ internal sealed class PrimaryLife(
         }
 
         _files.Prepared = PreparedLoad.Of(data);
+        _files.IsolatedCopy = IsolationRecord.IsolatedCopy(options.CopyId, options.Branch is not null, data.Files);
         _unlogged = [.. data.Forks.Where(f => f.Key.Fork == Fork.Init && f.Value == 0).Select(f => f.Key.Rel)];
         var statistics = KeptStatistics.Find(data.Files, control.LastRecordStart);
         var facts = new LogFacts(control, data.Forks.Keys);
@@ -393,6 +402,11 @@ internal sealed class PrimaryLife(
     /// <summary>Each must be applied before the next is asked for.</summary>
     private IEnumerable<MadeRecord> RecordsOfCopy(BootstrapData data, ControlState control)
     {
+        if (IsolationRecord.Begin(options, data.Files, control) is { } isolated)
+        {
+            yield return isolated;
+        }
+
         if (hold.Advance(data, control) is { } held)
         {
             yield return held;
@@ -534,6 +548,7 @@ internal sealed class PrimaryLife(
             IsApplied = _isResumed,
         };
         _files.WriteConfiguration(_directory, settings);
+        ApplyLoginPolicy();
         _gateways = new GatewayService(options, sleeper.Links, _files, login, logger);
         if (IsClosedAtFirst)
         {
@@ -563,6 +578,8 @@ internal sealed class PrimaryLife(
         await administered.ConfigureAwait(false);
         var held = new HeldSubscriptions(hold.Record, login, status, logger);
         await (_isResumed ? Task.CompletedTask : held.LookAsync(stop)).ConfigureAwait(false);
+        var standbys = new StandbyWatch(_files, settings, login, status, logger);
+        await standbys.LookAsync(stop).ConfigureAwait(false);
         if (!_server!.Exited.IsCompleted)
         {
             settings.Proven();
@@ -577,7 +594,7 @@ internal sealed class PrimaryLife(
             var remaking = new UnloggedIndexes(_isResumed ? [] : _unlogged, login, logger).RemakeAsync(_serving.Token);
             var collationsAfter = options.Branch is not null || (_isResumed && status.CollationMismatches is not null) ? CollationsAfterWake : TimeSpan.Zero;
             _background = Task.WhenAll(
-                remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token),
+                remaking, _needs.RunAsync(_serving.Token), held.WatchAsync(_serving.Token), standbys.WatchAsync(_serving.Token),
                 new CollationWatch(status.Login, status, logger) { Delay = collationsAfter }.RunAsync(_serving.Token));
             _gateways.Begin();
             status.Set(ProcessStates.Ready);

@@ -1,5 +1,6 @@
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Compute.Copies;
 using Redoubt.Compute.Follow;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
@@ -343,6 +344,7 @@ internal sealed class ReplicaLife(
         byte[] controlFile = _control!.MakeStandbyControlFile(options.PgVersion, _control.Lsn);
         _directory.WriteFile("global/pg_control", controlFile);
         _directory.WriteFile("standby.signal", []);
+        _files.IsolatedCopy = IsolationRecord.IsolatedCopy(options.CopyId, isBranch: false, data.Files);
         Purpose?.Complete(data, _directory, _files);
         await settings.SettleAsync(controlFile, stop).ConfigureAwait(false);
         minimums.Begin(_control, data.Prepared.Count, data.Origins.Count, settings.InForce);

@@ -7,19 +7,33 @@ internal static class CopyParameters
 {
     private const string Libraries = "shared_preload_libraries";
     private const string CronJobs = "cron.launch_active_jobs";
+    private const string Outbound = "redoubt.outbound";
     private const string Workers = "max_logical_replication_workers";
 
     /// <summary>Extensions whose workers connect to other servers, or run the user's jobs, by themselves.</summary>
     private static readonly string[] ActOnTheirOwn = ["citus", "pg_net", "pgactive", "pglogical", "spock", "timescaledb"];
 
     /// <summary>With these a commit or a logical slot waits for standbys, which a branch does not inherit.</summary>
-    private static readonly string[] NameStandbys = ["synchronous_standby_names", "synchronized_standby_slots"];
+    private static readonly string[] NameStandbys = [SynchronousStandbys.Parameter, "synchronized_standby_slots"];
 
-    /// <summary>What a branch sets besides, each with its warning.</summary>
-    public static IEnumerable<(string Name, string? Value, string Warning)> OfBranch(IReadOnlyDictionary<string, string> user) =>
-        from name in NameStandbys
-        where user.GetValueOrDefault(name, "").Length > 0
-        select (name, (string?)"", ParameterWarnings.Sentence(name, user[name], "it is ignored, because a branch has no standbys"));
+    /// <summary>What a branch, or a copy that refuses outbound connections, sets besides, each with its warning.</summary>
+    public static IEnumerable<(string Name, string? Value, string Warning)> OfIsolated(
+        IReadOnlyDictionary<string, string> user, Guid copy, bool isBranch)
+    {
+        foreach (var (name, value) in user)
+        {
+            if (isBranch ? NameStandbys.Contains(name) && value.Length > 0 : SynchronousStandbys.IsRefused(name, value))
+            {
+                string reason = isBranch ? "a branch has no standbys" : "a copy does not have the original's standbys";
+                yield return (name, "", ParameterWarnings.Sentence(name, value, $"it is ignored, because {reason}"));
+            }
+            else if (name == Outbound && !value.EndsWith($" for {copy:D}", StringComparison.Ordinal))
+            {
+                yield return (name, null, ParameterWarnings.Sentence(
+                    name, value, $"it is ignored, because it does not name this copy; write what SHOW {Outbound} prints after a SET"));
+            }
+        }
+    }
 
     /// <summary>What a copy's primary sets, each with its warning; a null value sets nothing.</summary>
     /// <param name="user">The user's parameters.</param>
@@ -36,7 +50,7 @@ internal static class CopyParameters
         }
 
         var list = user.GetValueOrDefault(Libraries, "");
-        var loaded = list.Split(',').Select(library => Path.GetFileNameWithoutExtension(library.Trim().Trim('"'))).ToList();
+        var loaded = ParameterValue.Libraries(list);
         if (loaded.Contains("pg_cron") && !user.ContainsKey(CronJobs))
         {
             yield return (CronJobs, "off", ParameterWarnings.Sentence(
@@ -46,7 +60,7 @@ internal static class CopyParameters
         if (loaded.Intersect(ActOnTheirOwn).ToList() is [_, ..] active)
         {
             yield return (Libraries, null, ParameterWarnings.Sentence(
-                Libraries, list, $"this cluster is a copy, and the background workers of {string.Join(", ", active)} are not held back"));
+                Libraries, list, $"this cluster is a copy, and the background workers of {string.Join(", ", active)} still run"));
         }
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
+using Redoubt.Control.Postgres;
 using Redoubt.Processes;
 using Redoubt.Wal;
 
@@ -56,6 +57,12 @@ public sealed class ServerFiles
 
     /// <summary>Why the subscriptions of a copy could not be disabled; null: they were, or need not be.</summary>
     public string? HoldFailure { get; set; }
+
+    /// <summary>The id of a copy whose outbound connections pgshim refuses; null: it refuses none.</summary>
+    public Guid? IsolatedCopy { get; set; }
+
+    /// <summary>The <c>synchronous_standby_names</c> that was written last.</summary>
+    public string StandbyNames { get; private set; } = "";
 
     /// <summary>The agent's sessions in this run.</summary>
     internal OwnSessions OwnSessions { get; } = new();
@@ -141,6 +148,8 @@ public sealed class ServerFiles
         ["REDOUBT_SHIM_WAL_SOCKET"] = DecodedLocallyFrom.IsValid ? WalSocket : "",
         ["REDOUBT_SHIM_WAL_FROM"] = DecodedLocallyFrom.Value.ToString(CultureInfo.InvariantCulture),
         ["REDOUBT_SHIM_NO_ROOM"] = _options.Branch is null ? "" : BranchIsFull,
+        ["REDOUBT_SHIM_COPY"] = IsolatedCopy?.ToString("D") ?? "",
+        ["REDOUBT_SHIM_PORT"] = _options.Port.ToString(CultureInfo.InvariantCulture),
         ["REDOUBT_SHIM_MEMORY"] = MemoryFolder,
         ["REDOUBT_SHIM_DATA"] = _options.PgData,
         ["REDOUBT_SHIM_TIMEOUT_MS"] = (_options.PageTimeoutMs + 5_000).ToString(CultureInfo.InvariantCulture),
@@ -276,7 +285,10 @@ public sealed class ServerFiles
         long disk = Budget?.Size ?? long.MaxValue;
         var raised = VolumeMinimums.Of(settings.InForce, _options.PgData, _options.PgVersion, Prepared).ToList();
         var ofCopy = _options is { CopyId: not null, IsReplica: false } ? CopyParameters.Of(settings.InForce, HoldFailure).ToList() : [];
-        ofCopy.AddRange(_options.Branch is null ? [] : CopyParameters.OfBranch(settings.InForce));
+        ofCopy.AddRange(IsolatedCopy is { } copy ? CopyParameters.OfIsolated(settings.InForce, copy, _options.Branch is not null) : []);
+        StandbyNames = ofCopy.Exists(p => p.Name == SynchronousStandbys.Parameter)
+            ? ""
+            : settings.InForce.GetValueOrDefault(SynchronousStandbys.Parameter, "");
         settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning), .. ofCopy.Select(p => p.Warning)]);
         (string, string)[] forClients =
             [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];

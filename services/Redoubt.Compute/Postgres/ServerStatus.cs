@@ -44,6 +44,9 @@ public class ServerStatus
     /// <summary>Why clients are not shown the certificate that is given; empty when they are.</summary>
     public string TlsProblem { get; set; } = string.Empty;
 
+    /// <summary>Why commits wait for synchronous standbys; empty when they do not.</summary>
+    public string StandbyProblem { get; set; } = string.Empty;
+
     /// <summary>What PostgreSQL said before it ended last: its status and its last FATAL or PANIC; empty before.</summary>
     public string LastWords { get; set; } = string.Empty;
 

@@ -88,6 +88,9 @@ public sealed record ComputeReport
     /// <summary>Why the given server certificate is not in use; empty otherwise.</summary>
     public string? TlsProblem { get; init; }
 
+    /// <summary>Primary only: why commits wait for synchronous standbys; empty when they do not.</summary>
+    public string? StandbyProblem { get; init; }
+
     /// <summary>PostgreSQL's last termination message: its exit status and last FATAL or PANIC; empty before the first.</summary>
     public string? LastWords { get; init; }
 

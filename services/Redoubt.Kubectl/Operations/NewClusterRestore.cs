@@ -1,6 +1,7 @@
 using System.Globalization;
 using k8s;
 using k8s.Models;
+using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Kubectl.Api;
 
@@ -67,6 +68,7 @@ internal static class NewClusterRestore
     {
         var spec = KubernetesJson.Deserialize<DatabaseClusterSpec>(KubernetesJson.Serialize(source.Spec));
         (bootstrap.InitDb, spec.Bootstrap) = (spec.Bootstrap.InitDb, bootstrap);
+        spec.Postgres.Parameters = spec.Postgres.Parameters is { } parameters ? SynchronousStandbys.Without(parameters) : null;
         (spec.ObjectStore, spec.Retention, spec.RestoreTo, spec.Promote, spec.Paused) = (null, null, null, null, false);
         (spec.Tls.SecretName, spec.Tls.Hosts) = (null, null);
         (spec.Gateway, spec.SleepAfter) = (null, null);

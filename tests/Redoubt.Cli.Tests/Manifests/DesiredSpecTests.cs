@@ -32,6 +32,20 @@ public sealed class DesiredSpecTests : IDisposable
         Assert.Equal(encrypted.ArchiveKey, Up(encrypted, spec).ArchiveKey);
     }
 
+    [Theory]
+    [InlineData("synchronous_standby_names", "*")]
+    [InlineData("SYNCHRONOUS_standby_names", "replica-0")]
+    [InlineData("synchronous_standby_names", "any 1 (external_a, \"*\")")]
+    public void Synchronous_standbys_that_never_confirm_are_refused_unless_the_cluster_has_them(string name, string value)
+    {
+        string Manifest(string names) => $"{{postgres: {{parameters: {{{name}: '{names}'}}}}}}";
+        var own = Up(null, Manifest("FIRST 1 (external_a, external_b)"));
+        AssertRefused(() => Up(null, Manifest(value)), "every commit hang");
+        AssertRefused(() => Up(own, Manifest(value)), "every commit hang");
+        var earlier = own with { Parameters = new Dictionary<string, string> { [name] = value } };
+        Assert.Equal(value, Up(earlier, Manifest(value)).Parameters[SynchronousStandbys.Parameter]);
+    }
+
     [Fact]
     public void The_key_stays_while_the_place_stays()
     {

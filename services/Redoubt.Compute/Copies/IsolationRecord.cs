@@ -1,0 +1,41 @@
+using System.Text;
+using Redoubt.Compute.Configuration;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Copies;
+
+/// <summary>
+/// Tells a copy that refuses outbound connections (docs/decisions/0162) from one that has served under an earlier release, and may have
+/// replaced its original long ago. It is a <see cref="KeptFile"/>. Format 1: a line <c>1</c>, then a line with the id of the copy.
+/// </summary>
+internal static class IsolationRecord
+{
+    /// <summary>Apart from <see cref="HoldRecord"/>, whose format earlier releases must still read.</summary>
+    public const string Path = KeptFile.Statistics + ".isolated";
+
+    private const string Format = "1";
+
+    /// <summary>The id of the copy if its outbound connections are refused; otherwise null.</summary>
+    /// <exception cref="InvalidOperationException">A record is of a newer release.</exception>
+    public static Guid? IsolatedCopy(Guid? copy, bool isBranch, IReadOnlyList<(string Path, ReadOnlyMemory<byte> Contents)> files) =>
+        copy is { } id && (isBranch || HoldRecord.Find(files).Of(id) is null || Find(files) == id) ? id : null;
+
+    /// <summary>The record that must continue the log before a copy's hold begins; null when there is none.</summary>
+    public static MadeRecord? Begin(
+        ComputeOptions options, IReadOnlyList<(string Path, ReadOnlyMemory<byte> Contents)> files, ControlState control) =>
+        options is { CopyId: { } copy, Branch: null } && HoldRecord.Find(files).Of(copy) is null
+            ? KeptFile.Here(control, Path, Encoding.UTF8.GetBytes($"{Format}\n{copy:D}\n"))
+            : null;
+
+    private static Guid? Find(IEnumerable<(string Path, ReadOnlyMemory<byte> Contents)> files)
+    {
+        var contents = files.FirstOrDefault(file => file.Path == Path).Contents;
+        return Encoding.UTF8.GetString(contents.Span).Split('\n', StringSplitOptions.RemoveEmptyEntries) switch
+        {
+            [] => null,
+            [Format, var copy] when Guid.TryParse(copy, out var id) => id,
+            _ => throw new InvalidOperationException(
+                $"The volume's {Path} has a format that this release does not know; use the release that wrote it."),
+        };
+    }
+}
