@@ -6,6 +6,9 @@ namespace Redoubt.EndToEnd.Failover;
 /// <summary>Opens a connection to one address every half second, whether or not the earlier ones hang, and runs a query on it.</summary>
 internal sealed class NewConnections : IAsyncDisposable
 {
+    /// <summary>The gateway holds a client until its server is back. Only one that was led to the lost node waits this out.</summary>
+    public const int TimeoutSeconds = 30;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly NpgsqlDataSource _source;
@@ -58,13 +61,19 @@ internal sealed class NewConnections : IAsyncDisposable
         var began = RowWriter.Now;
         try
         {
-            await using var query = _source.CreateCommand("select 1");
-            await query.ExecuteScalarAsync();
+            // Npgsql's own timeout does not cover a TLS handshake whose peer vanishes.
+            await QueryAsync().WaitAsync(TimeSpan.FromSeconds(TimeoutSeconds));
             _attempts.Enqueue((began, RowWriter.Now, null));
         }
         catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException)
         {
             _attempts.Enqueue((began, RowWriter.Now, e.Message));
         }
+    }
+
+    private async Task QueryAsync()
+    {
+        await using var query = _source.CreateCommand("select 1");
+        await query.ExecuteScalarAsync();
     }
 }

@@ -87,9 +87,7 @@ internal sealed class ServiceClients(Target target, Database database) : IAsyncD
             SslMode = SslMode.Require,
             GssEncryptionMode = GssEncryptionMode.Disable,
             Pooling = false,
-
-            // The gateway holds a client until its server is back. Only one that was led to the lost node waits this out.
-            Timeout = 25,
+            Timeout = NewConnections.TimeoutSeconds,
         };
         var client = new NewConnections(name, address.ConnectionString);
         _clients.Add(client);
