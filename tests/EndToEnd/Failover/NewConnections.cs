@@ -13,7 +13,7 @@ internal sealed class NewConnections : IAsyncDisposable
 
     private readonly NpgsqlDataSource _source;
     private readonly CancellationTokenSource _stop = new();
-    private readonly ConcurrentQueue<(TimeSpan Began, TimeSpan Ended, string? Error)> _attempts = new();
+    private readonly ConcurrentQueue<(TimeSpan Began, TimeSpan Ended, Exception? Error)> _attempts = new();
     private readonly Task _running;
 
     /// <summary>Starts connecting.</summary>
@@ -27,7 +27,7 @@ internal sealed class NewConnections : IAsyncDisposable
     public string Name { get; }
 
     /// <summary>Those that have ended, by <see cref="RowWriter.Now"/>.</summary>
-    public IReadOnlyList<(TimeSpan Began, TimeSpan Ended, string? Error)> Attempts => [.. _attempts];
+    public IReadOnlyList<(TimeSpan Began, TimeSpan Ended, Exception? Error)> Attempts => [.. _attempts];
 
     public int SuccessesSince(TimeSpan time) => _attempts.Count(a => a.Began > time && a.Error is null);
 
@@ -67,7 +67,7 @@ internal sealed class NewConnections : IAsyncDisposable
         }
         catch (Exception e) when (e is NpgsqlException or IOException or TimeoutException)
         {
-            _attempts.Enqueue((began, RowWriter.Now, e.Message));
+            _attempts.Enqueue((began, RowWriter.Now, e));
         }
     }
 

@@ -10,7 +10,7 @@ namespace Redoubt.EndToEnd.Failover;
 /// </summary>
 internal sealed class ServiceClients(Target target, Database database) : IAsyncDisposable
 {
-    private const string Branch = "preview";
+    private const string Branch = "preview", Readers = "Service -r";
 
     /// <summary>No connection that begins later than this after the loss of a node may fail.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
@@ -32,7 +32,7 @@ internal sealed class ServiceClients(Target target, Database database) : IAsyncD
         await database.IsReadyAsync("databasebranches", Branch);
         await placement.SteerAsync(node, onNode: true, () => ConnectAsync("the branch's Secret", Branch));
         await ConnectAsync("the cluster's Secret", database.Name);
-        await ConnectAsync("Service -r", database.Name, $"{database.Name}-r");
+        await ConnectAsync(Readers, database.Name, $"{database.Name}-r");
         var there = (await target.Client.ListNamespacedPodAsync(database.Namespace)).Items.Where(p => p.Spec.NodeName == node);
         Assert.Superset(new HashSet<string> { "gateway", "branch" }, there.Select(p => p.GetLabel("redoubt.dev/role")).ToHashSet());
     }
@@ -53,7 +53,9 @@ internal sealed class ServiceClients(Target target, Database database) : IAsyncD
                 + $"{failed.DefaultIfEmpty().Max():0.0} s; the first begun after the limit was answered after {answered:0.0} s");
         }
 
-        Assert.All(_clients, client => Assert.DoesNotContain(client.Attempts, a => a.Began > lost + Limit && a.Error is not null));
+        // No gateway holds the clients of -r while the only replica is promoted: they may be refused, but not led to the lost node.
+        Assert.All(_clients, client => Assert.DoesNotContain(client.Attempts, a => a.Began > lost + Limit
+            && (client.Name == Readers ? (a.Error?.InnerException ?? a.Error) is TimeoutException : a.Error is not null)));
     }
 
     /// <summary>Leaves the database as it was.</summary>
