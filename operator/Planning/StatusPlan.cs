@@ -79,6 +79,7 @@ internal static class StatusPlan
 
         conditions.SetHeld(report?.HeldSubscriptions);
         conditions.SetCollations(report?.CollationMismatches);
+        conditions.SetRollbacks();
         if (ShortfallPlan.Of(draft, conditions.All) is { } shortfall)
         {
             conditions.Set(shortfall.Type, true, shortfall.Reason, shortfall.Message);
@@ -405,6 +406,22 @@ internal static class StatusPlan
             else if (old is not null)
             {
                 Events.Add(new PlannedEvent(false, "CollationsRefreshed", "All collation versions match their libraries"));
+            }
+        }
+
+        /// <summary>The condition ends only when every copy says so.</summary>
+        public void SetRollbacks()
+        {
+            var old = draft.OldStatus.Conditions?.FirstOrDefault(c => c.Type == ConditionTypes.StorageRolledBack);
+            string said = string.Join("; ", draft.Copies.Where(c => c.Answers).SelectMany(c => c.Report!.Storage!.Segments)
+                .Select(s => s.Rollback).OfType<string>().Distinct());
+            if ((said.Length > 0 ? said : draft.Copies.All(c => c.Answers) ? null : old?.Message) is { } message)
+            {
+                Set(ConditionTypes.StorageRolledBack, true, "DiskPutBack", message);
+                if (old?.Message != message)
+                {
+                    Events.Add(new PlannedEvent(true, ConditionTypes.StorageRolledBack, message));
+                }
             }
         }
 

@@ -15,7 +15,7 @@ namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
 /// Issues the configurations of every cluster's volumes (docs/decisions/0115). It calls storage only while a pod's status shows a disk
-/// that is no member or lacks the newest configuration, or the record is missing.
+/// that is no member or lacks the newest configuration, or the record is missing or does not say how far a disk has come.
 /// A loop of its own, so that slow storage delays no failover.
 /// </summary>
 public sealed class MembershipController(
@@ -28,6 +28,9 @@ public sealed class MembershipController(
     private const int JointRounds = 20;
     private static readonly TimeSpan JointPoll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
+
+    /// <summary>How often the record follows disks that are written, and how often while a copy is down and cannot see them.</summary>
+    private static readonly TimeSpan SettledPoll = TimeSpan.FromMinutes(1), DegradedPoll = TimeSpan.FromSeconds(5);
 
     private readonly WorkQueue<ObjectKey> _queue = new(time, TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(10));
 
@@ -47,14 +50,15 @@ public sealed class MembershipController(
         return Task.WhenAll(Enumerable.Range(0, Workers).Select(_ => worker.RunAsync(cancel)));
     }
 
-    private static bool IsUnsettled(IEnumerable<PodReport?> reports, bool hasRecord)
-    {
-        var segments = reports.Where(r => r is { IsReachable: true }).SelectMany(r => r!.Storage?.Segments ?? []).ToList();
+    // A lost record is rebuilt at once: that needs a write quorum, which may be gone by the time a disk has to be replaced.
+    private static bool IsUnsettled(List<SegmentReport> segments, bool hasRecord) =>
+        segments.Exists(s => s.Membership is not null && (s.Membership != MembershipStates.Member || !hasRecord))
+        || segments.DistinctBy(s => s.Generation).Count() > 1;
 
-        // A lost record is rebuilt at once: that needs a write quorum, which may be gone by the time a disk has to be replaced.
-        return segments.Exists(s => s.Membership is not null && (s.Membership != MembershipStates.Member || !hasRecord))
-            || segments.DistinctBy(s => s.Generation).Count() > 1;
-    }
+    /// <summary>True when the record has seen a disk in this run, and if <paramref name="exactly"/> at this version.</summary>
+    private static bool IsRecorded(SegmentReport segment, VolumeConfiguration? record, bool exactly) => segment.Run is null
+        || record?.Seen.Any(s => s.Group == segment.Group && s.Disk == segment.Disk && (long)s.Run == segment.Run
+            && (!exactly || (long)s.Version == segment.DiskVersion)) == true;
 
     private async Task<TimeSpan?> ReconcileAsync(ObjectKey key, CancellationToken cancel)
     {
@@ -66,28 +70,39 @@ public sealed class MembershipController(
 
         var reports = monitor.Reports(key);
         var volumes = caches.Pods.OwnedBy(key).Where(p => p.Role() == Names.Storage && p.Status?.Phase == "Running")
-            .GroupBy(p => Names.StorageGeneration(key.Name, p.Metadata.Name))
-            .Where(pods => IsUnsettled(
-                pods.Select(p => reports.GetValueOrDefault(p.Metadata.Name)),
-                hasRecord: caches.ConfigMaps.Get(key with { Name = Names.Membership(key.Name, pods.Key) }) is not null))
-            .ToList();
+            .GroupBy(p => Names.StorageGeneration(key.Name, p.Metadata.Name)).ToList();
+        var pauses = new List<TimeSpan?>();
         foreach (var pods in volumes)
         {
-            await IssueAsync(cluster, pods.Key, pods, cancel);
+            var copies = pods.Select(p => reports.GetValueOrDefault(p.Metadata.Name)).Where(r => r is { IsReachable: true }).ToList();
+            var segments = copies.SelectMany(r => r!.Storage?.Segments ?? []).ToList();
+            var map = caches.ConfigMaps.Get(key with { Name = Names.Membership(key.Name, pods.Key) });
+            var claim = caches.Claims.OwnedBy(key).FirstOrDefault(c => Names.StorageGeneration(key.Name, c.Metadata.Name) == pods.Key);
+            if (claim?.Metadata.Label(Names.VolumeLabel) is not { } volume)
+            {
+                pauses.Add(Poll);
+                continue;
+            }
+
+            var record = MembershipRecord.Decode(volume, map);
+            bool isUnsettled = IsUnsettled(segments, hasRecord: map is not null)
+                || segments.Exists(s => !IsRecorded(s, record, exactly: false));
+            if (isUnsettled || segments.Exists(s => !IsRecorded(s, record, exactly: true)))
+            {
+                await IssueAsync(cluster, pods.Key, pods, claim, volume, cancel);
+            }
+
+            pauses.Add(isUnsettled ? Poll : copies.Count < cluster.Spec.Storage.Copies ? DegradedPoll : SettledPoll);
         }
 
-        return volumes.Count > 0 ? Poll : null;
+        return pauses.Min();
     }
 
-    private async Task IssueAsync(DatabaseCluster cluster, int generation, IEnumerable<V1Pod> pods, CancellationToken cancel)
+    private async Task IssueAsync(
+        DatabaseCluster cluster, int generation, IEnumerable<V1Pod> pods, V1PersistentVolumeClaim claim, string volume,
+        CancellationToken cancel)
     {
         var key = ObjectKey.Of(cluster);
-        var claim = caches.Claims.OwnedBy(key).FirstOrDefault(c => Names.StorageGeneration(key.Name, c.Metadata.Name) == generation);
-        if (claim?.Metadata.Label(Names.VolumeLabel) is not { } volume)
-        {
-            return;
-        }
-
         string secret = Names.TlsSecret(key.Name, generation);
         var certificates = caches.Secrets.Get(key with { Name = secret }) ?? throw new TlsFilesException($"Secret {secret} is missing");
         using var channels = new StorageChannels(volume, pods, certificates);

@@ -59,6 +59,10 @@ public sealed class MembershipRecord(KubeApi api, DatabaseCluster cluster, int s
         }
     }
 
-    private VolumeConfiguration? Decode(V1ConfigMap? map) =>
+    private VolumeConfiguration? Decode(V1ConfigMap? map) => Decode(volume, map);
+
+    /// <summary>The record of a volume in a ConfigMap; null: it has none.</summary>
+    /// <exception cref="InvalidDataException">It is damaged, or of a newer format.</exception>
+    internal static VolumeConfiguration? Decode(string volume, V1ConfigMap? map) =>
         IssuerRecord.Decode(volume, map?.Data is { } data && data.TryGetValue(Key, out string? text) ? text : null);
 }

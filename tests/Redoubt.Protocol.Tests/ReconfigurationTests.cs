@@ -61,7 +61,7 @@ public sealed class ReconfigurationTests
     [Theory]
     [InlineData("{", "damaged")]
     [InlineData("""{"format":1,"volume":"v"}""", "damaged")]
-    [InlineData("""{"format":2,"volume":"v","configuration":{"generation":1,"members":[],"next":[]}}""", "newer release")]
+    [InlineData("""{"format":3,"volume":"v","configuration":{"generation":1,"members":[],"next":[]}}""", "newer release")]
     public void A_record_that_cannot_be_read_is_refused_with_a_sentence(string text, string words) =>
         Assert.Contains(words, Assert.Throws<InvalidDataException>(() => IssuerRecord.Decode("v", text)).Message, StringComparison.Ordinal);
 
@@ -76,6 +76,27 @@ public sealed class ReconfigurationTests
         Assert.Equal(expected, IssuerRecord.Decode("v", Text));
         Assert.Equal(expected, IssuerRecord.Decode("v", IssuerRecord.Encode("v", expected)));
         Assert.Null(IssuerRecord.Decode("another", Text));
+    }
+
+    [Fact]
+    public void A_record_has_format_2_only_after_a_restore()
+    {
+        const string Text = """
+            {"format":2,"volume":"v","configuration":{"generation":4,"members":[{"disks":["a"],"role":"Full","zone":"z"}],"next":[],
+            "restored":3},"seen":[{"group":0,"disk":"a","run":77,"version":9}]}
+            """;
+        var expected = new VolumeConfiguration
+        {
+            Generation = 4,
+            Restored = 3,
+            Members = { new ConfigurationMember { Disks = { "a" }, Zone = "z" } },
+            Seen = { new Sighting { Disk = "a", Run = 77, Version = 9 } },
+        };
+        Assert.Equal(expected, IssuerRecord.Decode("v", Text));
+        Assert.Equal(expected, IssuerRecord.Decode("v", IssuerRecord.Encode("v", expected)));
+        Assert.Contains("\"format\": 2", IssuerRecord.Encode("v", expected), StringComparison.Ordinal);
+        expected.Restored = 0;
+        Assert.Contains("\"format\": 1", IssuerRecord.Encode("v", expected), StringComparison.Ordinal);
     }
 
     private static SegmentState Empty(string disk) => new() { Segment = new SegmentId(), Disk = disk };

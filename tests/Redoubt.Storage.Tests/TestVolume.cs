@@ -68,7 +68,7 @@ internal sealed class TestVolume : IAsyncDisposable
         {
             volume._issues = true;
             volume._issuer.Wake();
-            await Wait.ForAsync("all copies to join", volume._issuer.Settled);
+            await volume.UntilSettledAsync();
         }
 
         return volume;
@@ -84,6 +84,9 @@ internal sealed class TestVolume : IAsyncDisposable
 
     /// <summary>Has the issuer look at the processes again.</summary>
     public void WakeIssuer() => _issuer.Wake();
+
+    /// <summary>Waits until every copy that runs is a member.</summary>
+    public Task UntilSettledAsync() => Wait.ForAsync("all copies to join", _issuer.Settled);
 
     public SegmentId Id(int group = 0) => new() { Volume = Volume, Group = (uint)group };
 
@@ -112,7 +115,23 @@ internal sealed class TestVolume : IAsyncDisposable
         ScrubBytesPerSecond = 0,
     });
 
+    /// <summary>Starts a copy. A member votes only once its disk has been compared, which the issuer does at once.</summary>
     public async Task StartAsync(int index)
+    {
+        await LaunchAsync(index);
+        if (_issues)
+        {
+            await Until(
+                () => Task.FromResult(!Server(index).Host.Segments.Select(s => s.State()).Any(IsUncheckedMember)),
+                $"the disk of storage-{index} is checked");
+        }
+
+        bool IsUncheckedMember(SegmentState state) =>
+            state.Unchecked && new Quorum(state.Configuration, Shape, (int)state.Segment.Group).SeatOf(state.Disk).InMembers;
+    }
+
+    /// <summary>Starts a copy, and does not wait for its vote.</summary>
+    public async Task LaunchAsync(int index)
     {
         _servers[index] = await StorageServer.StartAsync(Options(index));
         _starts[index]++;

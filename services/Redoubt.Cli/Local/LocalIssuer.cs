@@ -9,8 +9,8 @@ using Redoubt.Protocol.V1;
 namespace Redoubt.Cli.Local;
 
 /// <summary>
-/// The issuer of a local cluster's configurations (docs/decisions/0115). A disk id changes only when a process starts, so storage is
-/// asked only from then until every running process is a member.
+/// The issuer of a local cluster's configurations (docs/decisions/0115). Storage is asked from the start of a process until every
+/// running one is a member, and seldom after that.
 /// </summary>
 /// <param name="spec">What the cluster is.</param>
 /// <param name="paths">Where it is.</param>
@@ -25,8 +25,11 @@ internal sealed class LocalIssuer(
     /// <summary>For so long after a start or a new configuration, every tick is a round.</summary>
     private static readonly TimeSpan FastFor = TimeSpan.FromSeconds(3);
 
-    /// <summary>A copy that has lost a branch's folder asks for a new generation, whenever it finds that out.</summary>
-    private static readonly TimeSpan BranchPoll = TimeSpan.FromSeconds(30);
+    /// <summary>A copy may find out at any time that it has lost a branch's folder, or that its disk was put back.</summary>
+    private static readonly TimeSpan SettledPoll = TimeSpan.FromSeconds(30);
+
+    /// <summary>A copy that is down does not see how far the others come, so the record has to (docs/decisions/0155).</summary>
+    private static readonly TimeSpan DegradedPoll = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, GrpcChannel> _channels = [];
     private readonly Stopwatch _sinceChange = new();
@@ -34,7 +37,7 @@ internal sealed class LocalIssuer(
     private TlsIdentity? _identity;
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
 
-    /// <summary>A process has been started. Once all are members, the issuer does nothing until then.</summary>
+    /// <summary>A process has been started or stopped. Once all are members, the issuer only polls until then.</summary>
     public void Resume() => _changes.Writer.TryWrite(true);
 
     /// <summary>Runs a round, and tells whether the process is a member then. Other disks of its copy may be erased if so.</summary>
@@ -73,6 +76,8 @@ internal sealed class LocalIssuer(
                 _sinceChange.Restart();
             }
 
+            var poll = copies.Any(p => p.Pid is null) ? DegradedPoll : SettledPoll;
+            isSettled &= sinceRound.Elapsed < poll;
             List<ManagedProcess> members = [];
             try
             {
@@ -100,7 +105,7 @@ internal sealed class LocalIssuer(
             if (isSettled && _sinceChange.Elapsed > FastFor)
             {
                 using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                timeout.CancelAfter(Directory.Exists(paths.Branches) ? BranchPoll : Timeout.InfiniteTimeSpan);
+                timeout.CancelAfter(poll);
                 await ((Task)_changes.Reader.ReadAsync(timeout.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (timeout.IsCancellationRequested)
                 {

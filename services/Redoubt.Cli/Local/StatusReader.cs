@@ -113,11 +113,12 @@ internal sealed class StatusReader : IDisposable
         var cutOff = CutOff(compute);
         var members = observed.Select(o => Describe(o, cutOff)).ToList();
         var (phase, message) = Judge(spec, members, IsNewVolume(observed[..^1]));
+        var rollbacks = observed.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).Distinct();
         return new ClusterStatus
         {
             Name = spec.Name,
             Phase = phase,
-            Message = message,
+            Message = Text(string.Join("; ", rollbacks.Prepend(message).OfType<string>())),
             Epoch = (ulong)(compute?.Epoch ?? 0),
             Vdl = Text(compute?.Vdl),
             SupervisorPid = Environment.ProcessId,

@@ -237,6 +237,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 return $"killed {Names(targets)}";
             case "stop":
                 await Task.WhenAll(targets.Select(t => Task.Run(() => t.KillAsync(stay: true, wipe: false))));
+                _issuer.Resume();
                 return $"stopped {Names(targets)}; ./redoubt drill start {target} brings it back";
             case "start":
                 await Task.WhenAll(targets.Select(t => t.StartAsync()));

@@ -93,7 +93,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
             }
 
             RequireQuorumShape(states.Select(s => (s.Segment, s.State)));
-            bool isQuorum = IsQuorum(states, out string missing);
+            bool isQuorum = IsQuorum(states, out string missing) && HasAllIfRestored(states, segments.Count, ref missing);
             if ((isQuorum || states.Count == segments.Count) && MustExist && states.TrueForAll(s => Math.Max(s.State.Scl, s.State.Held) < VdlRecovery.FirstRecord))
             {
                 // Before any grant, so that no epoch of an empty volume meets the disks when they are put back.
@@ -106,7 +106,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
                 HighestAsked = epoch;
                 var grants = await AskAllAsync(
                     [.. states.Where(IsMember).Select(s => s.Segment)], (s, ct) => s.OpenEpochAsync(epoch, Generation, ct), CallTimeout, cancellationToken).ConfigureAwait(false);
-                if (IsQuorum(grants, out missing))
+                if (IsQuorum(grants, out missing) && HasAllIfRestored(grants, states.Count(IsMember), ref missing))
                 {
                     return (epoch, [.. Enumerable.Range(0, shape.Groups).Select(g => GroupView.Of(g, grants.Where(x => x.Segment.Group == g && IsMember(x))))]);
                 }
@@ -317,7 +317,7 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
                 var answer = await done.ConfigureAwait(false);
                 Learn(answer.State);
                 answers.Add(answer);
-                if (IsQuorum(answers, out _))
+                if (IsQuorum(answers, out _) && !answers.Exists(a => a.Item2.AwaitsAll))
                 {
                     timeout.CancelAfter(TimeSpan.FromMilliseconds(50));
                 }
@@ -385,9 +385,25 @@ public sealed class VolumeOpener(VolumeShape shape, PgVersion version, IReadOnly
         return true;
     }
 
+    /// <summary>Disks that were put back may be of different ages, and a quorum of the older ones would cut off the others' WAL.</summary>
+    private bool HasAllIfRestored(List<(ISegment Segment, SegmentState State)> answers, int asked, ref string missing)
+    {
+        if (answers.Exists(a => a.State.AwaitsAll)
+            && (answers.Count < asked || answers.Exists(a => a.State.Unchecked || a.State.Membership != Generation)))
+        {
+            missing = "the storage disks were put back, and every copy must answer once; start them all";
+            return false;
+        }
+
+        return true;
+    }
+
     private static string WhyNoVote(SegmentState state) =>
         state.Disk.Length == 0 ? "it runs an older release; upgrade storage first"
         : state.Configuration is null ? "no configuration yet"
+        : state.Abandoned ? "its disk is from before the volume was restored; empty it"
+        : state.FormerMember ? "its disk was put back or replaced; start the other copies, or give a lost one an empty disk"
+        : state.Unchecked ? "just started, and waits for other copies to confirm that its disk is current"
         : "not a member yet";
 
     private void RequireQuorumShape(IEnumerable<(ISegment Segment, SegmentState State)> states)

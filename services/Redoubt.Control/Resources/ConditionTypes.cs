@@ -30,6 +30,9 @@ public static class ConditionTypes
     /// <summary>A collation's version has changed, and indexes need a rebuild. It is there only while they do.</summary>
     public const string CollationMismatch = "CollationMismatch";
 
+    /// <summary>A storage disk was put back to an older state. It is there for a day, or until the disk counts again.</summary>
+    public const string StorageRolledBack = "StorageRolledBack";
+
     /// <summary>A gateway accepts connections. Only of a cluster that has gateways.</summary>
     public const string GatewayReady = "GatewayReady";
 

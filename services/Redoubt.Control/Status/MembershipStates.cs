@@ -9,6 +9,9 @@ public static class MembershipStates
     /// <summary>It catches up and does not count in quorums yet.</summary>
     public const string Learner = "learner";
 
+    /// <summary>It has started, and does not count until others have confirmed that its disk was not put back.</summary>
+    public const string Checking = "checking";
+
     /// <summary>A membership change is in progress.</summary>
     public const string Changing = "changing";
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Redoubt.Control.Status;
 
 /// <summary>One segment in a <see cref="StorageReport"/>.</summary>
@@ -41,6 +43,18 @@ public sealed record SegmentReport
 
     /// <summary>One of <see cref="MembershipStates"/>; null from a release without configurations.</summary>
     public string? Membership { get; init; }
+
+    /// <summary>Id of the process's start on this disk; null from release 0.2.0, and until it is stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Run { get; init; }
+
+    /// <summary>Grows while the disk is written, and goes back only if the disk is put back; null from release 0.2.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? DiskVersion { get; init; }
+
+    /// <summary>What was put back to an older state within the last day, and what to do; null: nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Rollback { get; init; }
 
     /// <summary>Who got the last epoch here (<see cref="Protocol.WriterId"/>); null from release 33c64ee.</summary>
     public string? Writer { get; init; }

@@ -40,6 +40,11 @@ internal sealed class StatusVerb : Verb
         var status = cluster.Status ?? new DatabaseClusterStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? cluster.Progress()}");
         cluster.PrintHeld();
+        if (cluster.Condition(ConditionTypes.StorageRolledBack) is { } rollback)
+        {
+            Console.WriteLine(rollback.Message);
+        }
+
         if (cluster.Condition(ConditionTypes.CollationMismatch) is { } mismatch)
         {
             Console.WriteLine(mismatch.Message);

@@ -5,7 +5,7 @@ namespace Redoubt.Protocol.Configurations;
 
 /// <summary>
 /// The one source of a volume's configurations (docs/decisions/0115): the operator, or the supervisor of a local cluster. It creates
-/// the volume and replaces lost and moved disks. Commits and recoveries do not call it.
+/// the volume, and replaces lost, moved and older disks. Commits and recoveries do not call it.
 /// </summary>
 /// <param name="volume">Volume id.</param>
 /// <param name="shape">Of the volume.</param>
@@ -25,30 +25,88 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     public async Task<IssuerRound> StepAsync(IReadOnlyList<StorageTarget> targets, bool mayCreate, CancellationToken cancellation)
     {
         // Read first: answers that are older than the record would be taken for the state of its configuration.
-        var record = await ReadAsync(cancellation).ConfigureAwait(false);
+        var stored = await ReadAsync(cancellation).ConfigureAwait(false);
+        var record = stored?.WithSightings([]);
+        List<Sighting> seen = [.. stored?.Seen ?? []];
         var answers = await Task.WhenAll(targets.Select(t => AskAsync(t, null, cancellation))).ConfigureAwait(false);
+
+        // An older disk gives up its id before anything is decided. Peers that know better may not reach it themselves.
+        List<Sighting> evidence = [.. seen, .. SegmentsOf(answers).SelectMany(s => s.Seen)];
+        answers = await CompareAsync(answers, s => evidence.Exists(e => e.Contradicts(s)), evidence, vouches: false, cancellation)
+            .ConfigureAwait(false);
         var plan = new Reconfiguration(shape, answers);
         if (plan.Next(record, mayCreate) is { } next
-            && await store.TryReplaceAsync(record?.Generation ?? 0, next, cancellation).ConfigureAwait(false))
+            && await store.TryReplaceAsync(record?.Generation ?? 0, next.WithSightings(seen), cancellation).ConfigureAwait(false))
         {
             record = next;
             Issued?.Invoke(next);
         }
 
+        bool isRecorded = false;
         if (record is not null)
         {
             var located = plan.Locate(record);
             answers = await Task.WhenAll(answers.Select(a => a.State?.Segments.Any(s => Lacks(s, located)) == true
                 ? AskAsync(a.Target, located, cancellation)
                 : Task.FromResult(a))).ConfigureAwait(false);
+            var now = SightingsOf(record, seen, [.. SegmentsOf(answers)]);
+            isRecorded = now.SequenceEqual(seen)
+                || await store.TryReplaceAsync(record.Generation, record.WithSightings(now), cancellation).ConfigureAwait(false);
+            answers = await CompareAsync(
+                answers, s => isRecorded && s.Unchecked && now.Exists(n => n.IsOf(s)), now, vouches: true, cancellation)
+                .ConfigureAwait(false);
             plan = new Reconfiguration(shape, answers);
         }
 
         bool[] members = [.. Enumerable.Range(0, shape.Copies).Select(copy => plan.IsMember(record, copy))];
-        bool isSettled = answers.All(a =>
-            members[a.Target.Copy] && a.State?.Segments.All(s => !record.IsNewerThan(s.Configuration) && s.WantedGeneration == 0) == true);
+        bool isSettled = answers.All(a => isRecorded && members[a.Target.Copy] && a.State?.Segments.All(s =>
+            !record.IsNewerThan(s.Configuration) && s.WantedGeneration == 0 && (!s.Unchecked || a.Target.IsLeaving)) == true);
         return new IssuerRound(record, members, isSettled);
     }
+
+    private static IEnumerable<SegmentState> SegmentsOf((StorageTarget Target, ProcessState? State)[] answers) =>
+        answers.SelectMany(a => a.State?.Segments ?? []);
+
+    /// <summary>An issuer that knows nothing of a disk believes it only together with V - Vw other members, who may know more.</summary>
+    private List<Sighting> SightingsOf(VolumeConfiguration record, List<Sighting> seen, List<SegmentState> states)
+    {
+        var members = states.FindAll(s => new Quorum(record, shape, (int)s.Segment.Group).SeatOf(s.Disk).InMembers);
+        return Sightings.After(seen, states.Where(s => seen.Exists(known => known.IsOf(s)) || HasWitnesses(s)), record);
+
+        bool HasWitnesses(SegmentState state) =>
+            members.Count(m => m.Segment.Group == state.Segment.Group && m.Disk != state.Disk) >= shape.Copies - shape.WriteQuorum;
+    }
+
+    /// <summary>Has some segments compare their disks with sightings. A process that does not answer counts as silent from then on.</summary>
+    private static Task<(StorageTarget Target, ProcessState? State)[]> CompareAsync(
+        (StorageTarget Target, ProcessState? State)[] answers, Func<SegmentState, bool> isAsked, List<Sighting> sightings, bool vouches,
+        CancellationToken cancellation) => Task.WhenAll(answers.Select(async answer =>
+    {
+        var segments = answer.State?.Segments ?? [];
+        try
+        {
+            for (int group = 0; group < segments.Count; group++)
+            {
+                if (segments[group] is var state && isAsked(state))
+                {
+                    var request = new CompareDisksRequest { Segment = state.Segment, Vouches = vouches };
+                    request.Seen.AddRange(sightings.Where(s => s.IsOf(state)));
+                    using var call = answer.Target.Client.CompareDisksAsync(request, OptionsOf(cancellation));
+                    segments[group] = await call.ResponseAsync.ConfigureAwait(false);
+                }
+            }
+
+            return answer;
+        }
+        catch (RpcException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return (answer.Target, null);
+        }
+    }));
+
+    private static CallOptions OptionsOf(CancellationToken cancellation) =>
+        new(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation);
 
     private static bool Lacks(SegmentState state, VolumeConfiguration located) => located.IsNewerThan(state.Configuration)
         || located.Members.Any(m => m.Address.Length > 0 && state.Configuration.Members[(int)m.Copy].Address.Length == 0);
@@ -72,7 +130,7 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     {
         try
         {
-            var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation);
+            var options = OptionsOf(cancellation);
             using var call = configuration is null
                 ? target.Client.GetProcessStateAsync(new ProcessStateRequest(), options)
                 : target.Client.ConfigureAsync(new ConfigureRequest { Volume = volume, Configuration = configuration }, options);

@@ -40,7 +40,8 @@ public static class ConfigurationRules
         var members = configuration.Members.Select(m => $"storage-{m.Copy} is disk {string.Join('+', m.Disks)}");
         var changes = configuration.Next.Except(configuration.Members)
             .Select(m => $"storage-{m.Copy} changes to disk {string.Join('+', m.Disks)}");
-        return $"configuration {configuration.Generation}: {string.Join(", ", configuration.Next.Count == 0 ? members : changes)}";
+        string kind = configuration.Restored == configuration.Generation ? " restores the volume from disks that were put back" : "";
+        return $"configuration {configuration.Generation}{kind}: {string.Join(", ", configuration.Next.Count == 0 ? members : changes)}";
     }
 
     /// <summary>Checks a configuration that comes from outside.</summary>
@@ -48,6 +49,7 @@ public static class ConfigurationRules
     public static void Validate(this VolumeConfiguration configuration, VolumeShape shape)
     {
         string? fault = configuration.Generation == 0 ? "its generation is 0"
+            : configuration.Restored > configuration.Generation ? "it names a later generation as restored"
             : FaultOf(configuration.Members, shape) ?? (configuration.Next.Count == 0 ? null : FaultOf(configuration.Next, shape));
         if (fault is not null)
         {

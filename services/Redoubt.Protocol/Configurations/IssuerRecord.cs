@@ -10,12 +10,23 @@ namespace Redoubt.Protocol.Configurations;
 /// <param name="Configuration">The newest that was issued.</param>
 public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration Configuration)
 {
-    /// <summary>The format that this program writes, and the newest that it reads.</summary>
-    public const int CurrentFormat = 1;
+    /// <summary>The newest format: of a volume that was restored from older disks. An earlier issuer would forget that.</summary>
+    public const int CurrentFormat = 2;
+
+    /// <summary>Of every other volume, which release 0.2.0 reads.</summary>
+    private const int FormatWithoutRestore = 1;
+
+    /// <summary>How far the members' disks have come; null: nothing is known. Release 0.2.0 ignores it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<StoredSighting>? Seen { get; init; }
 
     /// <summary>Encodes a volume's configuration.</summary>
     public static string Encode(string volume, VolumeConfiguration configuration) => JsonSerializer.Serialize(
-        new IssuerRecord(CurrentFormat, volume, StoredConfiguration.Of(configuration)), IssuerRecordJson.Default.IssuerRecord);
+        new IssuerRecord(configuration.Restored == 0 ? FormatWithoutRestore : CurrentFormat, volume, StoredConfiguration.Of(configuration))
+        {
+            Seen = configuration.Seen.Count == 0 ? null : [.. configuration.Seen.Select(StoredSighting.Of)],
+        },
+        IssuerRecordJson.Default.IssuerRecord);
 
     /// <summary>Decodes a record.</summary>
     /// <returns>Null when there is none, or it is another volume's.</returns>
@@ -33,7 +44,8 @@ public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration
             var record = JsonSerializer.Deserialize(text, IssuerRecordJson.Default.IssuerRecord) ?? throw new JsonException("it is null");
             return record.Format > CurrentFormat
                 ? throw new InvalidDataException($"the membership record has format {record.Format}; use a newer release")
-                : record.Volume == volume ? record.Configuration.ToMessage() : null;
+                : record.Volume != volume ? null
+                : record.Configuration.ToMessage().WithSightings((record.Seen ?? []).OfType<StoredSighting>().Select(s => s.ToMessage()));
         }
         catch (JsonException e)
         {

@@ -48,7 +48,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
             return Issue(record, Copies.Select(copy => MemberOf(Wanted(copy)!)));
         }
 
-        return record is null ? null : record.Next.Count == 0 ? Begin(record) : Finish(record);
+        return record is null ? null
+            : (record.Next.Count == 0 ? Begin(record) : Finish(record)) ?? new Restoration(shape, answers).Next(record);
     }
 
     /// <summary>True when the members are the wanted processes, and a write quorum has stored that: other disks may be erased.</summary>
@@ -70,7 +71,7 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         new() { Copy = process.Index, Disks = { process.Segments.Select(s => s.Disk) }, Role = MemberRole.Full, Zone = process.Zone };
 
     private static VolumeConfiguration Issue(VolumeConfiguration? record, IEnumerable<ConfigurationMember> members) =>
-        new() { Generation = (record?.Generation ?? 0) + 1, Members = { members } };
+        new() { Generation = (record?.Generation ?? 0) + 1, Restored = record?.Restored ?? 0, Members = { members } };
 
     private bool IsBlank() => AllAnswer && Segments.All(s => s.Epoch == 0) && Groups.All(g => Of(g).DistinctBy(s => s.Scl).Count() == 1);
 

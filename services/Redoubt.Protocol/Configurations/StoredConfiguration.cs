@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Protocol.Configurations;
@@ -8,13 +9,25 @@ namespace Redoubt.Protocol.Configurations;
 /// <param name="Next">By copy; empty unless a member is being replaced.</param>
 public sealed record StoredConfiguration(ulong Generation, IReadOnlyList<StoredMember> Members, IReadOnlyList<StoredMember> Next)
 {
+    /// <summary>The last generation that made members of disks that were put back; 0: none did.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong Restored { get; init; }
+
     /// <summary>Converts a message.</summary>
     public static StoredConfiguration Of(VolumeConfiguration configuration) =>
-        new(configuration.Generation, [.. configuration.Members.Select(Of)], [.. configuration.Next.Select(Of)]);
+        new(configuration.Generation, [.. configuration.Members.Select(Of)], [.. configuration.Next.Select(Of)])
+        {
+            Restored = configuration.Restored,
+        };
 
     /// <summary>Converts to a message.</summary>
-    public VolumeConfiguration ToMessage() =>
-        new() { Generation = Generation, Members = { Members.Select(ToMessage) }, Next = { Next.Select(ToMessage) } };
+    public VolumeConfiguration ToMessage() => new()
+    {
+        Generation = Generation,
+        Restored = Restored,
+        Members = { Members.Select(ToMessage) },
+        Next = { Next.Select(ToMessage) },
+    };
 
     private static StoredMember Of(ConfigurationMember member) => new([.. member.Disks], member.Role, member.Zone);
 

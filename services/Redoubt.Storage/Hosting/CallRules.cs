@@ -56,7 +56,7 @@ internal static class CallRules
     /// <summary>Peers, replicas and the issuer make these calls all the time. Work that they leave ends idleness by itself.</summary>
     public static bool IsPoll(string method) => method.AsSpan(method.LastIndexOf('/') + 1)
         is "GetState" or "GetProcessState" or "GetBranchStates" or "Attend" or "GetSlot" or "LocateLsn"
-        or "SyncPins" or "List" or "Inspect";
+        or "SyncPins" or "List" or "Inspect" or "CompareDisks";
 
     /// <summary>The volume that a request names; null: such a request can only be for the root.</summary>
     public static string? VolumeOf(object request) => request switch

@@ -113,6 +113,9 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         return Task.FromResult(StateOf(volume));
     }
 
+    public override Task<SegmentState> CompareDisks(CompareDisksRequest request, ServerCallContext context) =>
+        Task.FromResult(context.Segment(request.Segment).CompareDisks(request));
+
     public override Task<SegmentState> TellMembers(TellMembersRequest request, ServerCallContext context) =>
         throw Refusal.Generation.ToException("only the operator or the supervisor makes a disk a member; upgrade the calling process");
 

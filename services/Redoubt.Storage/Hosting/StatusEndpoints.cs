@@ -152,6 +152,9 @@ internal static class StatusEndpoints
             Disk = s.Disk,
             Generation = (long)s.Membership,
             Membership = StandingOf(s),
+            Run = (long?)s.History?.Runs.LastOrDefault()?.Id,
+            DiskVersion = (long?)s.History?.Version,
+            Rollback = s.Rollback.Length > 0 ? s.Rollback : null,
             Writer = s.Writer,
             WriterSilentMs = (long)segment.Silence.Duration.TotalMilliseconds,
         };
@@ -169,6 +172,7 @@ internal static class StatusEndpoints
     {
         { Configuration: null, Joined: true } => MembershipStates.Unconfigured,
         { Configuration.Next.Count: > 0 } or { WantedGeneration: > 0 } => MembershipStates.Changing,
+        { Configuration: not null, Unchecked: true } => MembershipStates.Checking,
         { Vote: null } => MembershipStates.Learner,
         _ => MembershipStates.Member,
     };

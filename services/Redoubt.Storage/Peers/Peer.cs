@@ -47,6 +47,9 @@ internal sealed class Peer : IDisposable
 
     public int Index { get; }
 
+    /// <summary>The newest generation that restored the volume, of all configurations that were followed.</summary>
+    public ulong Restored { get; private set; }
+
     /// <summary>Where it is.</summary>
     public string Address => _address.Current;
 
@@ -67,6 +70,7 @@ internal sealed class Peer : IDisposable
     {
         lock (_address)
         {
+            Restored = Math.Max(Restored, configuration?.Restored ?? 0);
             if (_address.Follow(configuration))
             {
                 _usual.Renew();

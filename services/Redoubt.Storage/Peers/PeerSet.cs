@@ -27,6 +27,9 @@ internal sealed class PeerSet : IDisposable
         _peers = [.. peers];
     }
 
+    /// <summary>Raised with each state that a peer reports, outside all locks.</summary>
+    public event Action<SegmentState>? Heard;
+
     public IReadOnlyList<Peer> All => _peers;
 
     /// <summary>False: the channels are another set's.</summary>
@@ -49,15 +52,21 @@ internal sealed class PeerSet : IDisposable
         return [.. _peers.Zip(answers).Where(a => a.Second is not null).Select(a => (a.First, a.Second!))];
     }
 
-    /// <summary>What one copy says; null when it does not answer.</summary>
+    /// <summary>What one copy says; null when it does not answer, or its WAL may be of a history that a restore has ended.</summary>
     public async Task<SegmentState?> StateAsync(Peer peer, int group, CancellationToken cancellation)
     {
         try
         {
             var state = await peer.Client.GetStateAsync(Id(group), deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation)
                 .ConfigureAwait(false);
+            if (state.Epoch > 0 && (state.Membership < peer.Restored || state.Abandoned))
+            {
+                return null;
+            }
+
             _known[(peer.Index, group)] = state.Scl;
             Follow(state.Configuration);
+            Heard?.Invoke(state);
             return state;
         }
         catch (RpcException)

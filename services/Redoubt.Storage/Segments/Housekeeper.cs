@@ -109,6 +109,7 @@ internal sealed class Housekeeper(SegmentContext context, SegmentLedger ledger, 
         FreeSpaceFirst();
         ledger.PersistHorizon();
         ledger.MarkLog(MarkWhenIdle);
+        ledger.KeepDiskMemory(atOnce: false);
         using var lease = slot.Acquire();
         var store = lease.Store;
         var (hits, misses) = store.TakeCacheCounts();

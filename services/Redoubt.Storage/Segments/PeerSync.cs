@@ -116,7 +116,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
     /// <summary>Takes this copy out when its disk lies again and again and the others are a write quorum without it, and in again when they are not.</summary>
     private async Task<bool> IsOutAsync(CancellationToken cancellation)
     {
-        if (context.Seat is not null || (!context.Trust.IsLost && !ledger.IsQuarantined))
+        if (context.Seat is not null || ledger.IsAbandoned || (!context.Trust.IsLost && !ledger.IsQuarantined))
         {
             // The root decides for the whole disk.
             return ledger.IsQuarantined;

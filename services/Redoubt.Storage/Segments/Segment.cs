@@ -48,6 +48,7 @@ internal sealed partial class Segment : IDisposable
     private readonly LogForPeers _logForPeers;
     private readonly StoreForPeers _storeForPeers;
     private readonly Joining _joining;
+    private readonly DiskCheck _diskCheck;
     private readonly PeerSync _peerSync;
     private readonly StoreDiscarder _discarder;
     private readonly PinSync _pinSync;
@@ -112,6 +113,7 @@ internal sealed partial class Segment : IDisposable
             _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
             _archive = archive is null ? null : new SegmentArchive(_context, _ledger, () => (_slot.Bytes, _applier.Rows), peers, _pinned, volume.Snapshots, archive, options.Archive!);
             _ledger.OpenLog();
+            _diskCheck = new DiskCheck(_context, _ledger, peers);
         }
         catch
         {
@@ -285,6 +287,13 @@ internal sealed partial class Segment : IDisposable
     /// <inheritdoc cref="Joining.Configure"/>
     public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
 
+    /// <inheritdoc cref="DiskCheck.Answer"/>
+    public SegmentState CompareDisks(CompareDisksRequest request)
+    {
+        _diskCheck.Answer(request);
+        return State();
+    }
+
     /// <inheritdoc cref="Joining.RequireAsync"/>
     public Task RequireMemberAsync(CancellationToken cancellation) => _joining.RequireAsync(cancellation);
 
@@ -334,7 +343,7 @@ internal sealed partial class Segment : IDisposable
     public ReplicaRequests Requests => _ledger.Requests;
 
     /// <inheritdoc cref="SegmentLedger.IsQuarantined"/>
-    public bool IsQuarantined => _ledger.IsQuarantined;
+    public bool IsQuarantined => _ledger.IsQuarantined && !_ledger.IsAbandoned;
 
     /// <inheritdoc cref="SegmentLedger.IsFollowed"/>
     public bool IsFollowed => _ledger.IsFollowed;
@@ -346,7 +355,8 @@ internal sealed partial class Segment : IDisposable
     public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) => _storeForPeers.Read(held);
 
     /// <inheritdoc cref="PeerSync.RunAsync"/>
-    public Task RunGossipAsync(CancellationToken cancellation) => Task.WhenAll(_peerSync.RunAsync(cancellation), _discarder.RunAsync(cancellation));
+    public Task RunGossipAsync(CancellationToken cancellation) =>
+        Task.WhenAll(_diskCheck.RunAsync(cancellation), _peerSync.RunAsync(cancellation), _discarder.RunAsync(cancellation));
 
     /// <inheritdoc cref="Applier.ApplySome"/>
     public bool ApplySome(bool inBackground = false) => _applier.ApplySome(inBackground);
@@ -370,6 +380,7 @@ internal sealed partial class Segment : IDisposable
     {
         try
         {
+            _ledger.KeepDiskMemory(atOnce: true);
             _ledger.Dispose();
         }
         finally

@@ -9,6 +9,7 @@ using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Rollbacks;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -20,8 +21,11 @@ internal sealed record SegmentFile
 {
     public const string FileName = "segment";
 
-    /// <summary>The newest format: of a branch, and of a volume that has had one. Its pins are in a <see cref="PinFile"/>.</summary>
-    public const int Format = 7;
+    /// <summary>The newest format: of a root that has a <see cref="Memory"/>. An earlier program would drop that.</summary>
+    public const int Format = 8;
+
+    /// <summary>Of a branch, and of an earlier root that has had one. Both keep their pins in a <see cref="PinFile"/>.</summary>
+    public const int FormatWithBranches = 7;
 
     /// <summary>Of every other volume, which earlier programs can open.</summary>
     public const int FormatWithoutBranches = 6;
@@ -94,11 +98,15 @@ internal sealed record SegmentFile
     /// <summary>Which folder <c>pages-N</c> is the page store.</summary>
     public int StoreGeneration { get; init; }
 
-    /// <summary>By which configurations name this disk. Made with the file, and never changed.</summary>
+    /// <summary>By which configurations name this disk. Made with the file, and anew when the disk is found to be older.</summary>
     public string DiskId { get; init; } = "";
 
     /// <summary>The newest that was heard; null: none.</summary>
     public StoredConfiguration? Configuration { get; init; }
+
+    /// <summary>Of a root; null: no run has stored any yet.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DiskMemory? Memory { get; init; }
 
     /// <summary>Of format 5, until there is a configuration: the disks that replaced the first ones.</summary>
     public List<PlaceHolder> Members { get; init; } = [];
@@ -117,7 +125,7 @@ internal sealed record SegmentFile
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PinFile.Extent? StoredPins { get; init; }
 
-    private bool IsOfNewestFormat => IsBranched || Standings is not null;
+    private bool HasPinFile => IsBranched || Standings is not null;
 
     [JsonIgnore]
     public bool HasShape => Copies != 0;
@@ -233,7 +241,7 @@ internal sealed record SegmentFile
 
     /// <summary>Makes this the durable state.</summary>
     public void Write(IDisk disk, string folder) =>
-        _pinFile.Write(disk, folder, IsOfNewestFormat ? Pins : [], extent => Replace(disk, folder, extent));
+        _pinFile.Write(disk, folder, HasPinFile ? Pins : [], extent => Replace(disk, folder, extent));
 
     /// <summary>What the file holds.</summary>
     public (byte[] Header, byte[] Json) Encode() => Encode(_pinFile.Stored);
@@ -256,7 +264,8 @@ internal sealed record SegmentFile
 
     private (byte[] Header, byte[] Json) Encode(PinFile.Extent? pins)
     {
-        var (format, stored) = IsOfNewestFormat ? (Format, this with { Pins = [], StoredPins = pins }) : (FormatWithoutBranches, this);
+        var (format, stored) = HasPinFile ? (FormatWithBranches, this with { Pins = [], StoredPins = pins }) : (FormatWithoutBranches, this);
+        format = Memory is null ? format : Format;
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(stored, SegmentFileJson.Default.SegmentFile);
         return (Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"redoubt-segment {format} {Crc32C.Compute(json):x8}\n")), json);
     }

@@ -1,5 +1,6 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Rollbacks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -11,6 +12,7 @@ internal sealed partial class SegmentLedger
 
     private string JoiningMessage => _configuration is null ? "new disk: waits for a configuration from the operator or the supervisor"
         : _voice?.Obstacle is { } obstacle ? obstacle
+        : !IsNamed && IsFormerMember ? $"learner: {RollbackMessages.Waiting}"
         : !IsNamed ? $"learner: copies the volume until the operator or the supervisor makes it a member; complete to {new Lsn(_core.Chain.Scl)}"
         : !HasJoinTarget ? $"joining: asks the members that have configuration {Generation}"
         : $"joining: complete to {new Lsn(_core.Chain.Scl)} of {new Lsn(_file.JoinTarget)}";
@@ -30,7 +32,7 @@ internal sealed partial class SegmentLedger
         lock (_gate)
         {
             RequireGeneration(generation);
-            if (!Joined)
+            if (!Votes)
             {
                 throw DoesNotCount();
             }
@@ -196,7 +198,8 @@ internal sealed partial class SegmentLedger
 
     /// <summary>Why this copy does not count.</summary>
     public SegmentNotReadyException DoesNotCount() => Locked(() => new SegmentNotReadyException(
-        NotReadyReason.Joining, $"{_context.Name} does not count in quorums: {OutOfService ?? (Joined ? LackingMessage : JoiningMessage)}"));
+        NotReadyReason.Joining, $"{_context.Name} does not count in quorums: "
+        + (OutOfService ?? (!Joined ? JoiningMessage : _isUnchecked ? RollbackMessages.Unchecked : LackingMessage))));
 
     /// <summary>True while this copy has taken itself out, as its disk cannot be trusted.</summary>
     public bool IsQuarantined => Locked(() => OutOfService is not null);
@@ -225,9 +228,9 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    private bool CountsLocked => Joined && !_core.LacksLog && OutOfService is null;
+    private bool CountsLocked => Votes && !_core.LacksLog && OutOfService is null;
 
-    private string? OutOfService => (_voice?.Root.Quarantine ?? _file.Quarantine) is { Length: > 0 } why ? why : null;
+    private string? OutOfService => (_voice?.Root.Quarantine ?? WhyOut) is { Length: > 0 } why ? why : null;
 
     private void RequireInService()
     {

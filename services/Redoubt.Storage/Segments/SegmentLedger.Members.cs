@@ -2,19 +2,25 @@ using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Rollbacks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
 
-/// <content>The volume's configuration, and whether this disk votes under it (docs/decisions/0115). A branch stores neither: it follows
-/// its root (docs/decisions/0143).</content>
+/// <content>The volume's configuration, and whether this disk votes under it (docs/decisions/0115 and 0155). A branch stores neither:
+/// it follows its root (docs/decisions/0143).</content>
 internal sealed partial class SegmentLedger
 {
     private volatile VolumeConfiguration? _configuration;  // the file's, with the addresses that were heard since the start
+    private ulong _writtenUnder;    // the generation when a writer last opened a stream
 
     // Of a root.
     private volatile RootSeat _seat;
     private ulong _wantedGeneration;
+    private readonly DiskWitness? _witness;
+    private readonly bool _isDiskNew;
+    private volatile bool _isUnchecked;
+    private bool _isOlder;          // and that could not be stored yet
 
     // Of a branch.
     private volatile BranchVoice? _voice;
@@ -63,9 +69,26 @@ internal sealed partial class SegmentLedger
     /// <summary>True while this disk is in the next set and has not learned what it must catch up with.</summary>
     public bool AwaitsJoinTarget => Locked(() => !Joined && !HasJoinTarget && IsNamed);
 
+    /// <summary>True while the disk withholds its vote because it may be older than others have seen it.</summary>
+    public bool IsUnchecked => _isUnchecked;
+
+    /// <summary>True when the disk has missed a restore of its volume. It then takes and serves nothing.</summary>
+    public bool IsAbandoned => Memory.Rollback == RollbackKind.Abandoned;
+
+    private DiskWitness Witness => _witness ?? _context.Seat!.Root._witness!;
+
+    private DiskMemory Memory => Volatile.Read(ref _file).Memory ?? DiskMemory.None;
+
+    private bool Votes => Joined && !_isUnchecked;
+
+    /// <summary>Release 0.2.0 has not stored that a disk was a member, but only one that votes grants an epoch.</summary>
+    private bool IsFormerMember => _witness is not null && !_file.Joined && (Memory.WasMember || _file.Writer is { Length: > 0 });
+
+    private string WhyOut => IsAbandoned ? RollbackMessages.Abandoned : _file.Quarantine;
+
     private bool Joined => _context.Seat is null ? _file.Joined : _voice is { Votes: true };
 
-    private Vote? VoteLocked => Joined && _configuration is not null ? new Vote { Disk = DiskId, Generation = Generation } : null;
+    private Vote? VoteLocked => Votes && _configuration is not null ? new Vote { Disk = DiskId, Generation = Generation } : null;
 
     private bool IsNamed => _context.Seat is null ? Quorum.SeatOf(_file.DiskId).Counts : _voice is { Obstacle: null };
 
@@ -104,6 +127,7 @@ internal sealed partial class SegmentLedger
             }
 
             var seat = QuorumOf(configuration).SeatOf(_file.DiskId);
+            bool isRestore = configuration.Restored > Generation;
             Persist(_file.Fix((int)_context.Options.PgVersion, _context.Options.Shape) with
             {
                 Configuration = StoredConfiguration.Of(configuration),
@@ -111,7 +135,13 @@ internal sealed partial class SegmentLedger
                 JoinTarget = 0,
                 PinsLearned = false,
                 Members = [],
+                Memory = Memory.Under(seat, Quorum.SeatOf(_file.DiskId).InMembers, IsFormerMember, isRestore, _context.Time),
             });
+            if (isRestore && seat.InMembers)
+            {
+                Witness.NoteRestore();
+            }
+
             _configuration = configuration;
             _context.Logger.Configured(_context.Group, Generation, _file.DiskId, seat.InMembers ? "a member" : seat.InNext ? "joining" : "a learner");
             EndOlderVotes();
@@ -121,6 +151,105 @@ internal sealed partial class SegmentLedger
         Reconfigured.Set();
         PeersWanted.Set();
         PinsWanted.Set();
+    }
+
+    /// <summary>Of a root that starts: stores the new run, and does not vote until <see cref="AdmitVote"/>.</summary>
+    public void WithholdVote()
+    {
+        lock (_gate)
+        {
+            // A volume of release 33c64ee gets its first configuration from the disks that count.
+            _isUnchecked = _hasPeers && !_isDiskNew && _file is not { Joined: true, Configuration: null };
+            TellBranches();
+        }
+
+        KeepDiskMemory(atOnce: true);
+    }
+
+    /// <summary>Enough others know nothing better.</summary>
+    public void AdmitVote()
+    {
+        lock (_gate)
+        {
+            if (!_isUnchecked || _isOlder)
+            {
+                return;
+            }
+
+            _isUnchecked = false;
+            TellBranches();
+        }
+
+        PinsWanted.Set();
+    }
+
+    /// <summary>If a sighting shows that this disk was put back, it takes a new id, and so is a learner that has a head start.</summary>
+    /// <param name="sightings">Of any disks.</param>
+    /// <param name="witness">Whose they are, for the log.</param>
+    public void CompareDisk(IReadOnlyList<Sighting> sightings, string witness)
+    {
+        if (Locked(Evidence) is null)
+        {
+            return;
+        }
+
+        using var change = _changes.EnterScope();
+        lock (_gate)
+        {
+            if (Evidence() is not { } evidence)
+            {
+                return;
+            }
+
+            var kind = Votes || Memory.Rollback == RollbackKind.NoticedLate ? RollbackKind.NoticedLate : RollbackKind.Noticed;
+            (_isOlder, _isUnchecked) = (true, true);
+            try
+            {
+                Persist(_file with
+                {
+                    DiskId = _context.Random.GetHexString(16, lowercase: true),
+                    Joined = false,
+                    JoinTarget = 0,
+                    PinsLearned = false,
+                    Memory = IsAbandoned ? Memory : Memory.With(kind, _context.Time) with { WasMember = Memory.WasMember || _file.Joined },
+                });
+                (_isOlder, _isUnchecked) = (false, false);
+                _context.Logger.DiskPutBack(_context.Group, evidence.Disk, witness, evidence.Version, _file.DiskId);
+            }
+            finally
+            {
+                _writers.ForEach(w => w.Fail(DoesNotCount()));
+                TellBranches();
+            }
+        }
+
+        PeersWanted.Set();
+
+        Sighting? Evidence() =>
+            sightings.FirstOrDefault(s => s.Group == _context.Group && s.Disk == _file.DiskId && s.Contradicts(Witness.History));
+    }
+
+    /// <inheritdoc cref="DiskWitness.See"/>
+    public bool See(SegmentState peer) => Locked(() => _configuration is { } known && Witness.See(peer, known));
+
+    /// <summary>Of a root: stores a new version if anything was written, and new sightings. A failure is tried again later.</summary>
+    /// <param name="atOnce">False: about once a second at most.</param>
+    public void KeepDiskMemory(bool atOnce)
+    {
+        using var change = _changes.EnterScope();
+        try
+        {
+            if (_witness is not null && _configuration is not null && Locked(() => _witness.TakeDue(atOnce)) is { } isChange)
+            {
+                Persist(_file, isChange);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The work that frees space comes after this.
+            Witness.NoteWrite();
+            _context.BackgroundFailed(e.Message);
+        }
     }
 
     /// <summary>Of a root: changes <see cref="Standings"/> durably. Commits go on meanwhile.</summary>
@@ -197,6 +326,19 @@ internal sealed partial class SegmentLedger
 
     private Quorum QuorumOf(VolumeConfiguration? configuration) => new(configuration, _context.Options.Shape, _context.Group);
 
+    private void DescribeRollbacks(SegmentState state)
+    {
+        state.AwaitsAll = _writtenUnder < _configuration?.Restored && Witness.IsJustRestored;
+        state.Abandoned = (_context.Seat?.Root ?? this).IsAbandoned;
+        if (_witness is not null)
+        {
+            state.History = _witness.History;
+            state.Seen.AddRange(_witness.Seen);
+            (state.Unchecked, state.FormerMember) = (_isUnchecked, IsFormerMember);
+            state.Rollback = RollbackMessages.Describe(Memory, _context.Options.Name, IsFormerMember, _context.Time);
+        }
+    }
+
     private void TakeAddresses(VolumeConfiguration heard)
     {
         if (_configuration is { } mine && heard.Generation == mine.Generation)
@@ -219,7 +361,7 @@ internal sealed partial class SegmentLedger
         WakeWriters();
     }
 
-    private RootSeat SeatLocked() => new(_file.DiskId, _configuration, VoteLocked is not null, _file.MemberSince, _file.Quarantine);
+    private RootSeat SeatLocked() => new(_file.DiskId, _configuration, VoteLocked is not null, _file.MemberSince, WhyOut);
 
     private void TellBranches()
     {

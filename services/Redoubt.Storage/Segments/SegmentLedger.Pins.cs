@@ -213,7 +213,7 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>True when this copy has joined the volume: its silence about a pin means that it never took it.</summary>
-    public bool HasJoined => Locked(() => Joined);
+    public bool HasJoined => Locked(() => Votes);
 
     /// <summary>Forgets deleted pins that no copy has in force.</summary>
     /// <param name="others">What all other copies answered.</param>

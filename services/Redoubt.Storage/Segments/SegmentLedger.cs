@@ -7,6 +7,7 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
+using Redoubt.Storage.Rollbacks;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Segments;
@@ -61,8 +62,10 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         PeersWanted = new WakeUp(context.Time);
         PinsWanted = new WakeUp(context.Time);
         Reconfigured = new WakeUp(context.Time);
+        _isDiskNew = !context.Disk.FileExists(Path.Combine(context.Folder, SegmentFile.FileName));
         _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group, context.Random);
         _configuration = context.Seat is null ? _file.Configuration?.ToMessage() : null;
+        _witness = context.Seat is null ? new DiskWitness(Memory, context.Random, context.Time) : null;
         _wantedGeneration = BranchStanding.WantedGeneration(_file.Standings);
         _seat = SeatLocked();
 
@@ -187,7 +190,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         {
             RequireInService();
             _core.RequireWriter(writer.Epoch);
-            if (!Joined)
+            if (!Votes)
             {
                 throw DoesNotCount();
             }
@@ -199,6 +202,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
             _writers.ForEach(w => w.IsReplaced = true);
             _writers.Add(writer);
+            _writtenUnder = Generation;
             if (greeted is not null)
             {
                 _greeted.Add(writer);
@@ -300,6 +304,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
                 _sclMovedAt = Environment.TickCount64;
             }
 
+            Witness.NoteWrite();
             WakeWriters();
         }
 
@@ -432,15 +437,23 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
     /// <summary>Changes the segment file; what was decided takes effect when it is durable. The VDL goes with all that is persisted: a copy that has nothing to do knows after a
     /// restart, too, that it is complete above the horizon, and recovery that it need not look below.</summary>
-    private void Persist(SegmentFile next)
+    private void Persist(SegmentFile next, bool isChange = true)
     {
         if (!_changes.IsHeldByCurrentThread)
         {
             throw new InvalidOperationException("the segment file would change without its lock");
         }
 
-        next = Locked(() => next with { Vdl = _core.Vdl, GroupVdl = _core.GroupVdl });
-        if (next is { Joined: true, Configuration.Generation: > 1 } && !_file.Joined)
+        next = Locked(() => next with
+        {
+            Vdl = _core.Vdl,
+            GroupVdl = _core.GroupVdl,
+            Memory = _witness?.Stamp(next.Memory ?? DiskMemory.None, isChange),
+        });
+
+        // A disk that a restore makes a member keeps its standing in the branches: there is nobody from whom it could join them.
+        bool isRestored = next.Configuration?.Restored > (_file.Configuration?.Restored ?? 0) && IsFormerMember;
+        if (next is { Joined: true, Configuration.Generation: > 1 } && !_file.Joined && !isRestored)
         {
             next = next with { MemberSince = next.Configuration.Generation };
         }
@@ -449,7 +462,10 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         lock (_gate)
         {
             Volatile.Write(ref _file, next);
+            _witness?.Stored(next.Memory!);
         }
+
+        _context.Seat?.Root.Witness.NoteWrite();
     }
 
     private T Locked<T>(Func<T> look)
@@ -498,6 +514,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             WantedGeneration = _wantedGeneration > Generation ? _wantedGeneration : 0,
             ReplicasXmin = _pins.ReplicasXmin,
         };
+        DescribeRollbacks(state);
         if (_context.Seat is null)
         {
             ReleasedMembers.Describe(state, _file, _context.Options.Index, Quorum.SeatOf(_file.DiskId));
@@ -510,6 +527,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             (_, { } repair, _) => (SegmentStates.Repairing, repair),
             (_, _, false) => (SegmentStates.Repairing, JoiningMessage),
             _ when _core.LacksLog => (SegmentStates.Repairing, LackingMessage),
+            _ when _isUnchecked => (SegmentStates.Behind, RollbackMessages.Unchecked),
             _ when !_heardOfOthers => (SegmentStates.Behind, "just started: its peers' positions are not known yet"),
             _ when IsBehindForLong() => (SegmentStates.Behind, $"complete to {new Lsn(chain.Scl)}, the group's WAL reaches {new Lsn(Math.Max(_core.GroupVdl, chain.DurableEnd))}"),
             _ => (SegmentStates.Complete, ""),

@@ -110,6 +110,7 @@ internal sealed class GoldenCase
                         {
                             Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, Quarantined = description.Quarantined,
                             Membership = description.Membership, Writer = description.Writer, WriterSilentMs = description.WriterSilentMs,
+                            Rollback = description.Rollback,
                             Archive = cluster.Spec.ObjectStore is null ? null
                                 : description.Archive is { } archive ? archive.Report(Now)
                                 : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000", EstimatedRestoreSeconds = 7 }

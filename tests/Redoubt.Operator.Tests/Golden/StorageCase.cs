@@ -35,6 +35,9 @@ internal sealed class StorageCase : PodCase
     /// <summary>Null: the program of release 33c64ee, which does not say.</summary>
     [JsonPropertyName("membership")] public string? Membership { get; init; }
 
+    /// <summary>What was put back lately.</summary>
+    [JsonPropertyName("rollback")] public string? Rollback { get; init; }
+
     /// <summary>Who has the last epoch, and how long the copy has heard no writer; null: the program of release 33c64ee.</summary>
     [JsonPropertyName("writer")] public string? Writer { get; init; }
     [JsonPropertyName("writerSilentMs")] public long? WriterSilentMs { get; init; }

@@ -79,6 +79,7 @@ internal sealed class ArchivedVolume : IAsyncDisposable
         await Volume.StopAsync(0);
         meanwhile?.Invoke();
         await Volume.StartAsync(0);
+        await Volume.UntilSettledAsync();
         await Writer.ConnectAsync(0);
         await Writer.TellDurableAsync(0, Writer.Vdl = Writer.End);
     }

@@ -8,6 +8,9 @@ namespace Redoubt.Storage.Branches.Members;
 /// <param name="made">The generation under which the branch was made.</param>
 internal sealed class BranchSeat(GroupBranches group, string volume, ulong made)
 {
+    /// <summary>The same group's ledger in the root.</summary>
+    public SegmentLedger Root => group.Root;
+
     /// <summary>As of now. Takes no lock.</summary>
     public BranchVoice Voice() => group.VoiceIn(volume, made);
 

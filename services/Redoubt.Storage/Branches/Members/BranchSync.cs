@@ -43,7 +43,7 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
                 if (isDue || isJoining)
                 {
                     bool askAll = isJoining || polledAt is null;
-                    polledAt = context.Time.GetTimestamp();
+                    polledAt = group.Root.Seat.Votes ? context.Time.GetTimestamp() : null;
                     isJoining = await RoundAsync(askAll, cancellation).ConfigureAwait(false);
                 }
 

@@ -40,10 +40,10 @@ public sealed class CreateBranchTests
         string file = Path.Combine(cluster.Volume.DataDir(0), "group-0", "segment");
         await cluster.SnapshotAsync("same");
         Assert.Empty(await cluster.ListAsync());
-        Assert.StartsWith("redoubt-segment 6 ", await File.ReadAllTextAsync(file), StringComparison.Ordinal);
+        Assert.DoesNotContain("StoredPins", await File.ReadAllTextAsync(file), StringComparison.Ordinal);
 
         await cluster.CreateAsync("same");
-        Assert.StartsWith("redoubt-segment 7 ", await File.ReadAllTextAsync(file), StringComparison.Ordinal);
+        Assert.Contains("StoredPins", await File.ReadAllTextAsync(file), StringComparison.Ordinal);
         var snapshots = cluster.Volume.Snapshots(0);
         Assert.Equal("same", Assert.Single((await snapshots.ListAsync(new() { Volume = cluster.Root })).Snapshots).Name);
         const string PinName = "branch:same";
