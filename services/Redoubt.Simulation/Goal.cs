@@ -44,6 +44,12 @@ public enum Goal
     /// <summary>A copy knew that it lacked log that it had acknowledged.</summary>
     DamagedCopyAnswered,
 
+    /// <summary>One disk was put back while the volume was in use.</summary>
+    DiskPutBack,
+
+    /// <summary>The issuer made members of disks that were put back.</summary>
+    VolumeRestored,
+
     /// <summary>A fault right after a copy granted an epoch.</summary>
     FaultAfterGrant,
 

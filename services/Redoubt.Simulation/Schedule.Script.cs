@@ -15,6 +15,9 @@ public sealed partial class Schedule
 
     internal IReadOnlyList<StorageNode> Nodes => _nodes;
 
+    /// <summary>True while no copy moves to another process.</summary>
+    internal bool IsStill => _replacing.Count == 0;
+
     /// <summary>End of the log that clients were told is durable.</summary>
     internal ulong AcknowledgedEnd => _truth.End;
 
@@ -52,6 +55,28 @@ public sealed partial class Schedule
         node.BranchDisk.IsDamaged = true;
         _issuer.SetLeaving(node.Index, _processes.All.First(n => n.Index == node.Index && n != node));
         _nodes[node.Index] = node;
+    }
+
+    internal Backup BackUp() => new([.. _nodes.Select(node => node.SnapshotDisk())], _issuer.Newest, _truth.Save());
+
+    /// <summary>Disaster recovery: all processes die, and all disks are put back. The caller starts the processes.</summary>
+    internal void Restore(Backup backup)
+    {
+        _isRestored = true;
+        _writers.ForEach(writer => writer.Die());
+        foreach (var node in _nodes)
+        {
+            node.Crash(power: true);
+        }
+
+        // Copying the disks takes longer than any message is under way.
+        RunFor(seconds: 10);
+        backup.UndoTruth();
+        foreach (var (node, disk) in _nodes.Zip(backup.Disks))
+        {
+            node.PutBack(disk);
+            node.IsDamaged = disk.IsDamaged;
+        }
     }
 
     /// <summary>Runs events, with all checks after each, until a condition holds, a promise is broken, or the time is over.</summary>

@@ -12,7 +12,7 @@ namespace Redoubt.Simulation;
 /// </summary>
 public sealed partial class Schedule
 {
-    private const int FaultKinds = 17;
+    private const int FaultKinds = 19;
     private static readonly TimeSpan Peace = TimeSpan.FromSeconds(90);
     private readonly SimulatedTime _time = new();
     private readonly Random _random;
@@ -26,6 +26,7 @@ public sealed partial class Schedule
     private readonly Snapshots _snapshots;
     private readonly Archived? _archived;
     private readonly Issuer _issuer;
+    private readonly OlderDisks _olderDisks;
     private readonly Profile _profile;
     private readonly int _faultEveryMs;
     private readonly int[] _faultKinds;         // that this schedule draws from
@@ -36,6 +37,7 @@ public sealed partial class Schedule
     private readonly HashSet<int> _replacing = [];
     private bool _isPeace;
     private bool _isOver;
+    private bool _isRestored;   // whoever did that starts the writers from then on
 
     /// <param name="seed">Decides everything.</param>
     /// <param name="trace">Gets what happens, line by line.</param>
@@ -68,6 +70,7 @@ public sealed partial class Schedule
 
         _trace = trace;
         _issuer = new Issuer(_shape, _time, _network, _random, _processes, _truth, trace);
+        _olderDisks = new OlderDisks(_processes, _issuer, _random, _time);
         _watch = new Watch(_processes, new DurabilityWatch(_shape, _processes, _issuer, _truth), _truth);
         _faultEveryMs = _profile.IsLight ? _random.Next(60, 400) : _random.Next(100, 1500);
 
@@ -161,10 +164,17 @@ public sealed partial class Schedule
             NextFaultyRequest();
         }
 
+        // The models of the archive and of branches cannot go back.
+        var disaster = Seed % 4 == 3 && Tree is null && _archived is null ? new Disaster(this, _time, _random, _profile.Faults) : null;
         while (_violation is null && _time.Failure is null && !IsOver() && _time.Step())
         {
             Events++;
             Attempt(Look);
+        }
+
+        if (Violation is null && disaster?.Strike() is { } failure)
+        {
+            Violated(failure);
         }
 
         return _violation ?? _time.Failure?.ToString();
@@ -189,6 +199,11 @@ public sealed partial class Schedule
 
     private void SilenceSoon(Writer writer) => _time.After(_profile.LastWrites, () =>
     {
+        if (_isRestored)
+        {
+            return;
+        }
+
         if (writer.Serves)
         {
             writer.FallSilent();
@@ -211,8 +226,10 @@ public sealed partial class Schedule
 
     private bool IsOver() => _isPeace && Events % (_profile.IsLight ? 16 : 64) == 0 && (_replacing.Count == 0 || _time.Now > _profile.Faults + Peace) && (_time.Now > _profile.Faults + Peace ? Fails(WhatIsNotWhole()) : _isOver && _writers[^1].IsIdle && WhatIsNotWhole() is null);
 
-    internal string? WhatIsNotWhole() => (_issuer.IsSettled ? null : "the issuer has not settled") ?? _watch.WhatIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong()
-        ?? _branchUser?.WhatIsLeft;
+    internal string? WhatIsNotWhole() =>
+        WhatCopyIsNotWhole() ?? _snapshots.WhatIsWrong() ?? _archived?.WhatIsWrong() ?? _branchUser?.WhatIsLeft;
+
+    internal string? WhatCopyIsNotWhole() => _issuer.IsSettled ? _watch.WhatIsNotWhole() : "the issuer has not settled";
 
     private bool Fails(string? notWhole)
     {
@@ -285,6 +302,12 @@ public sealed partial class Schedule
         else if (node.IsDamaged)
         {
             Attempt(() => node.Do(_ => _watch.LookWhetherWhole(node)));
+        }
+
+        if (node.WasPutBack && _nodes[node.Index] == node && !_successors.ContainsKey(node.Index) && !_issuer.Names(node))
+        {
+            // As the operator, which sees a learner in the pod's status.
+            _issuer.Resume();
         }
 
         if (!node.IsRetired)
@@ -457,6 +480,9 @@ public sealed partial class Schedule
                 break;
             case 16:
                 _issuer.LoseRecord();
+                break;
+            case 17 or 18 when _olderDisks.Inject(node, MayDamage(node) && _replacing.Count == 0):
+                _time.After(after, () => StartSafely(node));
                 break;
             default:
                 break;

@@ -18,6 +18,12 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         {
             foreach (var group in node.Disk is { IsDead: false } ? node.CopiesOf(volume) : [])
             {
+                // Its history may have been undone.
+                if (node.WasPutBack && (group.Ledger.IsUnchecked || group.Ledger.IsAbandoned))
+                {
+                    continue;
+                }
+
                 int disks = node.Disks + (volume == StorageNodes.Root ? 0 : node.BranchDisk.FoldersLost);
                 var (epoch, scl, applied, vdl, horizon) = group.Ledger.Positions();
                 _seen.TryGetValue((node.Number, group.Group), out var before);

@@ -1,6 +1,6 @@
-using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Simulation.Volume;
+using static Redoubt.Simulation.Tests.VolumeScript;
 
 namespace Redoubt.Simulation.Tests;
 
@@ -186,26 +186,6 @@ public sealed class ScriptedScheduleTests
             Open(schedule);
             Assert.InRange(schedule.AcknowledgedEnd, at, ulong.MaxValue);
         });
-
-    private static void Run(int copies, int groups, int seeds, Action<Schedule, Writer> script)
-    {
-        // Seeds that 3 divides have an archive, which these scripts do not need.
-        foreach (int seed in Enumerable.Range(1, 2 * seeds).Where(seed => seed % 3 != 0).Take(seeds))
-        {
-            // Continuations must run on the simulation's thread, not in xUnit's context.
-            SynchronizationContext.SetSynchronizationContext(null);
-            var schedule = new Schedule(seed, shape: VolumeShape.ForCopies(copies, groups));
-            script(schedule, schedule.Begin());
-            Assert.True(schedule.Violation is null, $"seed {seed}: {schedule.Violation}");
-        }
-    }
-
-    private static Writer Open(Schedule schedule)
-    {
-        var writer = schedule.StartWriter();
-        Assert.True(schedule.RunUntil(() => writer.Serves, seconds: 20), schedule.Violation ?? "no writer opens the volume");
-        return writer;
-    }
 
     private static StorageNode CopyEverything(Schedule schedule, int copy)
     {

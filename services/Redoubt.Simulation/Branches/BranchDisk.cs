@@ -37,6 +37,18 @@ internal sealed class BranchDisk(DiskImage image)
         IsDamaged = true;
     }
 
+    /// <summary>Remembers what the branches hold, and where they are rotten.</summary>
+    /// <returns>Brings that back after <see cref="Wiped"/>, as putting the disk back does.</returns>
+    public Action Save()
+    {
+        var (held, rotten) = (_held.ToList(), Rotten.ToList());
+        return () =>
+        {
+            held.ForEach(pair => _held[pair.Key] = pair.Value);
+            Rotten.UnionWith(rotten);
+        };
+    }
+
     /// <summary>The whole disk is lost.</summary>
     public void Wiped(bool hasBranches)
     {

@@ -58,6 +58,17 @@ internal sealed class DiskImage
         }
     }
 
+    /// <summary>Becomes a crash-consistent copy of another disk: what is durable there, and nothing else.</summary>
+    public void CopyFrom(DiskImage source)
+    {
+        Wipe();
+        Folders.UnionWith(source.Folders);
+        foreach (var (path, file) in source._durable)
+        {
+            Files[path] = _durable[path] = file.Snapshot();
+        }
+    }
+
     /// <summary>All is gone.</summary>
     public void Wipe()
     {

@@ -90,6 +90,10 @@ internal sealed class FileImage
         Length = _seen.Length;
     }
 
+    /// <summary>What a snapshot of the volume has of it.</summary>
+    public FileImage Snapshot() =>
+        new() { _seen = [.. _durable], _durable = [.. _durable], Length = _durable.Length, LastDirect = LastDirect };
+
     /// <summary>The disk lies.</summary>
     public void Flip(int at, int bit)
     {

@@ -25,6 +25,7 @@ internal sealed class GroupCopy
 {
     private static readonly StorageMetrics Metrics = new();
     private readonly Joining _joining;
+    private readonly DiskCheck _diskCheck;
     private readonly PeerSync _sync;
     private readonly PinSync _pinSync;
     private readonly LogForPeers _logForPeers;
@@ -72,6 +73,7 @@ internal sealed class GroupCopy
         }
 
         Ledger.OpenLog();
+        _diskCheck = new DiskCheck(context, Ledger, set);
     }
 
     public int Group { get; }
@@ -85,7 +87,8 @@ internal sealed class GroupCopy
     public WorkBudget Budget => Context.Budget;
 
     /// <summary>Gossips until the process ends.</summary>
-    public Task RunGossipAsync(CancellationToken cancellation) => _sync.RunAsync(cancellation);
+    public Task RunGossipAsync(CancellationToken cancellation) =>
+        Task.WhenAll(_diskCheck.RunAsync(cancellation), _sync.RunAsync(cancellation));
 
     /// <summary>Archives, or leaves it to another copy, until the process ends.</summary>
     public Task RunArchiveAsync(CancellationToken cancellation) =>
@@ -140,6 +143,13 @@ internal sealed class GroupCopy
     /// <summary>As <c>Segment.Configure</c>.</summary>
     public void Configure(VolumeConfiguration configuration) => _joining.Configure(configuration);
 
+    /// <summary>As <c>Segment.CompareDisks</c>.</summary>
+    public SegmentState CompareDisks(CompareDisksRequest request)
+    {
+        _diskCheck.Answer(request);
+        return State();
+    }
+
     /// <summary>As <c>Segment.Truncate</c>.</summary>
     public SegmentState Truncate(TruncateRequest request) => Ledger.Truncate(
         new TruncationPoint(request.Epoch, request.Above, request.GroupEnd),
@@ -182,6 +192,7 @@ internal sealed class GroupCopy
     {
         (Ledger.HasWork ? (Action)Budget.Wake : Budget.BeginIdleIfDue)();
         Ledger.PersistHorizon();
+        Ledger.KeepDiskMemory(atOnce: false);
         Pages.Collect();
         if (mark)
         {

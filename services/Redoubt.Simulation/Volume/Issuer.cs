@@ -23,6 +23,9 @@ internal sealed class Issuer(
     /// <summary>The newest configuration that was issued, whether the record has it or is lost.</summary>
     public VolumeConfiguration? Newest { get; private set; }
 
+    /// <summary>How far its record has seen the disks come; null: it has no record.</summary>
+    public IReadOnlyList<Sighting>? Seen => _record?.Seen;
+
     /// <summary>It begins no round.</summary>
     public bool IsPaused { get; set; }
 
@@ -53,6 +56,9 @@ internal sealed class Issuer(
 
     /// <summary>Somebody deletes the record. Only while all copies have it: the other case needs a call in flight as well.</summary>
     public void LoseRecord() => _record = IsSettled ? null : _record;
+
+    /// <summary>The record is deleted while all disks are put back, so generations begin again at the disks' own.</summary>
+    public void Forget(VolumeConfiguration? newestOnDisks) => (_record, Newest) = (null, newestOnDisks);
 
     /// <summary>Issues for as long as the schedule runs.</summary>
     /// <param name="wanted">The process that is to hold a copy.</param>
@@ -94,17 +100,31 @@ internal sealed class Issuer(
             return Task.FromResult(false);
         }
 
+        var record = configuration;
+        configuration = record.WithSightings([]);
         if (!configuration.IsNewerThan(Newest) && !configuration.Equals(Newest))
         {
             throw new SimulationException($"{configuration.Describe()} is issued after {Newest!.Describe()}");
         }
 
+        if (configuration.Generation == generation)
+        {
+            _record = record;
+            return Task.FromResult(true);
+        }
+
+        if (configuration.Restored == configuration.Generation && processes.All.Count(node => node.WasPutBack) < shape.WriteQuorum)
+        {
+            throw new SimulationException($"{configuration.Describe()}, but most disks were never put back");
+        }
+
         var probes = processes.Probes;
+        probes.Reach(Goal.VolumeRestored, configuration.Restored == configuration.Generation);
         bool endsJoint = _record is { Next.Count: > 0 }, isKept = _record?.Members.Equals(configuration.Members) == true;
         probes.Reach(Goal.RecordRebuilt, _record is null && Newest is not null);
         probes.Reach(Goal.ChangeGivenUp, endsJoint && isKept);
         probes.Reach(_leaving.Count > 0 ? Goal.CopyMoved : Goal.DiskReplaced, endsJoint && !isKept);
-        Newest = _record = configuration;
+        (Newest, _record) = (configuration, record);
         trace?.Invoke($"{time.Now.TotalSeconds:00.0000} issuer: {configuration.Describe()}");
         probes.Pass(Goal.FaultAfterIssue, Number);
         return Task.FromResult(true);

@@ -68,7 +68,21 @@ internal sealed class StorageNode(
     public bool IsDamaged { get; set; }
 
     /// <summary>By group, also while it is down; null: the disk is empty.</summary>
-    public IReadOnlyList<string> DiskIds => _diskIds;
+    public IReadOnlyList<string> DiskIds
+    {
+        get
+        {
+            for (int group = 0; group < Groups.Count; group++)
+            {
+                NoteDiskId(group);
+            }
+
+            return _diskIds;
+        }
+    }
+
+    /// <summary>Its disk has been put back at some time.</summary>
+    public bool WasPutBack { get; private set; }
 
     /// <summary>Counts lost disks.</summary>
     public int Disks => 1000 * number + _lost;
@@ -117,7 +131,6 @@ internal sealed class StorageNode(
                 new TraceLogger($"{_name} branch {branch.Volume[..4]}", time, trace), seat, parent));
         Groups = groups;
         Branches?.Run(_life.Token);
-        Array.ForEach(groups, g => _diskIds[g.Group] = g.Ledger.DiskId);
         trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
         foreach (var group in groups)
         {
@@ -174,6 +187,7 @@ internal sealed class StorageNode(
         for (int group = 0; group < Groups.Count; group++)
         {
             _held[group] = Holding(group);
+            NoteDiskId(group);
         }
 
         Branches?.NoteHoldings();
@@ -193,6 +207,7 @@ internal sealed class StorageNode(
         Branches?.CloseAll();
         foreach (var group in Groups)
         {
+            group.Ledger.KeepDiskMemory(atOnce: true);
             group.Ledger.Dispose();
             group.Pages.Dispose();
         }
@@ -209,6 +224,30 @@ internal sealed class StorageNode(
         IsDamaged = true;
         BranchDisk.Wiped(processes.HaveBranches);
         Array.Clear(_diskIds);
+        _lost++;
+    }
+
+    /// <summary>Takes a snapshot of its disk, whether the process runs or not.</summary>
+    public DiskSnapshot SnapshotDisk()
+    {
+        var image = new DiskImage();
+        image.CopyFrom(_image);
+        Branches?.NoteHoldings();
+        return new DiskSnapshot(
+            image, [.. DiskIds], [.. Enumerable.Range(0, shape.Groups).Select(g => Holding(g))], IsDamaged, BranchDisk.Save());
+    }
+
+    /// <summary>The process dies, and its disk is put back to a snapshot.</summary>
+    public void PutBack(DiskSnapshot snapshot)
+    {
+        Crash(power: true);
+        _image.CopyFrom(snapshot.Image);
+        Say("has an older disk");
+        (IsDamaged, WasPutBack) = (true, true);
+        BranchDisk.Wiped(processes.HaveBranches);
+        snapshot.UndoBranches();
+        snapshot.DiskIds.CopyTo(_diskIds, 0);
+        snapshot.Held.CopyTo(_held, 0);
         _lost++;
     }
 
@@ -333,6 +372,18 @@ internal sealed class StorageNode(
         _ => null,
     };
 
+    /// <summary>A disk that has only crashed, lagged or rotted must never be taken for an older one.</summary>
+    private void NoteDiskId(int group)
+    {
+        string id = Groups[group].Ledger.DiskId;
+        if (!WasPutBack && _diskIds[group] is { } before && before != id)
+        {
+            processes.Violated($"{_name} group {group} has given up the id of a disk that was not put back");
+        }
+
+        _diskIds[group] = id;
+    }
+
     private Pin Put(GroupCopy group, PutPinRequest request)
     {
         if (!BranchVotes.IsVoteOnly(SnapshotPin.Of(request.Pin), request.Segment.Volume))
@@ -381,6 +432,7 @@ internal sealed class StorageNode(
         ("GetState", SegmentId id) => Unary(id, g => g.State()),
         ("GetProcessState", _) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([State()])),
         ("Configure", ConfigureRequest r) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([Configure(r.Configuration)])),
+        ("CompareDisks", CompareDisksRequest r) => Unary(r.Segment, g => g.CompareDisks(r)),
         ("FetchLog", FetchLogRequest r) => PeerHandler<IReadOnlyList<object>>(r.Segment, g => g.FetchLog(r)),
         ("LocateLsn", LocateLsnRequest r) => Unary(r.Segment, g => PinMessages.Answer(g.Ledger, r, (_, _) => [])),
         ("PutPin", PutPinRequest r) => Unary(r.Segment, g => Put(g, r)),

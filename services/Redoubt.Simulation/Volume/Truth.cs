@@ -62,6 +62,15 @@ internal sealed class Truth(int groups)
         return branch;
     }
 
+    /// <summary>Remembers what clients have been told so far.</summary>
+    /// <returns>Undoes everything since, as putting all disks back does.</returns>
+    public Action Save()
+    {
+        var saved = new Truth(groups);
+        saved.CopyFrom(this);
+        return () => CopyFrom(saved);
+    }
+
     /// <summary>A writer has recovered the volume.</summary>
     /// <param name="epoch">Its epoch.</param>
     /// <param name="now">When.</param>
@@ -167,6 +176,22 @@ internal sealed class Truth(int groups)
 
     private static bool IsCut(Record record, IReadOnlyList<IReadOnlyList<Truncation>> histories) =>
         histories.Where((_, g) => (record.Mask & (1UL << g)) != 0).Any(h => h.Any(t => t.Epoch > EpochOf(record) && t.Above < record.End));
+
+    private void CopyFrom(Truth source)
+    {
+        _log.Clear();
+        _pages.Clear();
+        _made.Clear();
+        Pinned.Clear();
+        End = 0;
+        source._log.Values.ToList().ForEach(Keep);
+        _made.AddRange(source._made);
+        Pinned.UnionWith(source.Pinned);
+        source._durable.CopyTo(_durable, 0);
+        source._groupEnds.CopyTo(_groupEnds, 0);
+        (End, _newestEpoch, _newestOpened) = (source.End, source._newestEpoch, source._newestOpened);
+        (_recovered, _forkedAt) = (source._recovered, source._forkedAt);
+    }
 
     private void Keep(Record record)
     {

@@ -1,0 +1,67 @@
+using Redoubt.Protocol.Recovery;
+using Redoubt.Simulation.Machine;
+using Redoubt.Simulation.Volume;
+
+namespace Redoubt.Simulation;
+
+/// <summary>Takes a snapshot of all disks among the faults of a schedule, and puts them all back when the schedule has ended.</summary>
+internal sealed class Disaster
+{
+    private const int PatienceSeconds = 90;
+    private readonly Schedule _schedule;
+    private readonly Random _random;
+    private Backup? _backup;
+
+    public Disaster(Schedule schedule, SimulatedTime time, Random random, TimeSpan faults)
+    {
+        (_schedule, _random) = (schedule, random);
+        time.After(faults * random.NextDouble(), () =>
+        {
+            // Disks that were already older at the snapshot are a second rollback, of which the truth knows nothing.
+            if (schedule.IsStill && schedule.AcknowledgedEnd >= VdlRecovery.FirstRecord
+                && schedule.Nodes.All(n => !(n.IsDamaged && n.WasPutBack)))
+            {
+                _backup = schedule.BackUp();
+            }
+        });
+    }
+
+    /// <summary>The volume must open with all that was acknowledged before the snapshot, commit, and become whole.</summary>
+    /// <returns>What it has failed to do; null: nothing.</returns>
+    public string? Strike()
+    {
+        if (_backup is null)
+        {
+            return null;
+        }
+
+        _schedule.Restore(_backup);
+        if (_random.Next(3) == 0)
+        {
+            _schedule.Issuer.Forget(_backup.Configuration);
+        }
+
+        foreach (var node in _schedule.Nodes.OrderBy(_ => _random.Next()))
+        {
+            node.Start();
+            _schedule.RunFor(_random.NextDouble() / 4);
+        }
+
+        var writer = _schedule.StartWriter();
+        ulong before = _schedule.AcknowledgedEnd;
+        if (!_schedule.RunUntil(() => writer.Serves && _schedule.AcknowledgedEnd > before, PatienceSeconds))
+        {
+            return _schedule.Violation ?? "nothing commits after all disks were put back";
+        }
+
+        writer.FallSilent();
+        string? wrong = "the writer is not idle";
+        for (int second = 0; second < PatienceSeconds && wrong is not null && _schedule.Violation is null; second++)
+        {
+            _schedule.RunFor(1);
+            wrong = writer.IsIdle ? _schedule.WhatCopyIsNotWhole() : wrong;
+        }
+
+        return _schedule.Violation ?? (wrong is null ? null : $"after all disks were put back, {wrong}");
+    }
+}
