@@ -15,9 +15,9 @@ public sealed class OlderDiskTests
         await cluster.ExecuteAsync("CREATE TABLE t (i int)");
 
         // Of those who are asked later, only the supervisor's record knows better.
-        await DrillAsync(cluster, "stop", "storage-2", "storage-0");
+        await DrillAsync(cluster, "stop", "compute", "storage-2", "storage-0");
         await SaveAsync(cluster, "storage-0");
-        await DrillAsync(cluster, "start", "storage-0");
+        await DrillAsync(cluster, "start", "storage-0", "compute");
         await cluster.ExecuteAsync("INSERT INTO t VALUES (1)");
         await DrillAsync(cluster, "stop", "compute", "storage-0", "storage-1");
         PutBack(cluster, "storage-0");

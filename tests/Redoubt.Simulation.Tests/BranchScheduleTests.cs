@@ -125,9 +125,9 @@ public sealed class BranchScheduleTests
         node.BranchDisk.Lose(branch.Volume, group: 0);
         network.Split(writer.Number);
         node.Start();
-        Assert.True(node.Branches!.TryOpen(branch.Volume));
+        script.Until(() => node.Branches!.TryOpen(branch.Volume), "the parent is applied up to the pin");
         script.Schedule.RunFor(3);
-        Assert.Equal(1, node.Branches.Members.Incomplete);
+        Assert.Equal(1, node.Branches!.Members.Incomplete);
 
         network.Split();
         script.Until(() => writer.IsIdle, "the last records are acknowledged");
@@ -160,6 +160,7 @@ public sealed class BranchScheduleTests
         script.Commit(parent).Die();
         script.Create(parent);
         Start(late, opensBranches: false);
+        script.Until(() => late.Groups[0].Ledger.Counts, "its disk is checked");
         foreach (var node in script.Nodes)
         {
             Assert.True(node.Branches!.TryOpen(parent.Volume));
