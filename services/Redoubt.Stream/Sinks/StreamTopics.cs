@@ -9,9 +9,7 @@ namespace Redoubt.Streaming.Sinks;
 internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kafka, KafkaState state, ILogger logger)
 {
     private const string Compact = "compact";
-
-    /// <summary>Kafka does not tell how many brokers it has if some are down, so it is asked for each. Null is its default.</summary>
-    private static readonly int?[] UsualReplicas = [3, 2, 1, null];
+    private const int UsualReplicas = 3;
 
     /// <summary>
     /// A start reads the open segment, and a marker for each commit of the last <c>delete.retention.ms</c>.
@@ -26,6 +24,9 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
 
     private readonly KafkaTarget _target = definition.Kafka!;
 
+    /// <summary>The state topic shows the brokers' defaults, or an administrator's choice. A new topic gets no less.</summary>
+    private (int Replicas, int MaxMessageBytes) _ofState;
+
     /// <summary>The <c>max.message.bytes</c> that takes every record batch of the stream.</summary>
     public int BatchLimit { get; } = KafkaSettings.LargestBatchBytesOf(definition);
 
@@ -35,8 +36,9 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
     {
         var layout = kafka.LayoutOf(state.Topic, cancellationToken) ?? Create(state.Topic, 1, StateSettings, 1, cancellationToken);
         CheckReplicas(state.Topic, layout);
-        string? policy = kafka.SettingsOf(state.Topic, cancellationToken)?.CleanupPolicy;
-        if (policy is null)
+        var settings = kafka.SettingsOf(state.Topic, cancellationToken);
+        _ofState = (layout.Replicas, settings?.MaxMessageBytes is int bytes and < int.MaxValue ? bytes : 0);
+        if (settings?.CleanupPolicy is not { } policy)
         {
             logger.CompactionUnverified(state.Topic);
         }
@@ -74,7 +76,8 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
             return used;
         }
 
-        layout ??= Create(topic, wanted, [new(TopicSettings.MaxMessageBytesName, BatchLimitText)], 0, cancellationToken);
+        string limit = Math.Max(BatchLimit, _ofState.MaxMessageBytes).ToString(CultureInfo.InvariantCulture);
+        layout ??= Create(topic, wanted, [new(TopicSettings.MaxMessageBytesName, limit)], 0, cancellationToken);
         if (wanted is not null && layout.Partitions != wanted)
         {
             logger.PartitionsDiffer(topic, layout.Partitions, wanted.Value);
@@ -152,7 +155,7 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
         string topic, int? partitions, KeyValuePair<string, string>[] settings, int required, CancellationToken cancellationToken)
     {
         TopicRefusal? refusal = null;
-        foreach (int? replicas in _target.ReplicationFactor is { } chosen ? [chosen] : UsualReplicas)
+        foreach (int? replicas in ReplicasToTry())
         {
             if (replicas is not null && refusal is { IsOfReplicas: false })
             {
@@ -183,6 +186,10 @@ internal sealed class StreamTopics(StreamDefinition definition, IKafkaTopics kaf
 
         throw CannotCreate(topic, refusal!);
     }
+
+    /// <summary>Kafka does not tell how many brokers it has if some are down, so it is asked for each. Null is its default.</summary>
+    private int?[] ReplicasToTry() => _target.ReplicationFactor is { } chosen ? [chosen]
+        : [.. Enumerable.Range(1, Math.Max(UsualReplicas, _ofState.Replicas)).Reverse(), null];
 
     private StreamException CannotCreate(string topic, TopicRefusal refusal) => Refused(
         $"The stream cannot create the topic '{topic}' ({refusal.Reason}): " + (refusal, topic == state.Topic) switch

@@ -48,6 +48,27 @@ public sealed class KafkaTopicTests
     }
 
     [Fact]
+    public async Task New_topic_takes_no_less_than_the_brokers_default()
+    {
+        (_kafka.MaxMessageBytes, _kafka.AllowsAlterConfigs) = (4 * Limit, false);
+        await _kafka.Sink(_stream).OnceAsync("n=1", Event(100));
+        await _kafka.Sink(With(3 * Limit)).OnceAsync("n=2", Event(3 * Limit));
+        Assert.Equal(2, _kafka.Committed(Topic).Count);
+    }
+
+    [Theory]
+    [InlineData(6, 5)]
+    [InlineData(4, 4)]
+    public async Task New_topic_gets_as_many_replicas_as_the_state_topic_if_that_has_more_than_three(int brokers, int expected)
+    {
+        _kafka.Brokers = 5;
+        await _kafka.Sink(With(replicas: 5)).OnceAsync("n=1");
+        _kafka.Brokers = brokers;
+        await _kafka.Sink(_stream).OnceAsync("n=2", Event(100));
+        Assert.Equal(expected, _kafka.ReplicasOf(Topic));
+    }
+
+    [Fact]
     public async Task Segments_that_are_smaller_than_an_event_are_named()
     {
         await _kafka.Sink(With(4 * Limit)).OnceAsync("n=1", Event(100));
