@@ -116,9 +116,14 @@ internal static class ReplicaPlan
     private static bool IsLost(PlanDraft draft, V1Pod pod) =>
         draft.WaitsForLostNode(pod) || (draft.NodeTrouble(pod) is not null && draft.IsAway(pod));
 
-    /// <summary>Readers have no replica left, so one whose node has been silent for a lease is not kept until Kubernetes gives that up.</summary>
+    /// <summary>
+    /// Readers have no replica left, so one whose node has been silent for a lease is not kept until Kubernetes gives that up.
+    /// The primary must answer: where a network policy hides all computes from the operator, each new replica would be silent too.
+    /// </summary>
     private static bool IsMissed(PlanDraft draft, List<V1Pod> living, V1Pod pod) =>
-        Serves(draft) && living.TrueForAll(draft.IsAwayWithItsNode) && draft.Replicas.All(p => !p.IsTerminating() || p.Spec?.NodeName != pod.Spec?.NodeName)
+        Serves(draft) && draft.ComputePods.Any(p => p.Metadata.Name == draft.Primary && draft.Answers(p))
+        && living.TrueForAll(draft.IsAwayWithItsNode)
+        && draft.Replicas.All(p => !p.IsTerminating() || p.Spec?.NodeName != pod.Spec?.NodeName)
         && !draft.Waits(Report(draft, pod)!.UnreachableSince + Witness.LeaseOf(pod) - draft.Snapshot.Now);
 
     /// <summary>A pod that the server refuses to delete still counts: no other is made in its place.</summary>

@@ -107,6 +107,16 @@ public sealed class LostGatewayTests
         Assert.Equal(["w2"], plan.Created()[0].AvoidedNodes());
     }
 
+    [Fact]
+    public void The_last_replica_stays_while_the_operator_reaches_no_compute()
+    {
+        var seen = Losing(Observations.Of("replica-silent"), "w2");
+        seen = With(seen, Primary, seen.Reports[Primary] with { UnreachableSince = seen.Now });
+        var plan = (seen with { Now = seen.Now.AddSeconds(10) }).Reconcile();
+        Assert.Equal("True", plan.Status!.Conditions!.Single(c => c.Type == "Ready").Status);
+        Assert.Empty(plan.Acts());
+    }
+
     private static ClusterSnapshot Answering() =>
         With(With(Of("ready"), OnW2, new PodReport(null, null, null)), OnW3, new PodReport(null, null, null));
 
