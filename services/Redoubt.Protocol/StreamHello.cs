@@ -8,8 +8,8 @@ namespace Redoubt.Protocol;
 /// What a raw stream on the gRPC port begins with (docs/decisions/0008): a magic number instead of HTTP/2's preface says which kind it is, the rest
 /// which segment it is for.
 /// </summary>
-/// <remarks>Little-endian: u32 magic, u32 length of what follows, u64 epoch, u32 group, u16 length and bytes of the volume id; then, with a
-/// <see cref="Vote"/>, u64 generation and the bytes of the disk id. With TLS the magic number comes
+/// <remarks>Little-endian: u32 magic, u32 length of what follows, u64 epoch, u32 group, u16 length and bytes of the volume id; then, if the
+/// top bit of that length is set, u64 <see cref="Run"/>; then, with a <see cref="Vote"/>, u64 generation and the bytes of the disk id. With TLS the magic number comes
 /// first in clear, then the handshake, then all of the hello.</remarks>
 /// <param name="Magic"><see cref="LogStream.Magic"/>, <see cref="PageStream.Magic"/>, <see cref="TailStream.Magic"/> or <see cref="StoreStream.Magic"/>.</param>
 /// <param name="Volume">Volume id.</param>
@@ -27,6 +27,10 @@ public sealed record StreamHello(uint Magic, string Volume, int Group, ulong Epo
     public const int MaxLength = 1024;
 
     private const int FixedLength = 14;
+    private const int HasRunBit = 0x8000;
+
+    /// <summary>The <see cref="SegmentState.Run"/> whose history the caller has checked. Any other run refuses the stream; 0: none does.</summary>
+    public ulong Run { get; init; }
 
     /// <summary>Of a log stream: as whose vote the writer counts its acknowledgements. Any other disk or generation refuses the stream.</summary>
     public Vote? Vote { get; init; }
@@ -35,14 +39,19 @@ public sealed record StreamHello(uint Magic, string Volume, int Group, ulong Epo
     public byte[] Encode()
     {
         int volumeLength = Encoding.UTF8.GetByteCount(Volume);
-        int voteAt = PrefixLength + FixedLength + volumeLength;
+        int runAt = PrefixLength + FixedLength + volumeLength, voteAt = runAt + (Run == 0 ? 0 : 8);
         var hello = new byte[voteAt + (Vote is null ? 0 : 8 + Encoding.UTF8.GetByteCount(Vote.Disk))];
         BinaryPrimitives.WriteUInt32LittleEndian(hello, Magic);
         BinaryPrimitives.WriteInt32LittleEndian(hello.AsSpan(4), hello.Length - PrefixLength);
         BinaryPrimitives.WriteUInt64LittleEndian(hello.AsSpan(8), Epoch);
         BinaryPrimitives.WriteInt32LittleEndian(hello.AsSpan(16), Group);
-        BinaryPrimitives.WriteUInt16LittleEndian(hello.AsSpan(20), (ushort)volumeLength);
+        BinaryPrimitives.WriteUInt16LittleEndian(hello.AsSpan(20), (ushort)(volumeLength | (Run == 0 ? 0 : HasRunBit)));
         Encoding.UTF8.GetBytes(Volume, hello.AsSpan(22));
+        if (Run != 0)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(hello.AsSpan(runAt), Run);
+        }
+
         if (Vote is not null)
         {
             BinaryPrimitives.WriteUInt64LittleEndian(hello.AsSpan(voteAt), Vote.Generation);
@@ -62,8 +71,9 @@ public sealed record StreamHello(uint Magic, string Volume, int Group, ulong Epo
 
         ulong epoch = BinaryPrimitives.ReadUInt64LittleEndian(body);
         int group = BinaryPrimitives.ReadInt32LittleEndian(body[8..]);
-        int volumeLength = BinaryPrimitives.ReadUInt16LittleEndian(body[12..]);
-        int voteLength = body.Length - FixedLength - volumeLength;
+        int lengthAndBit = BinaryPrimitives.ReadUInt16LittleEndian(body[12..]);
+        int volumeLength = lengthAndBit & ~HasRunBit, runLength = (lengthAndBit & HasRunBit) == 0 ? 0 : 8;
+        int voteLength = body.Length - FixedLength - volumeLength - runLength;
         if (voteLength is not (0 or > 8))
         {
             return null;
@@ -72,6 +82,7 @@ public sealed record StreamHello(uint Magic, string Volume, int Group, ulong Epo
         var vote = body[^voteLength..];
         return new StreamHello(magic, Encoding.UTF8.GetString(body.Slice(FixedLength, volumeLength)), group, epoch)
         {
+            Run = runLength == 0 ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(body[(FixedLength + volumeLength)..]),
             Vote = vote.IsEmpty ? null : new Vote { Generation = BinaryPrimitives.ReadUInt64LittleEndian(vote), Disk = Encoding.UTF8.GetString(vote[8..]) },
         };
     }

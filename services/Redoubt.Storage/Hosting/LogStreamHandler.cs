@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Segments;
 
@@ -19,9 +20,12 @@ internal static class LogStreamHandler
     private const int LongestWaitForApply = 1_000;
 
     /// <summary>Serves the stream until it ends.</summary>
-    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills)
+    public static void Run(StreamChannel channel, Segment segment, StreamHello hello, DrillState drills, StorageOptions options)
     {
         var reader = new LogStreamReader(channel);
+
+        // A compute of release 0.2.0 hears where members are only when it greets.
+        var greeted = hello is { Vote: not null, Run: 0 } ? segment.Core.Ledger.Configuration : null;
         var session = segment.OpenAppend(hello.Epoch, hello.Vote);
         using var acks = new LogStreamAcks(segment, session, channel, drills);
         try
@@ -29,7 +33,7 @@ internal static class LogStreamHandler
             session.OnWake = acks.Send;
             acks.Send();
             var frames = new List<PendingAppend>();
-            while (reader.Receive())
+            while (reader.Receive() && (greeted is null || !HasMemberMoved(greeted, segment.Core.Ledger.Configuration!, options)))
             {
                 using var batch = segment.Silence.Serve();
                 bool any = false, isAsked = false;
@@ -78,4 +82,8 @@ internal static class LogStreamHandler
             segment.CloseAppend(session);
         }
     }
+
+    private static bool HasMemberMoved(VolumeConfiguration before, VolumeConfiguration now, StorageOptions options) =>
+        !ReferenceEquals(before, now)
+        && now.Members.Except(before.Members).Any(m => m.Address != Membership.AddressOf(options.Segments[(int)m.Copy]));
 }

@@ -59,7 +59,14 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         }
     }
 
-    public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context) => Task.FromResult(context.Segment(request.Segment).Attend(request));
+    public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context)
+    {
+        // A disk that was put back would wait for ever for WAL that a replica calls durable.
+        request.DurableEnd = request.Run == 0 || request.Run == host.Run ? request.DurableEnd : 0;
+        var reply = context.Segment(request.Segment).Attend(request);
+        reply.State.Run = host.Run;
+        return Task.FromResult(reply);
+    }
 
     public override Task<GetSlotReply> GetSlot(GetSlotRequest request, ServerCallContext context) =>
         context.Segment(request.Segment).SlotAsync(request, context.CancellationToken);
@@ -103,7 +110,7 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         return Task.FromResult(context.Volume(request.Volume).WorkingSets.Read(request.OfReplicas));
     }
 
-    public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) => Task.FromResult(context.Segment(request).State());
+    public override Task<SegmentState> GetState(SegmentId request, ServerCallContext context) => Task.FromResult(StateOf(context.Segment(request)));
 
     public override Task<ProcessState> Configure(ConfigureRequest request, ServerCallContext context)
     {
@@ -140,7 +147,14 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     private ProcessState StateOf(VolumeHost volume)
     {
         var state = new ProcessState { Name = host.Name, Zone = host.Zone, Index = (uint)host.Index };
-        state.Segments.AddRange(volume.Segments.Select(s => s.State()));
+        state.Segments.AddRange(volume.Segments.Select(s => StateOf(s)));
+        return state;
+    }
+
+    private SegmentState StateOf(Segments.Segment segment)
+    {
+        var state = segment.State();
+        state.Run = host.Run;
         return state;
     }
 }

@@ -105,6 +105,9 @@ internal sealed class SegmentHost : IDisposable
 
     public DrillState Drills { get; }
 
+    /// <inheritdoc cref="Protocol.V1.SegmentState.Run"/>
+    public ulong Run { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
     /// <summary>The root's, which also says whether the process is idle.</summary>
     public WorkBudget Budget { get; }
 

@@ -81,6 +81,12 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
                 return;
             }
 
+            if (hello.Run != 0 && hello.Run != host().Run)
+            {
+                // Part of every restart: the caller checks this disk's history, and comes again.
+                return;
+            }
+
             host().Budget.Wake();
             using var lease = Use(hello);
             lease.OnEnd(channel.Break);
@@ -89,7 +95,7 @@ internal sealed class StreamServer(StorageOptions options, DrillState drills, Se
             if (hello.Magic == LogStream.Magic)
             {
                 channel.Socket.ReceiveTimeout = (int)options.LogSilence.TotalMilliseconds;
-                LogStreamHandler.Run(channel, segment, hello, drills);
+                LogStreamHandler.Run(channel, segment, hello, drills, options);
             }
             else if (hello.Magic == TailStream.Magic)
             {
