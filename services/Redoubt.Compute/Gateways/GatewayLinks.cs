@@ -189,6 +189,7 @@ internal sealed class GatewayLinks : IAsyncDisposable
             Message = state != ProcessStates.Ready && _status.Message is { Length: > 0 } message ? message : null,
             Connections = _connections,
             Policy = _policy,
+            LeaseMs = _options.LeaseMs,
             Route = _options.Branch,
             Volume = _options.Branch is null ? null : _options.Volume,
             Refusal = _status.ScriptError,

@@ -24,4 +24,7 @@ public sealed record ComputeState(string Name, long Epoch, string State, int Por
 
     /// <summary>What the gateway applies to logins; null while unknown, and from an earlier release.</summary>
     public LoginPolicy? Policy { get; init; }
+
+    /// <summary>How long it may still say <c>ready</c> after another primary has taken over, ms; null: it does not tell.</summary>
+    public int? LeaseMs { get; init; }
 }

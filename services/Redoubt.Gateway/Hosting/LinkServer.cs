@@ -40,6 +40,7 @@ internal sealed class LinkServer(GatewayOptions options, RouteTable routes, ISes
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(closing, route.Closing);
         var links = route.IsBranch ? metrics.BranchLinks : metrics.Links;
         string reason = "the agent has closed it";
+        route.Reelected = sessions.PrimaryChanged;
         links.Inc();
         try
         {

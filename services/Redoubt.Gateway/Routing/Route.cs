@@ -23,12 +23,13 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly List<AgentLink> _links = [];
+    private readonly EpochFloor _floor = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _replaced = new();
     private volatile Primary? _primary;
     private volatile bool _isReady;
     private volatile Logins? _logins;
-    private ComputeState? _newest;
+    private int _elections;
     private volatile string? _closedBecause;
     private string? _refusal;
     private int _admittedLinks;
@@ -47,7 +48,10 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     /// <summary>Signalled when <see cref="ClosedBecause"/> is set.</summary>
     public CancellationToken Closing => _closing.Token;
 
-    /// <summary>The linked agent with the highest epoch ever seen, in any state; null when it is not linked.</summary>
+    /// <summary>Called outside the lock after an election that no message of an agent has caused.</summary>
+    public Action<Route>? Reelected { get; set; }
+
+    /// <summary>The linked agent with the highest epoch, in any state; null when none reaches the <see cref="EpochFloor"/>.</summary>
     public Primary? Primary => _primary;
 
     /// <summary>Whether the primary takes connections and new transactions: it is ready, and is not draining.</summary>
@@ -149,8 +153,8 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
     {
         lock (_lock)
         {
-            return _newest is { } newest && newest.Epoch > former.State.Epoch
-                && (newest.Name != former.State.Name || (_primary is { } now && !now.EndPoint.Equals(former.EndPoint)));
+            return _floor.Newest is { } newest && (newest.Name != former.State.Name
+                || (newest.Epoch != former.State.Epoch && _primary is { } now && !now.EndPoint.Equals(former.EndPoint)));
         }
     }
 
@@ -280,14 +284,11 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
 
     private void Elect()
     {
-        // An agent below an epoch that was seen is fenced, even when its successor is gone. Of equals, the latest link is the live one.
-        AgentLink? elected = null;
-        foreach (var link in _links)
+        var elected = _floor.Elect(_closedBecause is null ? _links : [], out var again);
+        _elections++;
+        if (again is { } delay)
         {
-            if (_closedBecause is null && link.State!.Epoch >= (_newest?.Epoch ?? 0))
-            {
-                (elected, _newest) = (link, link.State);
-            }
+            _ = ElectLaterAsync(delay, _elections);
         }
 
         if (elected != _primary?.Link)
@@ -310,6 +311,23 @@ internal sealed class Route(string name, string volume, GatewayMetrics metrics, 
         _wakeSent = false;
         Wake();
         Signal();
+    }
+
+    private async Task ElectLaterAsync(TimeSpan delay, int after)
+    {
+        await Task.Delay(delay, Closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        lock (_lock)
+        {
+            if (_elections != after)
+            {
+                return;
+            }
+
+            Elect();
+        }
+
+        wanted(this);
+        Reelected?.Invoke(this);
     }
 
     private void Signal()

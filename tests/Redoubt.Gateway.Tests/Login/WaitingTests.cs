@@ -59,6 +59,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     public async Task Lower_epoch_gets_no_client_even_when_its_successor_is_gone()
     {
         await RestartAsync(options => options with { WaitTimeout = TimeSpan.FromMilliseconds(50) });
+        await Agent.SetAsync(Agent.State with { LeaseMs = int.MaxValue });
         var former = Gateway.Server.Routes.Cluster.Primary!;
         using var successor = await TestAgent.LinkAsync(Gateway, Database, "successor", epoch: 2);
         await successor.SetAsync(successor.State with { State = ProcessStates.Recovering, Message = "no read quorum" });
@@ -69,6 +70,26 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
         await successor.UnlinkAsync();
         Assert.Equal("57P03", await TryLogInAsync("app"));
         Assert.True(Gateway.Server.Routes.Cluster.IsSuperseded(former));
+    }
+
+    [Theory]
+    [InlineData(ProcessStates.Ready)]
+    [InlineData(ProcessStates.Sleeping)]
+    public async Task Lower_epoch_is_the_primary_once_the_higher_has_had_no_link_for_a_lease(string state)
+    {
+        var route = Gateway.Server.Routes.Cluster;
+        await Agent.SetAsync(Agent.State with { Epoch = 9 });
+        var former = route.Primary!;
+        using var isolated = await TestAgent.LinkAsync(Gateway, Database, "isolated", epoch: 8);
+        await isolated.SetAsync(isolated.State with { State = ProcessStates.Isolated, LeaseMs = 1 });
+        using var restored = await TestAgent.LinkAsync(Gateway, Database, "restored", epoch: 2);
+        restored.OnWake = restored.ReadyAsync;
+        await restored.SetAsync(restored.State with { State = state, LeaseMs = 100 });
+        Assert.Equal("compute", route.Primary!.State.Name);
+
+        await Agent.UnlinkAsync();
+        Assert.Null(await TryLogInAsync("app"));
+        Assert.Equal(("restored", true), (route.Primary!.State.Name, route.IsSuperseded(former)));
     }
 
     [Theory]

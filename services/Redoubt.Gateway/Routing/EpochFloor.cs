@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+
+namespace Redoubt.Gateway.Routing;
+
+/// <summary>
+/// The epoch below which a route's agents count as fenced, even when their successor is gone. Storage disks that are put back count
+/// lower epochs again, so it holds only until a fenced agent has lost its lease (docs/decisions/0157). Not thread-safe.
+/// </summary>
+internal sealed class EpochFloor
+{
+    /// <summary>The default, for agents of release 0.2.0.</summary>
+    private const int DefaultLeaseMs = 10_000;
+
+    private long? _unlinkedAt;
+
+    /// <summary>Links above the floor when it was lowered. Their epochs are of the history that has ended.</summary>
+    private List<(AgentLink, long)> _passedOver = [];
+
+    /// <summary>The last state of the agent that was elected last.</summary>
+    public ComputeState? Newest { get; private set; }
+
+    /// <summary>The primary among the links, in any state. Of equals, the latest link is the live one.</summary>
+    /// <param name="links">In the order in which they came.</param>
+    /// <param name="again">When to ask again even if no link changes; null: never.</param>
+    public AgentLink? Elect(List<AgentLink> links, out TimeSpan? again)
+    {
+        again = null;
+        long floor = Newest?.Epoch ?? 0;
+        var elected = Highest(links.Where(link => link.State!.Epoch >= floor && !_passedOver.Contains((link, link.State!.Epoch))));
+        _unlinkedAt = elected is null ? _unlinkedAt ?? Stopwatch.GetTimestamp() : null;
+        if (elected is null && Highest(links.Where(link => HasVolume(link.State!))) is { } lower)
+        {
+            var left = TimeSpan.FromMilliseconds(lower.State!.LeaseMs ?? DefaultLeaseMs) - Stopwatch.GetElapsedTime(_unlinkedAt!.Value);
+            if (left > TimeSpan.Zero)
+            {
+                again = left;
+                return null;
+            }
+
+            (elected, _unlinkedAt) = (lower, null);
+            _passedOver = [.. links.Where(link => link.State!.Epoch > lower.State!.Epoch).Select(link => (link, link.State!.Epoch))];
+        }
+
+        Newest = elected?.State ?? Newest;
+        return elected;
+    }
+
+    private static AgentLink? Highest(IEnumerable<AgentLink> links) => links.OrderBy(link => link.State!.Epoch).LastOrDefault();
+
+    /// <summary>An agent leaves these states when it finds itself fenced or isolated.</summary>
+    private static bool HasVolume(ComputeState state) =>
+        state.Epoch > 0 && (state.State is ProcessStates.Ready or ProcessStates.Sleeping || state.Refusal is not null);
+}
