@@ -143,7 +143,9 @@ public sealed partial class ControlState
             && BinaryPrimitives.ReadUInt64LittleEndian(controlFile) == SystemIdentifier
             && BinaryPrimitives.ReadUInt32LittleEndian(controlFile[ControlFields.State..]) == ControlFields.StateShutDown
             && BinaryPrimitives.ReadUInt32LittleEndian(controlFile[ControlFields.DataChecksumVersion..]) == DataChecksumVersion // pg_checksums --enable: pages from storage have none
-            && BinaryPrimitives.ReadUInt64LittleEndian(controlFile[ControlFields.CheckPoint..]) == LastRecordStart.Value;
+            && BinaryPrimitives.ReadUInt64LittleEndian(controlFile[ControlFields.CheckPoint..]) == LastRecordStart.Value
+            && CheckPointFields.UInt64(controlFile[ControlFields.CheckPointCopy..], CheckPointFields.Time)
+                == CheckPointFields.UInt64(_lastCheckPoint, CheckPointFields.Time); // disks that were put back can have another one at that LSN
     }
 
     /// <summary>From where on a server that died needs the log: everything before was in its files.</summary>

@@ -65,7 +65,7 @@ internal sealed class ArchiveFollower(
             catch (Exception e)
             {
                 // The store is away, the log in it has a gap, or storage is away: whatever it is, what is here stays readable.
-                string why = e is ObjectStoreException or ArchiveException or LogFrameException or VolumeMismatchException or TruncationRefusedException ? e.Message : e.ToString();
+                string why = e is ObjectStoreException or ArchiveException or LogFrameException or VolumeMismatchException or TruncationRefusedException or IOException ? e.Message : e.ToString();
                 if (_progress.Fail(why))
                 {
                     logger.FollowFailing(followed.Place, why);

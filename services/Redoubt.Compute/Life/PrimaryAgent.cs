@@ -3,6 +3,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Postgres;
+using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Environments;
@@ -155,11 +156,12 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
 
             LifeEnd end;
             long livedMs;
+            DroppedWal? lost;
             await using (var life = _life = new PrimaryLife(options, account, volume, segments, metrics, status, _settings, _hold, _scripts, sleeper, clock, _quiet, serverLog))
             {
                 end = await life.RunAsync(stop).ConfigureAwait(false);
                 livedMs = life.ReadyAt == 0 ? 0 : Environment.TickCount64 - life.ReadyAt;
-                _life = null;
+                (_life, lost) = (null, life.LostWal);
             }
 
             if (end == LifeEnd.Slept)
@@ -193,6 +195,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(pause), stop).ConfigureAwait(false);
+            await (lost?.WaitForCopiesAsync(why => status.Set(ProcessStates.Recovering, why), stop) ?? Task.CompletedTask).ConfigureAwait(false);
         }
     }
 

@@ -95,6 +95,9 @@ internal sealed class PrimaryLife(
     /// <summary>When PostgreSQL became ready; 0 before.</summary>
     public long ReadyAt { get; private set; }
 
+    /// <inheritdoc cref="VolumeWriter.LostWal"/>
+    public DroppedWal? LostWal => _writer?.LostWal;
+
     private bool IsWake => status.Sleep.Phase == SleepPhase.Waking;
 
     private bool IsClosedAtFirst => _administration!.ComesFirst || _needs!.ComeFirst;
@@ -115,6 +118,10 @@ internal sealed class PrimaryLife(
             LeaseLost = reason => _leaseLost.TrySetResult(reason),
         };
         status.Writer = _writer;
+
+        // The bootstrap would wait for ever for copies that lack the WAL.
+        using var bootstrap = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _ = _broken.Task.ContinueWith(_ => LostWal is null ? Task.CompletedTask : bootstrap.CancelAsync(), TaskScheduler.Default);
         try
         {
             _writer.Start();
@@ -127,7 +134,7 @@ internal sealed class PrimaryLife(
                 options.Creation.Record();
             }
 
-            var (router, control, begin) = await BootstrapAsync(stop).ConfigureAwait(false);
+            var (router, control, begin) = await BootstrapAsync(bootstrap.Token).ConfigureAwait(false);
             PrepareServer(router, control, begin);
             if (hold.IsDue && await HoldAsync(stop).ConfigureAwait(false) is { } held)
             {
@@ -161,6 +168,12 @@ internal sealed class PrimaryLife(
         catch (OperationCanceledException) when (_fenced.Task.IsCompleted)
         {
             return LifeEnd.Fenced;
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException && LostWal is { } lost)
+        {
+            logger.LogBroken(lost.Problem);
+            status.Set(ProcessStates.Failed, lost.Problem);
+            return LifeEnd.Broken;
         }
     }
 
@@ -309,7 +322,9 @@ internal sealed class PrimaryLife(
         _writer!.FixReadFloor();
         var reader = new BootstrapReader(targets, options.Shape.Groups, fetcher, logger);
         var reading = reader.ReadAsync(stop);
-        _files.Prepare(volume.EpochBefore);
+
+        // Disks that were put back can be in the epoch of a life that crashed, and lack what its pages show.
+        _files.Prepare(LogPage.AllowsEnd(_files.LogPage, volume.End.Vdl) ? volume.EpochBefore : 0);
         var left = _cleanStop.Take();
         string? old = left is null ? _directory.Recreate() : null;
 

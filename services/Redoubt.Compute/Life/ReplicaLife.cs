@@ -76,6 +76,21 @@ internal sealed class ReplicaLife(
     /// <summary>Runs until it has to start anew; the result says why.</summary>
     public async Task<string> RunAsync(CancellationToken stop)
     {
+        var forked = _volume.KeepToOneHistory().Forked;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var living = LiveAsync(end.Token);
+        if (await Task.WhenAny(living, forked).ConfigureAwait(false) == living || stop.IsCancellationRequested)
+        {
+            return await living.ConfigureAwait(false);
+        }
+
+        await end.CancelAsync().ConfigureAwait(false);
+        await ((Task)living).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await forked.ConfigureAwait(false);
+    }
+
+    private async Task<string> LiveAsync(CancellationToken stop)
+    {
         status.Set(ProcessStates.Recovering, "asking storage where the WAL ends");
         ReplicaStart start;
         try

@@ -26,17 +26,22 @@ internal sealed class WalFingerprints(ComputeOptions options, IReadOnlyList<Stor
     public async Task<ReaderAnswer> FollowedAsync(Lsn lsn, CancellationToken cancellationToken) =>
         status.Replica is not { Follows: true } decoder ? throw new OrderFailedException("no decoder runs")
         : decoder.LastRecord is { } last && last.End >= lsn ? AnswerOf(last)
-        : await ReadAsync(lsn, cancellationToken).ConfigureAwait(false);
+        : await ReadAsync(decoder.Volume, lsn, cancellationToken).ConfigureAwait(false);
 
     /// <summary>The first record in storage that ends at or after <paramref name="lsn"/>; none if the WAL surely ends before.</summary>
     /// <exception cref="GoneException">Storage has trimmed it.</exception>
     /// <exception cref="OrderFailedException">Storage cannot tell.</exception>
     public async Task<ReaderAnswer> ReadAsync(Lsn lsn, CancellationToken cancellationToken)
     {
+        await using var volume = new VolumeWatch(options, storage);
+        return await ReadAsync(volume, lsn, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<ReaderAnswer> ReadAsync(VolumeWatch volume, Lsn lsn, CancellationToken cancellationToken)
+    {
         // A tail begins with the record that has its position, and none has a page's header.
         var from = new Lsn(Math.Max(lsn.Value, 1) - 1);
         from = WalAddress.PageOffset(from) < WalAddress.PageHeaderLength(from) ? WalAddress.PageStart(from) : from;
-        await using var volume = new VolumeWatch(options, storage);
         using var tail = new LogTail(volume, from, logger);
         for (long heardAt = Environment.TickCount64, lookAt = heardAt; Environment.TickCount64 - heardAt < SilenceMs;)
         {

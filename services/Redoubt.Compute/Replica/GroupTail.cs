@@ -25,7 +25,10 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
     private GrpcSegment? _segment;
     private StreamChannel? _channel;
     private ulong _last;
-    private byte[] _lastBody = [];
+    private TailEntry _lastEntry;
+    private ulong _lastEpoch;
+    private TailEntry? _commit;     // the last one, until the volume is told
+    private ulong _commitEpoch;
 
     /// <summary>The copy must send the last entry again before any other: storage may be an older copy of itself by now.</summary>
     private bool _awaitsLast;
@@ -45,7 +48,7 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
         if (_channel is null && Environment.TickCount64 - _failedAt >= PauseMs && (_segment = volume.LogSource(group, _failures)) is not null)
         {
             Span<byte> request = stackalloc byte[sizeof(ulong)];
-            _awaitsLast = volume.IsOfReader && _last > from.Value;
+            _awaitsLast = _last > from.Value && volume.Keeps(_segment, _last);
             BinaryPrimitives.WriteUInt64LittleEndian(request, _awaitsLast ? _last - 1 : Position);
             try
             {
@@ -117,6 +120,7 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
             ulong before = _last, epoch = _segment!.Read(payload, Take);
             if (_last > before)
             {
+                NoteLandmarks();
                 volume.Delivered(_segment, _last, epoch);
                 _failures = 0;
             }
@@ -131,7 +135,7 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
     {
         if (_awaitsLast && entry.End.Value >= _last)
         {
-            if (entry.End.Value > _last || !entry.Body.SequenceEqual(_lastBody))
+            if (entry.End.Value > _last || !entry.Body.SequenceEqual(_lastEntry.Body))
             {
                 throw new OutdatedReplicaException($"storage has other WAL at {new Lsn(_last)} than it has sent");
             }
@@ -141,9 +145,26 @@ internal sealed class GroupTail(VolumeWatch volume, int group, Lsn from, ILogger
 
         if (entry.End.Value > _last)
         {
-            (_last, _lastBody) = (entry.End.Value, entry.Body.ToArray());
-            Entries.Enqueue(new TailEntry(entry.Kind, entry.PrevEnd, entry.Start, entry.End, entry.GroupMask, _lastBody));
+            var taken = TailEntry.Of(entry);
+            (_last, _lastEntry, _lastEpoch) = (entry.End.Value, taken, entry.Epoch);
+            if (taken.CommittedAt is not null)
+            {
+                (_commit, _commitEpoch) = (taken, entry.Epoch);
+            }
+
+            Entries.Enqueue(taken);
         }
+    }
+
+    private void NoteLandmarks()
+    {
+        if (_commit is { } commit)
+        {
+            volume.History?.Note(new Landmark(group, _commitEpoch, commit));
+            _commit = null;
+        }
+
+        volume.History?.Note(new Landmark(group, _lastEpoch, _lastEntry));
     }
 
     private void Leave(string why)

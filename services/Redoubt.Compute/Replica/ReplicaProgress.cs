@@ -19,6 +19,9 @@ public sealed class ReplicaProgress(VolumeWatch volume, Lsn begin, bool staysThe
     /// <summary>False when it shows the past.</summary>
     public bool Follows => !staysThere;
 
+    /// <summary>Reads only the history that PostgreSQL has.</summary>
+    internal VolumeWatch Volume => volume;
+
     /// <summary>PostgreSQL was sent a snapshot that it cannot begin with (<see cref="StandbySnapshot.IsOverflowed"/>).</summary>
     public bool LacksSubtransactions { get; set; }
 

@@ -13,6 +13,9 @@ internal readonly record struct TailEntry(LogEntryKind Kind, Lsn PrevEnd, Lsn St
     /// <summary>True when it goes on with a record whose first bytes came before.</summary>
     public bool ContinuesRecord => Kind.IsPart() && PrevEnd > Start;
 
+    /// <summary>Copies an entry out of its frame.</summary>
+    public static TailEntry Of(in LogEntry entry) => new(entry.Kind, entry.PrevEnd, entry.Start, entry.End, entry.GroupMask, entry.Body.ToArray());
+
     /// <summary>True when it is what follows a position in the volume's log.</summary>
     public bool Follows(Lsn at) => ContinuesRecord ? PrevEnd == at : Start == WalAddress.NextRecordStart(at);
 }

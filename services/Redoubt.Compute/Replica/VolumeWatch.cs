@@ -4,6 +4,7 @@ using Redoubt.Compute.Pages;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -21,17 +22,13 @@ namespace Redoubt.Compute.Replica;
 public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
 {
     private const int MostPending = 256;
-    private const int HeardLatelyMs = 3_000;
-
-    /// <summary>Added to the pause between two looks while the volume is idle.</summary>
-    private const int IdlePauseMs = 5_000;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StragglerPatience = TimeSpan.FromMilliseconds(30);
 
     private readonly Lock _gate = new();
     private readonly ComputeOptions _options;
-    private readonly Copy[][] _copies;
+    private readonly WatchedCopy[][] _copies;
     private readonly GroupPosition[] _points;
     private readonly ulong[] _highestMarks;
     private readonly Queue<GroupPosition>[] _pending;
@@ -47,7 +44,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     {
         _options = options;
         _copies = [.. Enumerable.Range(0, options.Shape.Groups).Select(g =>
-            processes.Select(p => new Copy(new GrpcSegment(p, options.Volume, g, options.Shape, options.PgVersion, options.Name))).ToArray())];
+            processes.Select(p => new WatchedCopy(new GrpcSegment(p, options.Volume, g, options.Shape, options.PgVersion, options.Name))).ToArray())];
         _points = new GroupPosition[_copies.Length];
         _highestMarks = new ulong[_copies.Length];
         _pending = [.. _copies.Select(_ => new Queue<GroupPosition>())];
@@ -63,8 +60,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <summary>Null where every record is replayed.</summary>
     internal SkipMarks? Marks { get; set; }
 
-    /// <summary>It serves a change stream's reader.</summary>
-    internal bool IsOfReader => _options.ReaderSocket is not null;
+    /// <summary>Null unless <see cref="KeepToOneHistory"/> was called.</summary>
+    internal HistoryWatch? History { get; private set; }
 
     /// <summary>The highest VDL that a copy has heard of.</summary>
     public ulong Vdl { get; private set; }
@@ -127,6 +124,12 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         g.Count(c => c.IsHeard && c.State!.Joined) > Copies - _options.Shape.WriteQuorum
         && !g.Any(c => c.State?.RecordEnd >= position.Value));
 
+    /// <summary>Whether a copy had the WAL that ends at a position when it last answered, or will get it.</summary>
+    internal bool Keeps(GrpcSegment segment, ulong end) => _copies[segment.Group][segment.Copy].State?.LogStart < end;
+
+    /// <summary>Call it before the first look. A copy then counts as heard only while it has the history that was read so far.</summary>
+    internal HistoryWatch KeepToOneHistory() => History = new HistoryWatch(_options.Shape, _copies, _stop.Token);
+
     /// <summary>Reads begin at an LSN: the bootstrap's.</summary>
     public void Begin(IReadOnlyList<GroupPosition> points)
     {
@@ -136,6 +139,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             _replayed = points[0].At;
         }
 
+        History?.Begin(points[0].At);
         _looking = Task.Run(LookOnAsync, CancellationToken.None);
     }
 
@@ -210,6 +214,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     /// <param name="after">How many failed one after the other.</param>
     public GrpcSegment? LogSource(int group, int after)
     {
+        // A stream has broken: its copy may have restarted.
+        _wanted.TrySetResult();
         var heard = _copies[group].Where(c => c.IsHeard).ToArray();
 
         // Replicas spread over the copies by their names.
@@ -238,7 +244,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             Segment = segment.Id,
             Replica = _options.Name,
             ReadPoint = readPoint,
-            DurableEnd = marks[segment.Group],
+            DurableEnd = _copies[segment.Group][segment.Copy].IsHeard ? marks[segment.Group] : 0,
+            Run = segment.Run,
             DurableEpoch = epoch,
             Xmin = Xmin,
             Moment = _options.AsOf?.Lsn?.Value ?? 0,
@@ -246,8 +253,10 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
             WantsStandbySnapshot = wantsSnapshot && segment.Group == 0,
         };
 
+        var newest = History?.Newest;
         var calls = _copies.SelectMany(g => g).Select(c => AskAsync(c, RequestTo(c.Segment), cancellationToken)).ToList();
         var all = Task.WhenAll(calls);
+        _ = History?.JudgeAsync(newest, all);
         while (calls.Count > 0 && _copies.Any(g => g.Count(c => c.IsHeard) < _options.Shape.ReadQuorum))
         {
             await Task.WhenAny(calls).ConfigureAwait(false);
@@ -310,7 +319,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task<LocateLsnReply?> LocateAsync(Copy copy, ulong at, bool control, CancellationToken cancellationToken)
+    private async Task<LocateLsnReply?> LocateAsync(WatchedCopy copy, ulong at, bool control, CancellationToken cancellationToken)
     {
         try
         {
@@ -326,20 +335,33 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         }
     }
 
-    private async Task AskAsync(Copy copy, AttendRequest request, CancellationToken cancellationToken)
+    /// <returns>Its answer, whether or not that counts; null: there is none.</returns>
+    private async Task<SegmentState?> AskAsync(WatchedCopy copy, AttendRequest request, CancellationToken cancellationToken)
     {
         try
         {
             var reply = await copy.Segment.Process.Client.AttendAsync(request, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellationToken).ConfigureAwait(false);
-            copy.Heard(reply);
             foreach (var each in _copies[copy.Segment.Group])
             {
                 each.Segment.Follow(reply.State.Configuration);
             }
+
+            if (History is null || await History.AdmitsAsync(copy.Segment.Copy, reply.State.Run, isBlank: Vdl < VdlRecovery.FirstRecord).ConfigureAwait(false))
+            {
+                copy.Heard(reply);
+            }
+            else
+            {
+                copy.IsGone();
+            }
+
+            return reply.State;
         }
         catch (RpcException)
         {
+            History?.NoteSilence(copy.Segment.Copy);
             copy.IsGone();
+            return null;
         }
     }
 
@@ -352,10 +374,11 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
                 _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 await LookAsync(_stop.Token).ConfigureAwait(false);
                 MoveOn();
+                History?.KeepLandmarks();
                 await Task.Delay(LookEvery, _stop.Token).ConfigureAwait(false);
                 if (IsIdle)
                 {
-                    await _wanted.Task.WaitAsync(TimeSpan.FromMilliseconds(IdlePauseMs), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await _wanted.Task.WaitAsync(TimeSpan.FromMilliseconds(WatchedCopy.IdlePauseMs), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     _stop.Token.ThrowIfCancellationRequested();
                 }
             }
@@ -398,31 +421,5 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         }
 
         Replayed(0);
-    }
-
-    private sealed class Copy(GrpcSegment segment)
-    {
-        private volatile AttendReply? _last;
-        private long _heardUntil;
-
-        public GrpcSegment Segment => segment;
-
-        public SegmentLatency Latency { get; } = new();
-
-        public SegmentState? State => _last?.State;
-
-        public ulong Delivered { get; set; }
-
-        public ulong Horizon => _last?.Horizon ?? 0;
-
-        public bool IsHeard => Environment.TickCount64 < Volatile.Read(ref _heardUntil);
-
-        public void Heard(AttendReply reply)
-        {
-            _last = reply;
-            Volatile.Write(ref _heardUntil, Environment.TickCount64 + HeardLatelyMs + (reply.State.Idle ? IdlePauseMs : 0));
-        }
-
-        public void IsGone() => Volatile.Write(ref _heardUntil, 0);
     }
 }

@@ -58,6 +58,7 @@ public sealed class FlushGate(LogPage page, CommitTimings timings)
             }
 
             _vdl = vdl;
+            page.SetVdl(vdl);
             bool any = false;
             Passed last = default;
             while (_waiting.TryPeek(out var oldest) && oldest.End <= vdl)

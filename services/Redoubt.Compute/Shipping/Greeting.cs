@@ -20,6 +20,13 @@ public static class Greeting
         ISegment segment, OpenedVolume volume, VolumeConfiguration? configuration, CancellationToken cancellationToken)
     {
         var state = await segment.GetStateAsync(configuration, cancellationToken).ConfigureAwait(false);
+        return await FinishAsync(segment, state, volume, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The part of <see cref="RunAsync"/> that follows the copy's first answer.</summary>
+    internal static async Task<SegmentState> FinishAsync(
+        ISegment segment, SegmentState state, OpenedVolume volume, CancellationToken cancellationToken)
+    {
         if (state is not { Joined: true, Vote.Generation: var generation })
         {
             return state;

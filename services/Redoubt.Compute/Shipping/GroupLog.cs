@@ -24,6 +24,7 @@ public sealed class GroupLog(ulong epoch, ulong end)
     private long _firstReceivedAt;
     private ulong _chainEnd = end;
     private ulong _shippedEnd;
+    private ulong _droppedEnd = end;
 
     /// <summary>Bytes kept in memory.</summary>
     public long KeptBytes { get; private set; }
@@ -39,6 +40,9 @@ public sealed class GroupLog(ulong epoch, ulong end)
 
     /// <summary>End of the newest shipment; may be read without the gate.</summary>
     public ulong ShippedEnd => Volatile.Read(ref _shippedEnd);
+
+    /// <summary>Up to here only storage has the group's WAL, on a write quorum; may be read without the gate.</summary>
+    internal ulong DroppedEnd => Volatile.Read(ref _droppedEnd);
 
     /// <summary>Shipments made so far.</summary>
     public long NextSequence { get; private set; }
@@ -155,6 +159,7 @@ public sealed class GroupLog(ulong epoch, ulong end)
                 break;
             }
 
+            Volatile.Write(ref _droppedEnd, oldest.End);
             KeptBytes -= oldest.Length;
             _kept[_head++] = null!;
             oldest.Release();

@@ -26,6 +26,9 @@ public sealed unsafe class LogPage : IDisposable
     private const int NotKeptAt = 212;
     private const int EarlierComes = 216;
 
+    /// <summary>Beyond what pgshim knows.</summary>
+    private const int VdlAt = 2048;
+
     private readonly MappedFile _file;
     private readonly byte* _memory;
     private readonly Lock _closing = new();
@@ -58,6 +61,14 @@ public sealed unsafe class LogPage : IDisposable
             }
         }
     }
+
+    /// <summary>Whether the WAL can end at a position after the life that left a file: between what was durable and what was written.</summary>
+    internal static bool AllowsEnd(string path, ulong end) =>
+        File.Exists(path) && File.ReadAllBytes(path) is { Length: Length } page && BitConverter.ToUInt64(page, VdlAt) is var vdl
+        && end >= vdl && end <= Math.Max(vdl, BitConverter.ToUInt64(page, WrittenEndAt));
+
+    /// <summary>For <see cref="AllowsEnd"/>. It must precede <see cref="SetDurable"/>, after which hint bits may say that a transaction committed.</summary>
+    internal void SetVdl(ulong vdl) => Volatile.Write(ref *(ulong*)(_memory + VdlAt), vdl);
 
     /// <summary>Sleeps while the count is <paramref name="seen"/>, at most so long; may return early.</summary>
     public void WaitForWrite(uint seen, int timeoutMs)

@@ -398,7 +398,11 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(CallTimeout);
         ulong asked = BootClock.NowMs;
-        var state = await Greeting.RunAsync(segment, writer.Volume, writer.Configuration, timeout.Token).ConfigureAwait(false);
+        var dropped = new DroppedWal(writer, log, segment.Group);
+        var state = await segment.GetStateAsync(writer.Configuration, timeout.Token).ConfigureAwait(false);
+        await dropped.AdmitAsync(segment, state, timeout.Token).ConfigureAwait(false);
+        segment.Run = state.Run;
+        state = await Greeting.FinishAsync(segment, state, writer.Volume, timeout.Token).ConfigureAwait(false);
         _delay = state.State == SegmentStates.Repairing ? RebuildDelay : _delay;
         if (state.Epoch > writer.Volume.Epoch)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
@@ -19,6 +20,30 @@ public sealed partial class VolumeWriter
                 return _quorum.Configuration;
             }
         }
+    }
+
+    /// <summary>Acknowledged WAL that storage no longer has; null while there is none. <see cref="Broken"/> is told too.</summary>
+    internal DroppedWal? LostWal { get; private set; }
+
+    internal VolumeShape Shape => _shape;
+
+    /// <summary>Sets <see cref="LostWal"/>, and fails all waits for durability with an <see cref="IOException"/>.</summary>
+    internal void Lose(DroppedWal wal)
+    {
+        var error = new IOException(wal.Problem);
+        lock (_gate)
+        {
+            if (LostWal is not null || _fenced is not null)
+            {
+                return;
+            }
+
+            LostWal = wal;
+            _waiters.ForEach(waiter => waiter.Reached.TrySetException(error));
+            _waiters.Clear();
+        }
+
+        Broken?.Invoke(error);
     }
 
     /// <summary>A copy has answered a greeting: where its votes count, and where its sending continues.</summary>
@@ -48,7 +73,7 @@ public sealed partial class VolumeWriter
         }
     }
 
-    private void Learn(VolumeConfiguration? configuration)
+    internal void Learn(VolumeConfiguration? configuration)
     {
         bool isNewer;
         lock (_gate)

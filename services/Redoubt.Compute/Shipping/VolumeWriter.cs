@@ -312,6 +312,11 @@ public sealed partial class VolumeWriter : IAsyncDisposable
                 return Task.FromException(_fenced);
             }
 
+            if (LostWal is not null)
+            {
+                return Task.FromException(new IOException(LostWal.Problem));
+            }
+
             if (_quorum.Vdl >= lsn.Value)
             {
                 return Task.CompletedTask;

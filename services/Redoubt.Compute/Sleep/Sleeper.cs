@@ -80,7 +80,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var port = new SleepingPort(options, () => links.Settings.ClientAddress, logger);
-        var successor = new SuccessorWatch(options, segments, epoch).RunAsync(ending.Token);
+        var successor = new SuccessorWatch(options, segments, epoch) { WalEnd = Control.Vdl }.RunAsync(ending.Token);
         try
         {
             await port.OpenAsync(ending.Token).ConfigureAwait(false);
@@ -99,7 +99,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
         Control.Enter(SleepPhase.Waking);
     }
 
-    private async Task WaitAsync(Task successor, CancellationToken stop)
+    private async Task WaitAsync(Task<string> successor, CancellationToken stop)
     {
         var memory = new MemoryRelease();
         while (true)
@@ -113,8 +113,7 @@ internal sealed class Sleeper(ComputeOptions options, GatewayLinks links, AgentS
 
             if (successor.IsCompleted)
             {
-                await successor.ConfigureAwait(false);
-                Control.Wake("the loss of contact with storage");
+                Control.Wake(await successor.ConfigureAwait(false));
             }
             else if (!Control.Woken.IsCompleted && ConfigurationWatch.Read(options) != _sleptWith)
             {

@@ -15,9 +15,15 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private bool _isInDoubt;
 
-    /// <summary>Returns when, for the length of a lease, too few copies have answered to rule out a successor.</summary>
+    /// <summary>Where the first group's WAL ended when PostgreSQL stopped; 0: it is not checked.</summary>
+    public ulong WalEnd { get; init; }
+
+    /// <summary>
+    /// Returns, with the reason, when too few copies have answered for the length of a lease to rule out a successor, or when all of them
+    /// lack <see cref="WalEnd"/>.
+    /// </summary>
     /// <exception cref="FencedException">There is one.</exception>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task<string> RunAsync(CancellationToken cancellation)
     {
         int needed = options.Shape.Copies - options.Shape.WriteQuorum + 1;
         ISegment[] copies = [.. segments.Where(s => s.Group == 0)];
@@ -26,25 +32,36 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
             await Task.Delay(Period, cancellation).ConfigureAwait(false);
 
             // One copy a turn spares idle storage: a successor's quorum includes one of any `needed` in a row.
-            if (await CountAsync([copies[turn % copies.Length]], cancellation).ConfigureAwait(false) == 1 && !_isInDoubt)
+            var votes = await AskAsync([copies[turn % copies.Length]], cancellation).ConfigureAwait(false);
+            if (votes is [var one] && one.Scl >= WalEnd && !_isInDoubt)
             {
                 confirmedAt = Environment.TickCount64;
                 continue;
             }
 
-            _isInDoubt = await CountAsync(copies, cancellation).ConfigureAwait(false) < needed;
+            votes = await AskAsync(copies, cancellation).ConfigureAwait(false);
+            if (votes.Count == copies.Length && votes.TrueForAll(state => state.Scl < WalEnd))
+            {
+                return "storage disks that were put back";
+            }
+
+            _isInDoubt = votes.Count < needed;
             confirmedAt = _isInDoubt ? confirmedAt : Environment.TickCount64;
         }
+
+        return "the loss of contact with storage";
     }
 
-    private async Task<int> CountAsync(ISegment[] copies, CancellationToken cancellation)
+    /// <summary>The states of those that answer with a vote.</summary>
+    private async Task<List<SegmentState>> AskAsync(ISegment[] copies, CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(CallTimeout);
-        return (await Task.WhenAll(copies.Select(copy => ConfirmsAsync(copy, timeout.Token))).ConfigureAwait(false)).Count(yes => yes);
+        var states = await Task.WhenAll(copies.Select(copy => VoteOfAsync(copy, timeout.Token))).ConfigureAwait(false);
+        return [.. states.OfType<SegmentState>()];
     }
 
-    private async Task<bool> ConfirmsAsync(ISegment segment, CancellationToken timeout)
+    private async Task<SegmentState?> VoteOfAsync(ISegment segment, CancellationToken timeout)
     {
         SegmentState state;
         try
@@ -53,7 +70,7 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
         }
         catch (Exception e) when (e is SegmentUnavailableException or StaleEpochException or OperationCanceledException)
         {
-            return false;
+            return null;
         }
 
         // Copies may be replaced during a long sleep.
@@ -62,6 +79,6 @@ internal sealed class SuccessorWatch(ComputeOptions options, IReadOnlyList<ISegm
             each.Follow(state.Configuration);
         }
 
-        return state.Epoch > epoch ? throw new FencedException(epoch, state.Epoch, segment.Name) : state.Vote is not null;
+        return state.Epoch > epoch ? throw new FencedException(epoch, state.Epoch, segment.Name) : state.Vote is null ? null : state;
     }
 }

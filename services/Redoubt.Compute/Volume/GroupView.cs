@@ -65,8 +65,13 @@ public sealed class GroupView
                 $"{name} does not report where its last complete record ends: it runs an older release; run the same version everywhere.");
         }
 
+        return Cut(state.RecordEnd, state, history);
+    }
+
+    /// <summary>What is left of a copy's WAL up to a position, after the truncations that the copy has missed.</summary>
+    internal static ulong Cut(ulong end, SegmentState state, IReadOnlyList<Truncation> history)
+    {
         ulong known = state.Truncations.Count == 0 ? 0 : state.Truncations.Max(t => t.Epoch);
-        ulong end = state.RecordEnd;
         foreach (var truncation in history)
         {
             if (truncation.Epoch > known && end > truncation.Above)

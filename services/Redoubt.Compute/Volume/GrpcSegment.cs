@@ -25,6 +25,9 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
 
     public SegmentId Id { get; } = new() { Volume = volume, Group = (uint)group };
 
+    /// <summary>The only run of the process that shall accept its raw streams; see <see cref="StreamHello.Run"/>.</summary>
+    internal ulong Run { get; set; }
+
     /// <summary>Connects a raw stream and says hello.</summary>
     /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>
     /// <param name="epoch">The caller's.</param>
@@ -44,7 +47,7 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     /// <param name="vote">See <see cref="StreamHello.Vote"/>.</param>
     /// <exception cref="SocketException">The process cannot be found or reached.</exception>
     public StreamDial Dial(uint magic, ulong epoch, int timeoutMs, Vote? vote = null) =>
-        new(process.FindAddresses(timeoutMs), new StreamHello(magic, volume, group, epoch) { Vote = vote }, timeoutMs, process.Identity);
+        new(process.FindAddresses(timeoutMs), new StreamHello(magic, volume, group, epoch) { Vote = vote, Run = Run }, timeoutMs, process.Identity);
 
     public void Follow(VolumeConfiguration? configuration) => process.Follow(configuration);
 
@@ -65,13 +68,18 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         Call(0, process.Client.GetStateAsync(Id, cancellationToken: cancellationToken), cancellationToken);
 
     /// <summary>The vote under which the copy still obeys an epoch; null: it does not, or it counts in no quorum.</summary>
-    /// <exception cref="SegmentUnavailableException">It does not answer, or is of a release without this call.</exception>
+    /// <exception cref="SegmentUnavailableException">It does not answer.</exception>
     internal async Task<Vote?> ConfirmEpochAsync(ulong epoch, CancellationToken cancellationToken)
     {
         try
         {
             var request = new ConfirmEpochRequest { Segment = Id, Epoch = epoch };
             return (await process.Client.ConfirmEpochAsync(request, cancellationToken: cancellationToken).ConfigureAwait(false)).Vote;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented || e.Refusal() == Refusal.Forbidden)
+        {
+            // Release 0.2.0 lacks the call, and forbids a branch's certificate every call that it does not know.
+            return await GetStateAsync(cancellationToken).ConfigureAwait(false) is { Joined: true } state && state.Epoch == epoch ? state.Vote : null;
         }
         catch (RpcException e)
         {

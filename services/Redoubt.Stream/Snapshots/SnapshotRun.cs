@@ -138,6 +138,9 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         if (position.Fingerprint is null || position.Fingerprint.End < pin)
         {
             position = position with { Fingerprint = await reader.FingerprintAsync(pin, cancellation) };
+
+            // The disks may have been put back since the last decoder ended, and the new fingerprint would hide that.
+            await reader.RequireHistoryAsync(destination.Position, cancellation);
         }
 
         // Without another table, nothing before the pin is of interest.

@@ -20,6 +20,15 @@ public sealed class StreamHistoryTests
         await AssertStopsAsync(stream);
     }
 
+    [Fact]
+    public async Task A_running_stream_stops_before_the_WAL_of_an_older_disk_has_reached_its_position()
+    {
+        await using var cluster = new StreamCluster();
+        var (stream, _) = await StreamPastCopyAsync(cluster);
+        await SwapDisksAsync(cluster);
+        await AssertStopsAsync(stream);
+    }
+
     [Fact, Soak]
     public async Task A_running_stream_stops_too_and_continues_on_the_disk_that_it_knows()
     {

@@ -1,0 +1,251 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Compute.Replica;
+
+/// <summary>
+/// Keeps one life of a replica on one history of its volume (docs/decisions/0157). A disk is put back only between two runs of its
+/// process, so each new run must show the replica's landmarks before anything is read from it. Thread-safe.
+/// </summary>
+/// <param name="shape">Of the volume.</param>
+/// <param name="copies">By group and copy.</param>
+/// <param name="stop">Ends all calls.</param>
+internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, CancellationToken stop)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private readonly Lock _gate = new();
+    private readonly TaskCompletionSource<string> _forked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // By copy.
+    private readonly ulong?[] _trusted = new ulong?[shape.Copies];
+    private readonly Doubt?[] _doubts = new Doubt?[shape.Copies];
+
+    private volatile Landmark? _newest;
+
+    /// <summary>It has a time of day. Other records can be the same in two histories that did the same work.</summary>
+    private Landmark? _commit;
+    private ulong _begin = ulong.MaxValue;
+    private Task _renewing = Task.CompletedTask;
+
+    /// <summary>Completes, with the reason, when the replica may show what the volume no longer has.</summary>
+    public Task<string> Forked => _forked.Task;
+
+    /// <summary>The highest entry that was read; null: none.</summary>
+    public Landmark? Newest => _newest;
+
+    /// <summary>Null while no landmark covers all that the replica has read.</summary>
+    private Landmarks? Current => _newest is { } newest && newest.End >= _begin ? new Landmarks(newest, _commit) : null;
+
+    /// <summary>The replica has its pages as of an LSN.</summary>
+    public void Begin(ulong lsn)
+    {
+        lock (_gate)
+        {
+            _begin = lsn;
+        }
+    }
+
+    /// <summary>An entry has come from a trusted run. Call it before the entry is used.</summary>
+    public void Note(Landmark landmark)
+    {
+        lock (_gate)
+        {
+            _newest = landmark.End < _newest?.End ? _newest : landmark;
+            _commit = landmark.Entry.CommittedAt is null || landmark.End < _commit?.End ? _commit : landmark;
+        }
+    }
+
+    /// <summary>Whether a run of a storage process may be read from. A new one is checked first.</summary>
+    /// <param name="copy">The process.</param>
+    /// <param name="run">As it has just answered.</param>
+    /// <param name="isBlank">The replica knows nothing of the volume yet.</param>
+    public Task<bool> AdmitsAsync(int copy, ulong run, bool isBlank)
+    {
+        lock (_gate)
+        {
+            _trusted[copy] = isBlank ? run : _trusted[copy];
+            if (Forked.IsCompleted || _trusted[copy] == run)
+            {
+                return Task.FromResult(!Forked.IsCompleted);
+            }
+
+            // The landmarks stay as they are now: under load, a copy that catches up would always lack the newest.
+            var doubt = _doubts[copy] = _doubts[copy] is { } known && known.Run == run ? known : new Doubt(run) { Landmarks = Current };
+            return doubt.Check = doubt.Check is { IsCompleted: false } running ? running : Task.Run(() => CheckAsync(copy, doubt));
+        }
+    }
+
+    /// <summary>A process did not answer. One of release 0.2.0 names no run, so this is all that tells of its restart.</summary>
+    public void NoteSilence(int copy)
+    {
+        lock (_gate)
+        {
+            _trusted[copy] = _trusted[copy] == 0 ? null : _trusted[copy];
+            _doubts[copy] = _doubts[copy] is { Run: 0 } ? null : _doubts[copy];
+        }
+    }
+
+    /// <summary>Looks for proof of a fork in the answers to one look, trusted or not.</summary>
+    /// <param name="newest"><see cref="Newest"/> before the copies were asked, and so on a write quorum by then.</param>
+    /// <param name="answers">Of all groups; null for a copy that is silent.</param>
+    public async Task JudgeAsync(Landmark? newest, Task<SegmentState?[]> answers)
+    {
+        await ((Task)answers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (newest is null || !answers.IsCompletedSuccessfully)
+        {
+            return;
+        }
+
+        var states = (await answers.ConfigureAwait(false)).OfType<SegmentState>().Where(s => s.Segment.Group == newest.Group).ToList();
+        if (states.Exists(newest.IsVoidedBy) || (states.TrueForAll(s => s.RecordEnd < newest.End) && IsBlocking(states, newest.Group)))
+        {
+            Fork(newest);
+        }
+    }
+
+    /// <summary>Reads landmarks in the background where no tail brings them: at the start, and when the old ones are trimmed.</summary>
+    public void KeepLandmarks()
+    {
+        var heard = copies.SelectMany(group => group).Where(copy => copy.IsHeard).Select(c => (Copy: c, State: c.State!)).ToList();
+        lock (_gate)
+        {
+            bool isDue = Current?.Newest is not { } newest
+                || heard.Exists(h => h.Copy.Segment.Group == newest.Group && h.State.LogStart > newest.Entry.PrevEnd.Value);
+            heard.RemoveAll(h => h.State.RecordEnd < h.State.GroupVdl || h.State.GroupVdl <= Math.Max(h.State.LogStart, _newest?.End ?? 0));
+            if (isDue && heard.Count > 0 && _renewing.IsCompleted)
+            {
+                var (copy, state) = heard.MaxBy(h => h.State.GroupVdl);
+                _renewing = Task.Run(() => TryAsync(token => RenewAsync(copy, state, token)), CancellationToken.None);
+            }
+        }
+    }
+
+    private bool IsBlocking(List<SegmentState> states, int group) =>
+        new Quorum(ConfigurationRules.Newest(states), shape, group)
+            .IsMet(QuorumKind.Blocking, states.Where(s => s.Joined).Select(s => s.Vote));
+
+    private void Fork(Landmark lost) => _forked.TrySetResult(
+        $"storage no longer has the WAL that this replica has read up to {lost.Entry.End}, as after its disks were put back");
+
+    private async Task<bool> RenewAsync(WatchedCopy copy, SegmentState state, CancellationToken token)
+    {
+        var read = await Landmark.ReadAsync(copy.Segment, state.LogStart, state.GroupVdl, token).ConfigureAwait(false);
+        bool isSameRun = (await copy.Segment.GetStateAsync(token).ConfigureAwait(false)).Run == state.Run;
+        if (isSameRun)
+        {
+            read.ForEach(Note);
+        }
+
+        return isSameRun;
+    }
+
+    private async Task<bool> CheckAsync(int copy, Doubt doubt)
+    {
+        if (!await TryAsync(token => HasHistoryAsync(copy, doubt, token)).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        lock (_gate)
+        {
+            (_trusted[copy], _doubts[copy]) = (doubt.Run, null);
+            return !Forked.IsCompleted;
+        }
+    }
+
+    private async Task<bool> HasHistoryAsync(int copy, Doubt doubt, CancellationToken token)
+    {
+        if (doubt.Landmarks is var (newest, commit))
+        {
+            var match = await CompareAsync(copy, newest, token).ConfigureAwait(false);
+            if (match != LandmarkMatch.Trimmed)
+            {
+                return match == LandmarkMatch.Same && (commit is null || commit == newest
+                    || await CompareAsync(copy, commit, token).ConfigureAwait(false) is LandmarkMatch.Same or LandmarkMatch.Trimmed);
+            }
+        }
+
+        return await IsVouchedForAsync(token).ConfigureAwait(false) || GiveUp(doubt);
+    }
+
+    private async Task<LandmarkMatch> CompareAsync(int copy, Landmark landmark, CancellationToken token)
+    {
+        var segment = copies[landmark.Group][copy].Segment;
+        var state = await segment.GetStateAsync(token).ConfigureAwait(false);
+        var match = await landmark.CompareAsync(segment, state, token).ConfigureAwait(false);
+        if (match == LandmarkMatch.Other)
+        {
+            Fork(landmark);
+        }
+
+        return match;
+    }
+
+    /// <summary>A copy that was rebuilt has no old WAL. While a trusted run still answers, not all disks were put back.</summary>
+    private async Task<bool> IsVouchedForAsync(CancellationToken token)
+    {
+        ulong?[] trusted;
+        lock (_gate)
+        {
+            trusted = [.. _trusted];
+        }
+
+        var calls = copies[0].Select(c => c.Segment).Where(s => trusted[s.Copy] is not null)
+            .Select(s => TryAsync(async _ => (await s.GetStateAsync(token).ConfigureAwait(false)).Run == trusted[s.Copy]));
+        await foreach (var call in Task.WhenEach(calls).ConfigureAwait(false))
+        {
+            if (await call.ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Nothing tells this run's history. If that holds for a read quorum, only a restart of the replica is safe.</summary>
+    private bool GiveUp(Doubt doubt)
+    {
+        lock (_gate)
+        {
+            (doubt.IsUnknown, doubt.Landmarks) = (doubt.Landmarks == Current, Current);
+            if (_doubts.Count(d => d is { IsUnknown: true }) >= shape.ReadQuorum)
+            {
+                _forked.TrySetResult("storage has restarted, and keeps no WAL that shows whether its disks were put back");
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>False also when a copy does not answer in time.</summary>
+    private async Task<bool> TryAsync(Func<CancellationToken, Task<bool>> work)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(CallTimeout);
+        try
+        {
+            return await work(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
+    private sealed record Landmarks(Landmark Newest, Landmark? Commit);
+
+    /// <summary>A run that is not trusted yet.</summary>
+    private sealed class Doubt(ulong run)
+    {
+        public ulong Run => run;
+
+        public Landmarks? Landmarks { get; set; }
+
+        public Task<bool>? Check { get; set; }
+
+        public bool IsUnknown { get; set; }
+    }
+}

@@ -1,0 +1,74 @@
+using Redoubt.Compute.Volume;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Compute.Replica;
+
+/// <summary>A durable WAL entry that a replica has read. A copy that has the same one has the same history up to there.</summary>
+/// <param name="Group">In whose WAL it was read.</param>
+/// <param name="Epoch">Of its writer.</param>
+/// <param name="Entry">It.</param>
+internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
+{
+    /// <summary>So much WAL before an entry is searched for a commit.</summary>
+    private const ulong CommitWithin = 64 << 10;
+
+    public ulong End => Entry.End.Value;
+
+    /// <summary>Reads the last entries of a copy's WAL up to the end of one.</summary>
+    /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
+    public static async Task<List<Landmark>> ReadAsync(GrpcSegment segment, ulong logStart, ulong end, CancellationToken cancellationToken)
+    {
+        ulong from = end - Math.Min(end, CommitWithin);
+        await foreach (var last in segment.FetchPositionsAsync(epoch: 0, end, end, cancellationToken).ConfigureAwait(false))
+        {
+            from = Math.Min(from, last.PrevEnd);
+        }
+
+        var read = new List<Landmark>();
+        await segment.FetchAsync(
+            epoch: 0,
+            Math.Max(from, logStart),
+            end,
+            (in LogEntry entry) => read.Add(new Landmark(segment.Group, entry.Epoch, TailEntry.Of(entry))),
+            cancellationToken).ConfigureAwait(false);
+        return read;
+    }
+
+    /// <summary>True when a copy knows a truncation that voids it, which none does in its own history.</summary>
+    public bool IsVoidedBy(SegmentState state) => state.Truncations.Any(t => t.Epoch > Epoch && t.Above < End);
+
+    /// <summary>Compares it with a copy of its group.</summary>
+    /// <param name="segment">The copy.</param>
+    /// <param name="state">As it has just answered.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
+    public async Task<LandmarkMatch> CompareAsync(GrpcSegment segment, SegmentState state, CancellationToken cancellationToken)
+    {
+        if (state.LogStart > Entry.PrevEnd.Value || state.RecordEnd < End)
+        {
+            return state.RecordEnd < End ? LandmarkMatch.Behind : LandmarkMatch.Trimmed;
+        }
+
+        // A copy sends nothing where its WAL is damaged, so only another entry in this place is evidence.
+        bool isSame = false, isOther = false;
+        await foreach (var position in segment.FetchPositionsAsync(epoch: 0, End, End, cancellationToken).ConfigureAwait(false))
+        {
+            isOther |= position.End != End || position.PrevEnd != Entry.PrevEnd.Value;
+        }
+
+        if (!isOther)
+        {
+            await segment.FetchAsync(epoch: 0, Entry.PrevEnd.Value, End, Take, cancellationToken).ConfigureAwait(false);
+        }
+
+        // Above its VDL, a copy that was away may have entries that a truncation has voided.
+        return isSame ? LandmarkMatch.Same : isOther && state.Vdl >= End ? LandmarkMatch.Other : LandmarkMatch.Behind;
+
+        void Take(in LogEntry entry)
+        {
+            isSame = entry.End == Entry.End && entry.Start == Entry.Start && entry.Body.SequenceEqual(Entry.Body);
+            isOther = !isSame;
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using Redoubt.Compute.Pages;
+using Redoubt.Compute.Volume;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Compute.Replica;
+
+/// <summary>One copy of one group, and what it has last told a <see cref="VolumeWatch"/>.</summary>
+internal sealed class WatchedCopy(GrpcSegment segment)
+{
+    /// <summary>Added to the pause between two looks while the volume is idle.</summary>
+    public const int IdlePauseMs = 5_000;
+
+    private const int HeardLatelyMs = 3_000;
+    private volatile AttendReply? _last;
+    private long _heardUntil;
+
+    public GrpcSegment Segment => segment;
+
+    public SegmentLatency Latency { get; } = new();
+
+    public SegmentState? State => _last?.State;
+
+    public ulong Delivered { get; set; }
+
+    public ulong Horizon => _last?.Horizon ?? 0;
+
+    public bool IsHeard => Environment.TickCount64 < Volatile.Read(ref _heardUntil);
+
+    /// <summary>From now on, raw streams go only to the run that has answered.</summary>
+    public void Heard(AttendReply reply)
+    {
+        (segment.Run, _last) = (reply.State.Run, reply);
+        Volatile.Write(ref _heardUntil, Environment.TickCount64 + HeardLatelyMs + (reply.State.Idle ? IdlePauseMs : 0));
+    }
+
+    public void IsGone() => Volatile.Write(ref _heardUntil, 0);
+}

@@ -1,0 +1,114 @@
+using Redoubt.Compute.Volume;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.Recovery;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Compute.Shipping;
+
+/// <summary>
+/// The WAL of one group that a writer no longer has in memory, as of this object's creation. A write quorum has acknowledged it, so a
+/// blocking set lacks it only if disks were put back (docs/decisions/0157).
+/// </summary>
+internal sealed class DroppedWal(VolumeWriter writer, GroupLog log, int group)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);
+    private readonly ulong _end = log.DroppedEnd;
+
+    /// <summary>What has happened if it is lost, for people.</summary>
+    public string Problem => $"storage lacks acknowledged WAL up to {new Lsn(_end)}, as after its disks were put back from an older copy";
+
+    private IEnumerable<GrpcSegment> Copies => writer.Streams[group].Select(stream => stream.Segment);
+
+    /// <summary>
+    /// Lets a greeting go on only if the copy has this WAL or can get it. A copy that was told a VDL or a truncation above WAL that nobody
+    /// has would refuse every later recovery.
+    /// </summary>
+    /// <exception cref="SegmentUnavailableException">It must not go on. If the WAL is lost, the writer has been told.</exception>
+    public async Task AdmitAsync(GrpcSegment segment, SegmentState state, CancellationToken cancellationToken)
+    {
+        if (!state.Joined || state.Epoch > writer.Volume.Epoch || IsOn(state))
+        {
+            return;
+        }
+
+        writer.Learn(state.Configuration);
+        var calls = Copies.Where(other => other != segment).Select(other => AskAsync(other, cancellationToken)).ToList();
+        List<Vote> lacking = [state.Vote];
+        await foreach (var call in Task.WhenEach(calls).ConfigureAwait(false))
+        {
+            if (await call.ConfigureAwait(false) is not { } answer || answer.Epoch > writer.Volume.Epoch)
+            {
+                continue;
+            }
+
+            if (IsOn(answer))
+            {
+                if (IsForeign(state))
+                {
+                    throw Refusal(segment, "its disk has another history of the volume; empty it");
+                }
+
+                return;
+            }
+
+            lacking.AddRange(answer.Joined ? [answer.Vote] : []);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+        if (new Quorum(writer.Configuration, writer.Shape, group).IsMet(QuorumKind.Blocking, lacking))
+        {
+            writer.Lose(this);
+        }
+
+        throw Refusal(segment, $"it lacks WAL up to {new Lsn(_end)}, and no copy that has it answers");
+    }
+
+    /// <summary>After the loss: returns when a recovery would cut off nothing that any copy has.</summary>
+    /// <param name="waiting">Told what it waits for.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task WaitForCopiesAsync(Action<string> waiting, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var states = await Task.WhenAll(Copies.Select(copy => AskAsync(copy, cancellationToken))).ConfigureAwait(false);
+            var answers = states.OfType<SegmentState>().ToList();
+            int holders = answers.Count(IsOn);
+            if (holders >= writer.Shape.WriteQuorum || (holders == 0 && answers.Count == states.Length)
+                || answers.Exists(answer => answer.Epoch > writer.Volume.Epoch))
+            {
+                return;
+            }
+
+            writer.Learn(ConfigurationRules.Newest(answers));
+            string silent = string.Join(", ", Copies.Where((_, copy) => states[copy] is null).Select(copy => copy.Name));
+            waiting(holders > 0 ? $"{Problem}; the copies fetch it from one that has it"
+                : $"{Problem}; start {silent}, which may have it, with an empty disk if its own is lost");
+            await Task.Delay(AskEvery, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static SegmentUnavailableException Refusal(GrpcSegment segment, string why) => new(segment.Name, why);
+
+    private static async Task<SegmentState?> AskAsync(GrpcSegment segment, CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(CallTimeout);
+        try
+        {
+            return await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
+    private bool IsOn(SegmentState state) => !IsForeign(state) && GroupView.Cut(state.Scl, state, writer.Volume.Histories[group]) >= _end;
+
+    /// <summary>Disks that were put back count the same epochs again, so another writer may have had this one's.</summary>
+    private bool IsForeign(SegmentState state) =>
+        state.Truncations.FirstOrDefault(t => t.Epoch == writer.Volume.Epoch) is { } start
+        && (start.Above != writer.Volume.End.Vdl || state.Scl > Math.Max(log.ShippedEnd, start.GroupEnd));
+}
