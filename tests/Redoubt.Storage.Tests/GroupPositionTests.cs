@@ -111,6 +111,22 @@ public sealed class GroupPositionTests
         Assert.Equal((0UL, 0UL), (core.Vdl, core.GroupVdl));
     }
 
+    [Fact]
+    public async Task A_group_without_counters_locates_a_record_whose_writer_died_before_calling_it_durable()
+    {
+        await using var volume = await TestVolume.StartAsync(1, groups: 2);
+        await using var writer = new TestWriter(volume, 1, group: 1);
+        await writer.OpenAsync([0]);
+        byte[] record = TestRecords.FullPage(KeyOfGroup1(), TestRecords.Page(7));
+        await writer.SendAsync(0, writer.Frame(record, WalAddress.Align8((ulong)record.Length)));
+        await writer.UntilAcked(0, writer.End);
+
+        var located = await volume.Snapshots(0).LocateLsnAsync(
+            new LocateLsnRequest { Segment = volume.Id(1), Epoch = 1, Lsn = writer.End, Control = true });
+        Assert.Equal((writer.End, 0), (located.GroupEnd, located.Control.Length));
+        Assert.True((await volume.StateAsync(0, 1)).Vdl < writer.End);
+    }
+
     private static PageKey KeyOfGroup1()
     {
         var router = new GroupRouter(2);

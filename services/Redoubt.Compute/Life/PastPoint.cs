@@ -43,10 +43,12 @@ internal sealed class PastPoint(VolumeWatch volume, ILogger logger)
         var control = await volume.ControlAsync(at.Value, cancellationToken).ConfigureAwait(false);
         if (points is null || control is null)
         {
-            throw new NoSuchMomentException($"too few copies have the WAL at {at}; try again");
+            throw new NoSuchMomentException(
+                $"too few copies have the WAL at {at} and shortly before; name a later point or a snapshot, or try again if some are down");
         }
 
-        ulong end = volume.Groups == 1 ? control.Lsn.Value : points.Max(p => p.GroupEnd);
+        // Group 0 goes on behind its counters only inside a record, which is left out.
+        ulong end = points[0].GroupEnd > control.Lsn.Value ? control.Lsn.Value : points.Max(p => p.GroupEnd);
         if (control.Lsn.Value < end)
         {
             control.MoveTo(new Lsn(end), control.Lsn);

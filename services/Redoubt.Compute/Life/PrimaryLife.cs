@@ -334,7 +334,7 @@ internal sealed class PrimaryLife(
         var end = volume.End;
         if (!volume.IsNew)
         {
-            if (options.Shape.Groups > 1 && control.Lsn.Value < end.Vdl)
+            if (options.Shape.Groups > 1 && control.Lsn.Value < end.Vdl && Counters.Cover(control, end.GroupEnds[0]))
             {
                 // The last records are other groups': they did not move the counters.
                 control.MoveTo(new Lsn(end.Vdl), new Lsn(end.LastStart));

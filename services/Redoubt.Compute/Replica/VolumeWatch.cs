@@ -303,7 +303,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     {
         foreach (var copy in _copies[0].Where(c => c.IsHeard && c.State!.Vdl >= at && c.State.RecordEnd >= Math.Min(at, c.State.GroupVdl)))
         {
-            if (await LocateAsync(copy, at, control: true, cancellationToken).ConfigureAwait(false) is { Control.IsEmpty: false } reply)
+            if (await LocateAsync(copy, at, control: true, cancellationToken).ConfigureAwait(false) is { Control.IsEmpty: false } reply
+                && !Counters.AreStale(reply.Control.Span, reply.RecordEnd))
             {
                 return ControlState.Decode(reply.Control.Span);
             }

@@ -174,6 +174,12 @@ internal sealed class RegroupedPages(IReadOnlyList<IVolumePages> source, int gro
                 break;
             case StoreKeys.Control when from == 0 && group == 0:
                 var control = ControlState.Decode(value);
+                if (!Counters.Cover(control, StoreKeys.LsnOf(key)))
+                {
+                    throw new StoreCorruptException(
+                        $"the source's counters are as of {control.Lsn}, but its WAL ends at {new Lsn(StoreKeys.LsnOf(key))}");
+                }
+
                 if (control.Lsn.Value < end.GroupEnd)
                 {
                     control.MoveTo(new Lsn(end.GroupEnd), new Lsn(end.RecordStart));

@@ -10,7 +10,7 @@ using Redoubt.Wal;
 namespace Redoubt.Storage.Segments;
 
 /// <summary>What a data directory needs beside pages, at an LSN.</summary>
-internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledger, PageReads reads)
+internal sealed class BootstrapReads(SegmentLedger ledger, PageReads reads, CounterReads counters)
 {
     private const int ForksPerChunk = 4096;
     private const int BytesPerChunk = 1 << 20;
@@ -55,7 +55,7 @@ internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledge
         var store = lease.Store;
         var chunks = new List<BootstrapChunk>();
         var chunk = new BootstrapChunk();
-        if (ControlAt(store, at) is { } control)
+        if (counters.At(store, at, completeAt) is { } control)
         {
             chunk.Control = ByteString.CopyFrom(control);
         }
@@ -175,63 +175,5 @@ internal sealed class BootstrapReads(SegmentContext context, SegmentLedger ledge
     {
         using var lease = reads.Acquire(0);
         return lease.Store.Newest(StoreKeys.Control, [], lease.Store.ReadApplied(), out _) is { } control ? ControlState.Decode(control).SystemIdentifier : 0;
-    }
-
-    /// <summary>The counters at exactly an LSN up to which the log is here; null: this group has none.</summary>
-    /// <param name="lsn">It.</param>
-    /// <param name="groupEnd">End of the group's last entry there.</param>
-    /// <exception cref="SegmentNotReadyException">They cannot be made any more, or not yet.</exception>
-    public byte[]? ControlAt(ulong lsn, ulong groupEnd)
-    {
-        using var lease = reads.Acquire(0);
-        return ControlAt(lease.Store, lsn) ?? (lease.Store.ReadApplied() >= groupEnd
-            ? null
-            : throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"the counters at {new Lsn(lsn)} are not applied yet"));
-    }
-
-    /// <summary>The counters at exactly an LSN: a snapshot's own, or the stored version before it, and the log from there.</summary>
-    private byte[]? ControlAt(PageStore store, ulong readPoint)
-    {
-        if (ledger.Pins.FirstOrDefault(p => p.At == readPoint && p.Control.Length > 0) is { } pin)
-        {
-            return pin.Control;
-        }
-
-        if (store.Newest(StoreKeys.Control, [], readPoint, out ulong version) is not { } stored)
-        {
-            return null;
-        }
-
-        var runs = ledger.RunsBetween(version, readPoint);
-        ulong begins = ledger.LogStart;
-        if (begins > version && begins < readPoint && runs.Count > 0)
-        {
-            throw new SegmentNotReadyException(NotReadyReason.NotApplied,
-                $"the counters at {new Lsn(readPoint)} need log from {new Lsn(version)}, which begins at {new Lsn(begins)}");
-        }
-
-        if (runs.Count == 0)
-        {
-            return stored;
-        }
-
-        var control = ControlState.Decode(stored);
-        var records = new RecordAssembler();
-        foreach (var run in runs)
-        {
-            byte[] frame = ledger.Log.Read(run.At) ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete,
-                $"the log at {new Lsn(run.From)} is corrupt and being repaired");
-            foreach (var entry in LogFrame.Parse(frame).Entries)
-            {
-                ulong end = entry.End.Value;
-                if (end > version && end > run.From && end <= readPoint && end <= run.To && entry.Kind != LogEntryKind.Import
-                    && records.TryTake(entry, out var record))
-                {
-                    control.Apply(context.Options.PgVersion, record);
-                }
-            }
-        }
-
-        return control.Encode();
     }
 }

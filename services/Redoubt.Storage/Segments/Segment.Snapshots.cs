@@ -44,5 +44,6 @@ internal sealed partial class Segment
     public ulong ReadSystemIdentifier() => _bootstrap.SystemIdentifier();
 
     /// <summary>Where an LSN is in the group, and the counters there.</summary>
-    public LocateLsnReply LocateLsn(LocateLsnRequest request) => PinMessages.Answer(_ledger, request, _bootstrap.ControlAt);
+    public LocateLsnReply LocateLsn(LocateLsnRequest request) =>
+        PinMessages.Answer(_ledger, request, _context.Group == 0 ? _counters : null);
 }

@@ -44,6 +44,7 @@ internal sealed partial class Segment : IDisposable
     private readonly Action _hurry;
     private readonly FreeSpaceReads _freeSpace;
     private readonly BootstrapReads _bootstrap;
+    private readonly CounterReads _counters;
     private readonly LogRetention _retention;
     private readonly LogForPeers _logForPeers;
     private readonly StoreForPeers _storeForPeers;
@@ -99,7 +100,8 @@ internal sealed partial class Segment : IDisposable
             _reads = new PageReads(_context, _ledger, _slot, _applier, repair);
             _packed = new PackedReads(_context, _ledger, _reads);
             _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
-            _bootstrap = new BootstrapReads(_context, _ledger, _reads);
+            _counters = new CounterReads(_context, _ledger, _slot);
+            _bootstrap = new BootstrapReads(_ledger, _reads, _counters);
             var retention = _retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
             _logForPeers = new LogForPeers(_ledger);
             _pinned = new PinnedPages(_context, _ledger, _reads);

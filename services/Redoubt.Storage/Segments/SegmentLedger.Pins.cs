@@ -297,23 +297,23 @@ internal sealed partial class SegmentLedger
 
             return lsn >= _core.Chain.Scl ? _core.Chain.Scl
                 : lsn < _core.Chain.Base ? HeldAt(lsn)?.GroupEnd
-                : LastMark(lsn) is { } mark ? mark.End
+                : LastMark(lsn, isExact: true) is { } mark ? mark.End
                 : _core.Chain.Base;
         }
     }
 
-    /// <summary>As <see cref="Locate"/>, but never inside a long record; 0: the log begins later.</summary>
+    /// <summary>As <see cref="Locate"/>, but never inside a long record; 0 where that is null.</summary>
     public ulong RecordEndAt(ulong lsn)
     {
         lock (_gate)
         {
             if (lsn >= _core.Chain.RecordEnd || lsn < _core.Chain.Base)
             {
-                return lsn >= _core.Chain.RecordEnd ? _core.Chain.RecordEnd : 0;
+                return lsn >= _core.Chain.RecordEnd ? _core.Chain.RecordEnd : HeldAt(lsn)?.GroupEnd ?? 0;
             }
 
-            var mark = LastMark(lsn);
-            return (mark is { EndsRecord: false } part ? LastMark(part.Start) : mark)?.End ?? _core.Chain.Base;
+            var mark = LastMark(lsn, isExact: true);
+            return (mark is { EndsRecord: false } part ? LastMark(part.Start, isExact: true) : mark)?.End ?? _core.Chain.Base;
         }
     }
 
@@ -341,7 +341,8 @@ internal sealed partial class SegmentLedger
     }
 
     /// <summary>The last entry of the chain that ends at or below an LSN; null when none does above the log's beginning.</summary>
-    private EntryMark? LastMark(ulong lsn)
+    /// <exception cref="SegmentNotReadyException">It must be exact, and a frame is corrupt: else an earlier entry is returned.</exception>
+    private EntryMark? LastMark(ulong lsn, bool isExact = false)
     {
         int index = _core.Chain.IndexAfter(lsn);
         if (index == _core.Chain.Runs.Count || _core.Chain.Runs[index].From >= lsn)
@@ -353,7 +354,9 @@ internal sealed partial class SegmentLedger
         {
             var run = _core.Chain.Runs[index];
             EntryMark? last = null;
-            foreach (var mark in ReadMarks(run.At) ?? [])
+            foreach (var mark in ReadMarks(run.At) ?? (isExact
+                ? throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"the log at {new Lsn(run.From)} is corrupt")
+                : []))
             {
                 last = mark.End > run.From && mark.End <= Math.Min(lsn, run.To) ? mark : last;
             }

@@ -41,9 +41,9 @@ internal static class PinMessages
 
     /// <param name="ledger">Of the segment.</param>
     /// <param name="request">The question.</param>
-    /// <param name="controlAt">Makes the counters at an LSN, and the group's end there.</param>
+    /// <param name="counters">Null: the group has none.</param>
     /// <exception cref="SegmentNotReadyException">The log up to there is not here any more, or not yet.</exception>
-    public static LocateLsnReply Answer(SegmentLedger ledger, LocateLsnRequest request, Func<ulong, ulong, byte[]?> controlAt)
+    public static LocateLsnReply Answer(SegmentLedger ledger, LocateLsnRequest request, CounterReads? counters)
     {
         var (located, vote) = ledger.Voting(() => ledger.Locate(request.Epoch, request.Lsn));
         ulong end = located
@@ -52,10 +52,10 @@ internal static class PinMessages
         {
             GroupEnd = end,
             RecordEnd = ledger.RecordEndAt(request.Lsn),
-            Oldest = ledger.OldestPinnable,
+            Oldest = Math.Max(ledger.OldestPinnable, counters?.Earliest() ?? 0),
             LogStart = ledger.LogStart,
             Vote = vote,
-            Control = request.Control ? UnsafeByteOperations.UnsafeWrap(controlAt(request.Lsn, end) ?? []) : ByteString.Empty,
+            Control = request.Control ? UnsafeByteOperations.UnsafeWrap(counters?.At(request.Lsn, end) ?? []) : ByteString.Empty,
         };
     }
 }

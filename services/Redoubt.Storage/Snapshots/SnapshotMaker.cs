@@ -215,7 +215,7 @@ internal sealed partial class SnapshotMaker(string volume, VolumeShape shape, IR
             try
             {
                 var reply = await LocateAsync(peer, new SegmentId { Volume = volume, Group = (uint)group }, epoch, at, control: true, cancellation).ConfigureAwait(false);
-                if (reply.GroupEnd == end)
+                if (reply.GroupEnd == end && !Counters.AreStale(reply.Control.Span, end))
                 {
                     return reply.Control;
                 }

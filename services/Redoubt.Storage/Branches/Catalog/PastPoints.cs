@@ -157,10 +157,11 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
         }
     }
 
-    /// <summary>The entry of a branch of a branch has no counters.</summary>
+    /// <summary>The entry of a branch of a branch has no counters, and one that release 0.2.0 made may have stale ones.</summary>
     private bool IsUsable(KnownPins known, Pin pin) =>
-        known.Holders(pin.Id) >= shape.WriteQuorum && known.Of(0, pin.Id)!.Branch?.Parent is var parent
-        && (string.IsNullOrEmpty(parent) || parent == volume);
+        known.Holders(pin.Id) >= shape.WriteQuorum && known.Of(0, pin.Id) is { } first
+        && (string.IsNullOrEmpty(first.Branch?.Parent) || first.Branch.Parent == volume)
+        && !Counters.AreStale(first.Control.Span, first.GroupEnd);
 
     private async Task<Reach> ReachAsync(CancellationToken cancellation)
     {
@@ -230,7 +231,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
     /// <summary>What can be pinned.</summary>
     /// <param name="Epoch">In which it was seen.</param>
-    /// <param name="Earliest">A write quorum of every group has versions and WAL from here on.</param>
+    /// <param name="Earliest">A write quorum of every group has versions, WAL and counters from here on.</param>
     /// <param name="End">All that was acknowledged ends at or below.</param>
     /// <param name="GroupEnd">Of group 0 there.</param>
     private sealed record Reach(ulong Epoch, ulong Earliest, ulong End, ulong GroupEnd);

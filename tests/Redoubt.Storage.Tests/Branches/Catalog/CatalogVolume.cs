@@ -26,6 +26,9 @@ internal sealed class CatalogVolume : IAsyncDisposable
 
     public string Root => Volume.Volume;
 
+    /// <summary>The copies do not hear that records are durable, so they apply them later, in one batch.</summary>
+    public bool IsSilent { get; set; }
+
     /// <summary>Of the root's WAL.</summary>
     public ulong End { get; private set; } = 0x1000000;
 
@@ -240,7 +243,7 @@ internal sealed class CatalogVolume : IAsyncDisposable
     private async Task<ulong> DurableAsync(int group)
     {
         await _writers[group].UntilAcked(Up, End = _writers[group].End);
-        foreach (var writer in _writers)
+        foreach (var writer in _writers.Where(_ => !IsSilent))
         {
             writer.Vdl = End;
             await Task.WhenAll(Up.Select(i => writer.HeartbeatAsync(i)));

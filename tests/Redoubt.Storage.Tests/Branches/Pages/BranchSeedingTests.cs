@@ -27,6 +27,8 @@ public sealed class BranchSeedingTests
             await root.Writer.SendAsync(0, root.Writer.Frame(new ImportItemWriter().File(file, [1]).Span, 8, LogEntryKind.Import));
         }
 
+        // A snapshot is at the end of a record, which the counters have seen.
+        await root.Writer.SendAsync(0, root.Writer.Frame(TestRecords.Generic(TestBranch.Key(0), 8, [0]), 64));
         await root.CommitAsync();
         var pin = await volume.Snapshots(0).CreateAsync(new CreateSnapshotRequest { Volume = volume.Root, Name = "s" });
         byte[][] frames = [.. new byte[] { 1, 2, 3 }.Select(b => root.Writer.Frame(TestRecords.Generic(TestBranch.Key(0), 8, [b]), 64))];

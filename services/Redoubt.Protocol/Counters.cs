@@ -1,0 +1,19 @@
+using Redoubt.Protocol.Recovery;
+using Redoubt.Wal;
+
+namespace Redoubt.Protocol;
+
+/// <summary>Checks the counters of group 0 against its WAL: they follow every record of that group (docs/decisions/0153).</summary>
+public static class Counters
+{
+    /// <summary>True when the counters have seen a record of group 0. Older ones would give out transaction ids again.</summary>
+    /// <param name="control">The counters.</param>
+    /// <param name="recordEnd">End of that record. The positions of an import are no LSNs.</param>
+    public static bool Cover(ControlState control, ulong recordEnd) =>
+        recordEnd < VdlRecovery.FirstRecord || control.Lsn.Value >= recordEnd;
+
+    /// <summary>True for encoded counters that have not seen a record of group 0; false for none.</summary>
+    /// <exception cref="WalFormatException">They are damaged.</exception>
+    public static bool AreStale(ReadOnlySpan<byte> encoded, ulong recordEnd) =>
+        !encoded.IsEmpty && !Cover(ControlState.Decode(encoded), recordEnd);
+}

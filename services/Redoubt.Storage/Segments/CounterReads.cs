@@ -1,0 +1,93 @@
+using Redoubt.Protocol;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>
+/// Makes the counters of group 0 at an LSN. The store has one version of them for each batch that was applied, so an LSN inside a
+/// batch needs the WAL from that batch's beginning (docs/decisions/0153). The result is exact, or it is refused.
+/// </summary>
+internal sealed class CounterReads(SegmentContext context, SegmentLedger ledger, StoreSlot slot)
+{
+    /// <summary>The first stored version behind which all WAL is kept; 0: there is none, or the store cannot be read now.</summary>
+    public ulong Earliest()
+    {
+        try
+        {
+            using var lease = slot.Acquire();
+            using var versions = lease.Store.NewIterator();
+            versions.Seek(StoreKeys.Versioned(StoreKeys.Control, [], ledger.LogStart));
+            return versions.Valid() && versions.GetKeySpan()[0] == StoreKeys.Control ? StoreKeys.LsnOf(versions.GetKeySpan()) : 0;
+        }
+        catch (Exception e) when (e is StoreCorruptException or SegmentNotReadyException)
+        {
+            // The log still tells where an LSN is, and another copy makes the counters.
+            return 0;
+        }
+    }
+
+    /// <summary>The counters at an LSN up to which the log is here, applied or not; null: the volume has none.</summary>
+    /// <param name="lsn">It.</param>
+    /// <param name="groupEnd">End of the group's last entry there.</param>
+    /// <exception cref="SegmentNotReadyException">They cannot be made any more, or not yet.</exception>
+    public byte[]? At(ulong lsn, ulong groupEnd)
+    {
+        using var lease = slot.Acquire();
+        var store = lease.Store;
+        return At(store, lsn, groupEnd)
+            ?? (store.ReadApplied() >= groupEnd && store.Newest(StoreKeys.Control, [], ulong.MaxValue, out _) is null
+                ? null
+                : throw new SegmentNotReadyException(NotReadyReason.NotApplied, $"no counters are stored at or below {new Lsn(lsn)}"));
+    }
+
+    /// <summary>A pin's own counters, or the stored version before the LSN with the WAL from there; null: there is none.</summary>
+    /// <exception cref="SegmentNotReadyException">Some of that WAL is removed or corrupt.</exception>
+    public byte[]? At(PageStore store, ulong lsn, ulong groupEnd)
+    {
+        if (ledger.Pins.FirstOrDefault(p => p.At == lsn && p.Control.Length > 0 && !Counters.AreStale(p.Control, p.GroupEnd)) is { } pin)
+        {
+            return pin.Control;
+        }
+
+        if (store.Newest(StoreKeys.Control, [], lsn, out ulong version) is not { } stored)
+        {
+            return null;
+        }
+
+        // In this order: a trim between the two is then seen.
+        var runs = ledger.RunsBetween(version, lsn);
+        ulong begins = ledger.LogStart;
+        ulong lastRemoved = begins <= lsn ? begins : Math.Min(groupEnd, lsn);
+        if (version < lastRemoved)
+        {
+            throw new SegmentNotReadyException(NotReadyReason.NotApplied,
+                $"the counters at {new Lsn(lsn)} need log from {new Lsn(version)}, which begins at {new Lsn(begins)}");
+        }
+
+        return runs.Count == 0 ? stored : Replay(stored, version, runs, lsn);
+    }
+
+    private byte[] Replay(byte[] stored, ulong version, List<LogRun> runs, ulong lsn)
+    {
+        var control = ControlState.Decode(stored);
+        var records = new RecordAssembler();
+        foreach (var run in runs)
+        {
+            byte[] frame = ledger.Log.Read(run.At) ?? throw new SegmentNotReadyException(NotReadyReason.Incomplete,
+                $"the log at {new Lsn(run.From)} is corrupt and being repaired");
+            foreach (var entry in LogFrame.Parse(frame).Entries)
+            {
+                ulong end = entry.End.Value;
+                if (end > version && end > run.From && end <= lsn && end <= run.To && entry.Kind != LogEntryKind.Import
+                    && records.TryTake(entry, out var record))
+                {
+                    control.Apply(context.Options.PgVersion, record);
+                }
+            }
+        }
+
+        return control.Encode();
+    }
+}
