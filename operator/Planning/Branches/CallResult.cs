@@ -15,6 +15,10 @@ public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK,
     /// <summary>The snapshot that was taken.</summary>
     public Snapshot? Snapshot { get; init; }
 
+    /// <summary>Whether it has ended without storage's decision, so that it may still take effect.</summary>
+    public bool IsOpen =>
+        Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.Unknown or StatusCode.Cancelled;
+
     /// <summary>Whether it may succeed without anybody's help.</summary>
     public bool IsTransient => Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.AlreadyExists;
 }

@@ -222,6 +222,12 @@ internal static class NextVolumePlan
 
         switch (draft.Ask(new StorageCall.Create(request)))
         {
+            case { IsOpen: true } result when draft.Status.VolumeId is not null:
+                draft.NotReady(
+                    Phase(draft), "NoStorage",
+                    "The outcome of the reset is open, and the operator repeats it; what is written to the branch meanwhile will be "
+                    + $"discarded. Storage has not decided: {result.Error}");
+                break;
             case { IsTransient: true } result:
                 draft.NotReady(Phase(draft), "NoStorage", $"{Phase(draft)} the branch, which storage cannot do yet: {result.Error}");
                 break;

@@ -9,12 +9,16 @@ namespace Redoubt.Cli.Branches;
 /// </summary>
 internal sealed class BranchCatalog(BranchHost host) : IDisposable
 {
+    /// <summary>Why a branch refuses clients while <see cref="IsUndecided"/>.</summary>
+    public const string OpenReset = "the outcome of its reset is open until a write quorum of storage answers";
+
     /// <summary>A record that storage does not list is kept so long: a creation that was interrupted may still take effect.</summary>
     private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
 
     private readonly SemaphoreSlim _gate = new(1);
     private volatile IReadOnlyList<Branch>? _all = host.Folder.Exists ? null : [];
     private volatile IReadOnlyDictionary<string, string> _detaching = host.Folder.SettleDetaching();
+    private volatile string[] _undecided = [];
     private volatile bool _isInDoubt;
 
     /// <summary>The list, or which of its branches are being detached, has changed.</summary>
@@ -26,7 +30,7 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
     public bool IsKnown => _all is not null;
 
     /// <summary>Whether storage should be asked again.</summary>
-    public bool IsStale => _all is not { } all || _isInDoubt || all.Any(HasExpired);
+    public bool IsStale => _all is not { } all || _isInDoubt || _undecided.Length > 0 || all.Any(HasExpired);
 
     /// <summary>Those that have not expired, oldest first.</summary>
     public IReadOnlyList<Branch> Live => [.. (_all ?? []).Where(branch => !HasExpired(branch))];
@@ -40,6 +44,9 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
 
     /// <summary>The cluster that a branch is being detached into; null: none.</summary>
     public string? DetachedInto(string volume) => _detaching.GetValueOrDefault(volume);
+
+    /// <summary>True while a creation or a reset of that name may or may not take effect.</summary>
+    public bool IsUndecided(string name) => _undecided.Contains(name);
 
     /// <summary>Runs work that changes branches, or must see none changed, on a list that is current.</summary>
     /// <exception cref="CliException">Storage does not answer, or the work has failed.</exception>
@@ -98,6 +105,13 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
         Changed?.Invoke();
     }
 
+    /// <summary>Closes a name until storage has decided the request for it. The caller holds the lock.</summary>
+    public void MarkUndecided(string name)
+    {
+        _undecided = [.. _undecided, name];
+        Changed?.Invoke();
+    }
+
     public void Dispose() => Client.Dispose();
 
     private static bool HasExpired(Branch branch) => IsPast(branch.ExpiresUnixMs);
@@ -106,16 +120,22 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
 
     private async Task ReadAsync()
     {
-        List<Branch> all = [.. (await Client.ListAsync()).Where(branch => !branch.Hidden && !HasExpired(branch))];
         var recorded = host.Folder.Volumes.ToHashSet();
+        var reply = await Client.ListAsync([.. recorded.Except((_all ?? []).Select(branch => branch.Volume))]);
+        List<Branch> all = [.. reply.Branches.Where(branch => !branch.Hidden && !HasExpired(branch))];
         foreach (var branch in all.Where(b => b.Owner == BranchRecord.PlainOwner && !recorded.Contains(b.Volume)))
         {
             host.Folder.Write(branch.Volume, BranchRecord.New(branch.Name, branch.Volume) with { ExpiresUnixMs = branch.ExpiresUnixMs });
         }
 
         var gone = (_all ?? []).Where(HasExpired).Select(branch => branch.Volume).ToHashSet();
+        string[] undecided = [.. reply.Undecided.Select(branch => branch.Name)];
+
+        // Others read without the lock: a name is closed before the list changes, and opened after.
+        _undecided = [.. _undecided, .. undecided];
         (_all, _isInDoubt) = (all, false);
-        foreach (string volume in recorded.Except(all.Select(branch => branch.Volume)))
+        _undecided = undecided;
+        foreach (string volume in recorded.Except(all.Concat(reply.Undecided).Select(branch => branch.Volume)))
         {
             var record = host.Folder.TryRead(volume);
             if (gone.Contains(volume) || IsPast(record?.ExpiresUnixMs ?? 0)

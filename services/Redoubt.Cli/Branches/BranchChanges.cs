@@ -33,7 +33,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         return await MakeAsync(wanted, record, parent, request.At);
     }
 
-    /// <summary>Gives the name a new volume of its parent. The old volume stays if that fails.</summary>
+    /// <summary>Gives the name a new volume of its parent. The old volume stays if that is refused.</summary>
     public async Task<Branch> ResetAsync(BranchRequest request)
     {
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
@@ -85,10 +85,19 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         BranchCompute.DeleteLog(host.Paths, branch.Name);
     }
 
-    /// <exception cref="CliException">It is being detached.</exception>
-    public Branch RequireOpen(Branch branch) => catalog.DetachedInto(branch.Volume) is not { } cluster ? branch : throw new CliException(
-        $"Branch {branch.Name} is being detached into {cluster}; finish that by repeating ./redoubt branch detach {branch.Name} "
-        + $"--as {cluster}, or undo it by destroying {cluster}.");
+    /// <exception cref="CliException">It is being detached, or the outcome of its reset is open.</exception>
+    public Branch RequireOpen(Branch branch)
+    {
+        if (catalog.IsUndecided(branch.Name))
+        {
+            throw new CliException(
+                $"Branch {branch.Name} is closed, because {BranchCatalog.OpenReset}; see ./redoubt status {host.Options}");
+        }
+
+        return catalog.DetachedInto(branch.Volume) is not { } cluster ? branch : throw new CliException(
+            $"Branch {branch.Name} is being detached into {cluster}; finish that by repeating ./redoubt branch detach {branch.Name} "
+            + $"--as {cluster}, or undo it by destroying {cluster}.");
+    }
 
     private static long? Expiry(BranchRequest request) =>
         request.ExpiresAfterMs is { } ms and not 0 ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + ms : request.ExpiresAfterMs;
@@ -112,9 +121,16 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         host.Folder.Write(wanted.Volume, record);
         try
         {
-            var made = await catalog.Client.CreateAsync(wanted);
+            var made = await catalog.Client.CreateAsync(wanted, WhenOpen(wanted));
             catalog.Put(made);
             return made;
+        }
+        catch (CliException) when (catalog.Client.IsOpen)
+        {
+            // A commit on the old volume would be lost if the reset took effect after all.
+            catalog.MarkUndecided(wanted.Name);
+            await computes.StopAsync(wanted.Replaces);
+            throw;
         }
         catch (CliException) when (!catalog.Client.IsInDoubt)
         {
@@ -122,6 +138,11 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
             throw;
         }
     }
+
+    private string WhenOpen(CreateBranchRequest wanted) => wanted.Replaces.Length == 0
+        ? $"once enough do, ./redoubt branch list {host.Options} shows whether branch {wanted.Name} was made"
+        : $"branch {wanted.Name} refuses clients until enough do, and is then reset if ./redoubt branch list -o json {host.Options} "
+            + $"shows the volume {wanted.Volume}, and unchanged otherwise";
 
     private async Task PlaceAsync(CreateBranchRequest wanted, Branch? parent, BranchPoint? at)
     {

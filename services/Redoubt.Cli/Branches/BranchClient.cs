@@ -28,16 +28,24 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
     /// <summary>Whether the last failure leaves it open if storage has carried the call out.</summary>
     public bool IsInDoubt { get; private set; }
 
-    public Task<Branch> CreateAsync(CreateBranchRequest request) => AskAsync(
-        (client, options) => client.CreateAsync(request, options), mayReplay: request.Lsn != 0 || request.UnixUs != 0);
+    /// <summary>Whether the last failure came without any answer, so that the call may still take effect.</summary>
+    public bool IsOpen { get; private set; }
 
-    public async Task<IReadOnlyList<Branch>> ListAsync() =>
-        (await AskAsync((client, options) => client.ListAsync(new ListBranchesRequest { Root = host.Root }, options))).Branches;
+    /// <param name="request">A creation or a reset.</param>
+    /// <param name="whenOpen">What to tell the user if the outcome is open.</param>
+    public Task<Branch> CreateAsync(CreateBranchRequest request, string whenOpen) => AskAsync(
+        (client, options) => client.CreateAsync(request, options), whenOpen, mayReplay: request.Lsn != 0 || request.UnixUs != 0);
 
-    public Task<Branch> UpdateAsync(UpdateBranchRequest request) => AskAsync((client, options) => client.UpdateAsync(request, options));
+    /// <param name="settle">Volumes whose creation has had no answer: storage decides them first.</param>
+    public Task<ListBranchesReply> ListAsync(IReadOnlyCollection<string> settle) =>
+        AskAsync((client, options) => client.ListAsync(new ListBranchesRequest { Root = host.Root, Settle = { settle } }, options));
 
-    public Task<Branch> DeleteAsync(string volume) =>
-        AskAsync((client, options) => client.DeleteAsync(new DeleteBranchRequest { Root = host.Root, Volume = volume }, options));
+    public Task<Branch> UpdateAsync(UpdateBranchRequest request) =>
+        AskAsync((client, options) => client.UpdateAsync(request, options), "the change may still take effect, so repeat the command");
+
+    public Task<Branch> DeleteAsync(string volume) => AskAsync(
+        (client, options) => client.DeleteAsync(new DeleteBranchRequest { Root = host.Root, Volume = volume }, options),
+        "the branch may still be deleted, so do not write to it, and repeat the command");
 
     /// <summary>Refuses a change at once, with nothing stored, while too few storage processes run.</summary>
     public void RequireQuorum()
@@ -58,11 +66,11 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
         }
     }
 
-    private async Task<T> AskAsync<T>(Call<T> call, bool mayReplay = false)
+    private async Task<T> AskAsync<T>(Call<T> call, string? whenOpen = null, bool mayReplay = false)
     {
         string problem = "no storage process runs";
         var clock = Stopwatch.StartNew();
-        IsInDoubt = false;
+        (IsInDoubt, IsOpen) = (false, false);
         var untried = new Queue<ManagedProcess.Definition>(
             host.Storage.Where(p => p.Pid is not null).Select(p => p.Is).OrderBy(p => p.Name != _answered));
         while (clock.Elapsed < (mayReplay ? ReplayDeadline : Deadline) && untried.TryDequeue(out var process))
@@ -95,7 +103,11 @@ internal sealed class BranchClient(BranchHost host) : IDisposable
             }
         }
 
-        throw new CliException($"The storage of {host.Spec.Name} does not answer ({problem}); see ./redoubt status {host.Options}");
+        IsOpen = IsInDoubt;
+        throw new CliException(IsOpen && whenOpen is not null
+            ? $"The outcome is open, because too few copies of {host.Spec.Name} answer ({problem}): {whenOpen}; "
+                + $"see ./redoubt status {host.Options}"
+            : $"The storage of {host.Spec.Name} does not answer ({problem}); see ./redoubt status {host.Options}");
     }
 
     private static bool IsFinal(RpcException e) => e.Status is { DebugException: null, Detail.Length: > 0 } && e.StatusCode

@@ -48,12 +48,12 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
     }
 
     /// <summary>Gives a branch a compute unless it has one.</summary>
-    /// <returns>Null: the branch is gone or is being detached, or the cluster stops.</returns>
+    /// <returns>Null: the branch is gone or closed, or the cluster stops.</returns>
     public BranchCompute? Start(Branch branch)
     {
         lock (_lock)
         {
-            if (_isClosed || !catalog.Has(branch.Volume) || catalog.DetachedInto(branch.Volume) is not null)
+            if (_isClosed || IsDiscarded(branch) || catalog.DetachedInto(branch.Volume) is not null)
             {
                 return null;
             }
@@ -110,7 +110,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
     {
         if (Of(volume) is { } compute)
         {
-            compute.Stop(discard: !catalog.Has(volume));
+            compute.Stop(discard: IsDiscarded(compute.Branch));
             await compute.Ended;
         }
     }
@@ -118,7 +118,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
     /// <summary>Ends the computes of branches that are gone.</summary>
     public async Task StopGoneAsync()
     {
-        await Task.WhenAll(All.Select(compute => compute.Branch.Volume).Where(volume => !catalog.Has(volume)).Select(StopAsync));
+        await Task.WhenAll(All.Select(compute => compute.Branch).Where(IsDiscarded).Select(branch => StopAsync(branch.Volume)));
         lock (_lock)
         {
             _failures.Keys.Where(volume => !catalog.Has(volume)).ToList().ForEach(volume => _failures.Remove(volume));
@@ -162,4 +162,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
 
         Changed?.Invoke();
     }
+
+    /// <summary>Its volume is gone, or may be: it must take no further commit.</summary>
+    private bool IsDiscarded(Branch branch) => !catalog.Has(branch.Volume) || catalog.IsUndecided(branch.Name);
 }

@@ -56,7 +56,7 @@ internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, Bran
             return (ListedBranch.Detaching, $"the cluster {cluster} is copying it");
         }
 
-        if (computes.FailureOf(branch.Volume) is { } failure)
+        if ((catalog.IsUndecided(branch.Name) ? BranchCatalog.OpenReset : computes.FailureOf(branch.Volume)) is { } failure)
         {
             return (ProcessStates.Failed, failure);
         }

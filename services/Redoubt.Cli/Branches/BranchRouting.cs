@@ -124,6 +124,7 @@ internal sealed class BranchRouting(BranchHost host, BranchCatalog catalog, Bran
 
     private string? RefusalOf(Branch branch) => catalog.DetachedInto(branch.Volume) is { } cluster
         ? $"it is being detached into the cluster {cluster}"
+        : catalog.IsUndecided(branch.Name) ? BranchCatalog.OpenReset
         : computes.Of(branch.Volume)?.Failure;
 
     /// <summary>The gateway's status: at once, or when its version is no longer the one seen. Null: it does not answer.</summary>

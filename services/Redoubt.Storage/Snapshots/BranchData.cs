@@ -41,14 +41,23 @@ internal sealed record BranchData
 
     public long MaxBytes { get; init; }
 
-    /// <summary>This copy has promised not to confirm it. No other copy learns that.</summary>
+    /// <summary>This copy has promised a process without ballots not to confirm it. No other copy learns that.</summary>
     public bool IsAbandoned { get; init; }
+
+    /// <summary>It means nothing once the entry is confirmed or hidden.</summary>
+    public BranchBallot Ballot { get; init; }
 
     /// <summary>It is an entry of the catalog, or the tombstone of one.</summary>
     public bool IsEntry => Serial != 0;
 
     /// <summary>Users see it.</summary>
     public bool IsVisible => Stage == BranchStage.Confirmed && !IsHidden;
+
+    /// <summary>It may still be confirmed, or given up.</summary>
+    public bool IsUndecided => IsEntry && Stage != BranchStage.Confirmed && !IsHidden;
+
+    /// <summary>It is undecided here, but a write quorum may have voted to keep it.</summary>
+    public bool MayBeKept => IsUndecided && Ballot.Verdict == BranchVerdict.Keep;
 
     public static BranchData Of(PinBranch branch) => new()
     {
@@ -65,6 +74,7 @@ internal sealed record BranchData
         ExpiresUnixMs = branch.ExpiresUnixMs,
         MaxBytes = branch.MaxBytes,
         IsAbandoned = branch.Abandoned,
+        Ballot = new BranchBallot(branch.Promised, branch.Ballot, (BranchVerdict)branch.Verdict),
     };
 
     public PinBranch ToMessage() => new()
@@ -82,6 +92,9 @@ internal sealed record BranchData
         ExpiresUnixMs = ExpiresUnixMs,
         MaxBytes = MaxBytes,
         Abandoned = IsAbandoned,
+        Promised = Ballot.Promised,
+        Ballot = Ballot.Number,
+        Verdict = (uint)Ballot.Verdict,
     };
 
     /// <summary>What a deleted pin keeps: enough to outrank the earlier branches of its name.</summary>
@@ -103,6 +116,7 @@ internal sealed record BranchData
             Version = newer.Version,
             ExpiresUnixMs = newer.ExpiresUnixMs,
             MaxBytes = newer.MaxBytes,
+            Ballot = IsUndecided ? Ballot.Join(other.Ballot) : Ballot,
         };
     }
 }

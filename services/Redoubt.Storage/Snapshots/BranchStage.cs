@@ -9,6 +9,6 @@ internal enum BranchStage
     /// <summary>A write quorum has taken it, and the parent has its pin: it can be opened.</summary>
     Chosen,
 
-    /// <summary>It has its name.</summary>
+    /// <summary>A write quorum has voted to keep it: it has its name.</summary>
     Confirmed,
 }

@@ -4,7 +4,7 @@ namespace Redoubt.Storage.Snapshots;
 
 /// <summary>
 /// When a copy votes for a step in the making of a branch. Every step needs a write quorum, and any two of those share a copy: so one
-/// volume id gets one point, one name has one branch, and a hidden branch gets no child (docs/decisions/0142).
+/// volume id gets one point, one name has one branch, and a hidden branch gets no child (docs/decisions/0142, 0154).
 /// </summary>
 internal static class BranchVotes
 {
@@ -18,24 +18,35 @@ internal static class BranchVotes
     public static bool Outranks(SnapshotPin one, SnapshotPin other) =>
         one.Branch!.Serial != other.Branch!.Serial ? one.Branch.Serial > other.Branch.Serial : string.CompareOrdinal(one.Id, other.Id) > 0;
 
-    /// <summary>Votes for what the pin's data asks: to propose it, to take it to a later stage, or to abandon it.</summary>
+    /// <summary>Votes for what the pin's data asks: to propose it, to take it to a later stage, or for a verdict.</summary>
     /// <exception cref="SnapshotException">This copy votes against.</exception>
     public static void Vote(PinIndex pins, SnapshotPin pin, PinMerge merge)
     {
         var (branch, known) = (pin.Branch!, pins.Find(pin.Id));
-        if (branch.IsAbandoned)
+        if (branch is { IsAbandoned: true, Ballot.Verdict: BranchVerdict.None })
         {
             Abandon(known, pin.Id, merge);
             return;
         }
 
-        if (branch.Stage == BranchStage.Proposed)
+        if (branch.Ballot.Verdict == BranchVerdict.GiveUp)
+        {
+            Require(known?.Branch is not { Stage: BranchStage.Confirmed }, $"volume {pin.Id} is confirmed");
+            RequireBallot(known, pin);
+        }
+        else if (branch.Stage == BranchStage.Proposed)
         {
             RequireProposable(pins, pin);
         }
+        else if (branch is { Stage: BranchStage.Confirmed, Ballot.Verdict: BranchVerdict.Keep })
+        {
+            // It is decided, and only announced.
+            RequireUnspent(known, pin);
+        }
         else
         {
-            RequireUnspent(known, pin.Id);
+            RequireUnspent(known, pin);
+            RequireBallot(known, pin);
             RequireNotOutranked(pins, pin);
         }
 
@@ -46,7 +57,7 @@ internal static class BranchVotes
     public static void RequireProposable(PinIndex pins, SnapshotPin pin)
     {
         var (branch, known) = (pin.Branch!, pins.Find(pin.Id));
-        RequireUnspent(known, pin.Id);
+        RequireUnspent(known, pin);
         if (known?.Branch is { } mine && !(mine.IsSameProposal(branch) && known.Name == pin.Name && known.At == pin.At))
         {
             throw new SnapshotException(Refusal.Contradiction, $"another request has proposed volume {pin.Id} at another point");
@@ -63,17 +74,18 @@ internal static class BranchVotes
         }
 
         RequireNotOutranked(pins, pin);
-        if (Rivals(pins, pin).Any(r => r.Branch!.IsVisible && r.Id != branch.Replaces))
+        if (Rivals(pins, pin).Any(r => r.Branch!.MayBeKept || (r.Branch.IsVisible && r.Id != branch.Replaces)))
         {
             throw new SnapshotException(Refusal.Taken, "another branch has the name");
         }
     }
 
+    /// <summary>As release 0.2.0 asks for it, without a ballot.</summary>
     private static void Abandon(SnapshotPin? known, string volume, PinMerge merge)
     {
-        if (known?.Branch is not { IsEntry: true, IsVisible: false } mine)
+        if (known?.Branch is not { IsEntry: true, IsVisible: false, MayBeKept: false } mine)
         {
-            throw new SnapshotException(Refusal.Contradiction, $"volume {volume} is confirmed, or unknown here");
+            throw new SnapshotException(Refusal.Contradiction, $"volume {volume} may be confirmed, or is unknown here");
         }
 
         if (!mine.IsAbandoned && !mine.IsHidden)
@@ -82,22 +94,33 @@ internal static class BranchVotes
         }
     }
 
-    private static void RequireUnspent(SnapshotPin? known, string volume)
+    private static void RequireUnspent(SnapshotPin? known, SnapshotPin pin)
     {
-        if (known?.Branch is { } mine && (!known.IsInForce() || mine.IsHidden || (mine.IsAbandoned && mine.Stage != BranchStage.Confirmed)))
+        bool isOwnRequest = pin.Branch!.Ballot.Number == 0;
+        Require(
+            known?.Branch is not { } mine
+                || (known.IsInForce() && !mine.IsHidden && !(isOwnRequest && mine.IsAbandoned && mine.IsUndecided)),
+            $"volume {pin.Id} is deleted or given up");
+    }
+
+    private static void RequireBallot(SnapshotPin? known, SnapshotPin pin) => Require(
+        known?.Branch is not { IsUndecided: true } mine || mine.Ballot.Promised <= pin.Branch!.Ballot.Number,
+        $"another process is settling volume {pin.Id}");
+
+    /// <summary>A later proposal may have its quorum already. One that was given up stands against nothing.</summary>
+    private static void RequireNotOutranked(PinIndex pins, SnapshotPin pin)
+    {
+        if (Rivals(pins, pin).Any(r => Outranks(r, pin) && r.Branch is not { IsHidden: true, Stage: < BranchStage.Confirmed }))
         {
-            throw new SnapshotException(Refusal.Contradiction, $"volume {volume} is deleted or given up");
+            throw new SnapshotException(Refusal.Taken, "a later request wants the name");
         }
     }
 
-    /// <summary>A later proposal may have its quorum already. One that was given up stands against no confirmed branch.</summary>
-    private static void RequireNotOutranked(PinIndex pins, SnapshotPin pin)
+    private static void Require(bool condition, string refusal)
     {
-        bool isConfirmed = pins.Find(pin.Id)?.Branch is { Stage: BranchStage.Confirmed };
-        var later = Rivals(pins, pin).Where(r => Outranks(r, pin));
-        if (later.Any(r => !(isConfirmed && r.Branch is { IsHidden: true, Stage: < BranchStage.Confirmed })))
+        if (!condition)
         {
-            throw new SnapshotException(Refusal.Taken, "a later request wants the name");
+            throw new SnapshotException(Refusal.Contradiction, refusal);
         }
     }
 

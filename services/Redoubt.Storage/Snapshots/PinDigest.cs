@@ -43,6 +43,11 @@ internal sealed class PinDigest
         }
 
         hash = Mix(hash, ((ulong)branch.Stage << 1) | (branch.IsHidden ? 1UL : 0UL));
+        if (branch.IsUndecided && branch.Ballot != default)
+        {
+            hash = Mix(Mix(Mix(hash, branch.Ballot.Promised), branch.Ballot.Number), (ulong)branch.Ballot.Verdict);
+        }
+
         return Mix(Mix(Mix(hash, branch.Version), (ulong)branch.ExpiresUnixMs), (ulong)branch.MaxBytes);
     }
 

@@ -69,6 +69,7 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
     }
 
     /// <summary>A confirmed branch hides the earlier ones of its name: they were reset, deleted, or never acknowledged.</summary>
+    /// <remarks>One copy's word is enough, because an entry is confirmed only after a write quorum has voted to keep it.</remarks>
     private static void HideSuperseded(List<SnapshotPin> pins, HashSet<string> names)
     {
         var newest = new Dictionary<string, SnapshotPin>();
@@ -119,7 +120,12 @@ internal sealed class PinMerge(PinIndex before, ulong horizon, long nowUnixMs)
         var kept = said.Stage > known.Stage ? Learned(theirs) : mine;
         return kept with
         {
-            Branch = kept.Branch! with { IsHidden = known.IsHidden || said.IsHidden, IsAbandoned = known.IsAbandoned },
+            Branch = kept.Branch! with
+            {
+                IsHidden = known.IsHidden || said.IsHidden,
+                IsAbandoned = known.IsAbandoned,
+                Ballot = known.Ballot.Join(said.Ballot),
+            },
         };
     }
 }

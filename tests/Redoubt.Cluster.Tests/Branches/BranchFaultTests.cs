@@ -34,6 +34,33 @@ public sealed class BranchFaultTests(BranchCluster cluster)
     }
 
     [Fact]
+    public async Task A_branch_takes_no_commit_while_the_outcome_of_its_reset_is_open()
+    {
+        string uri = await cluster.CreateAsync("doubted");
+        await SqlAsync(uri, "CREATE TABLE own AS SELECT 1 AS i");
+        await cluster.HealedAsync();
+        await cluster.DrillAsync("partition", "zone-a");
+        await cluster.DrillAsync("partition", "zone-b");
+        try
+        {
+            Assert.Contains("The outcome is open", await cluster.RefusedAsync(1, "branch", "reset", "doubted"));
+            _ = await Wait.ForAsync(
+                "the gateway to refuse the branch",
+                () => Record.ExceptionAsync(() => SqlAsync(uri, "SELECT 1", settings => settings.Timeout = 2)).AsTask(),
+                error => error?.Message.Contains("the outcome of its reset is open", StringComparison.Ordinal) == true);
+        }
+        finally
+        {
+            await cluster.DrillAsync("heal", "zone-a");
+            await cluster.DrillAsync("heal", "zone-b");
+        }
+
+        await TestCluster.UntilAsync(async () => await Record.ExceptionAsync(() => SqlAsync(uri, "TABLE own")) is null, "its old data");
+        await cluster.HealedAsync();
+        await cluster.DeleteAsync("doubted");
+    }
+
+    [Fact]
     public async Task A_session_outlives_the_removal_of_its_compute_and_a_branch_outlives_gateway_and_cluster()
     {
         string uri = await cluster.CreateAsync("dozing", "--sleep-after", "1s");

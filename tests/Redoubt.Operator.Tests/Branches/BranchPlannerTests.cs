@@ -212,6 +212,15 @@ public sealed class BranchPlannerTests
         var plan = BranchPlanner.Plan(view with { Secrets = [.. view.Secrets, scripts] });
         Assert.Equal((next, "now"), (plan.Status!.Next!.VolumeId, plan.Status.Next.Reset));
         Assert.IsType<StorageCall.Create>(plan.Call);
+
+        // No failure without storage's decision makes it one that can be withdrawn.
+        foreach (var code in new[] { Grpc.Core.StatusCode.Unavailable, Grpc.Core.StatusCode.Internal })
+        {
+            var result = new CallResult(plan.Call.Subject, code, "it broke");
+            var status = BranchPlanner.Plan(view with { Secrets = [.. view.Secrets, scripts], Result = result }).Status!;
+            Assert.Equal((BranchPhases.Resetting, next), (status.Phase, status.Next!.VolumeId));
+            Assert.StartsWith("The outcome of the reset is open", status.Message, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

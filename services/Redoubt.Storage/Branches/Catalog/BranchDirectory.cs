@@ -10,18 +10,35 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <param name="catalog">This process's.</param>
 /// <param name="quorum">All copies' catalogs.</param>
 /// <param name="expiry">Hides what has expired.</param>
-internal sealed class BranchDirectory(SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchExpiry expiry)
+/// <param name="settler">Decides unfinished entries.</param>
+internal sealed class BranchDirectory(
+    SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchExpiry expiry, BranchSettler settler)
 {
     /// <summary>Every branch that was acknowledged and is not deleted, oldest first.</summary>
+    /// <remarks>An entry that may be kept is settled first, because an earlier list may have shown it.</remarks>
     /// <exception cref="SnapshotException">Too few copies answer.</exception>
     public async Task<ListBranchesReply> ListAsync(ListBranchesRequest request, CancellationToken cancellation)
     {
         var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
+        SnapshotPin[] open = [.. catalog.View.Undecided.Where(p => p.Branch!.MayBeKept || request.Settle.Contains(p.Id))];
+        try
+        {
+            await settler.SettleAsync(open, cancellation).ConfigureAwait(false);
+        }
+        catch (SnapshotException)
+        {
+            // A list needs fewer copies than a decision. The reply names what is left.
+        }
+
         await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
         var view = catalog.View;
         SnapshotPin[] pins =
             [.. view.InForce.Where(p => p.Branch!.Stage == BranchStage.Confirmed && (request.Hidden || p.Branch.IsVisible))];
-        return new ListBranchesReply { Branches = { await DescribeAsync(view, pins, cancellation).ConfigureAwait(false) } };
+        return new ListBranchesReply
+        {
+            Branches = { await DescribeAsync(view, pins, cancellation).ConfigureAwait(false) },
+            Undecided = { view.Undecided.IntersectBy(open.Select(p => p.Id), p => p.Id).Select(view.Describe) },
+        };
     }
 
     /// <summary>Sets a branch's expiry and size limit. Of two concurrent updates, one wins on all copies.</summary>
@@ -52,6 +69,10 @@ internal sealed class BranchDirectory(SegmentContext context, BranchCatalog cata
     {
         BranchLimits.Require(request.Volume != context.Options.Volume, $"volume {request.Volume} is the cluster's own, and no branch");
         await quorum.ReadAsync(cancellation).ConfigureAwait(false);
+
+        // Hiding must not overtake a decision, and a reset that had failed must not bring the name back later.
+        var unfinished = catalog.View.Undecided.Where(p => p.Id == request.Volume || p.Branch!.Replaces == request.Volume);
+        await settler.SettleAsync(unfinished, cancellation).ConfigureAwait(false);
         var view = catalog.View;
         var pin = view.PinOf(request.Volume) ?? throw Unknown(request.Volume);
         var deleted = view.Describe(pin);

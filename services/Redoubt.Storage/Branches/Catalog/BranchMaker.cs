@@ -6,17 +6,21 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>
-/// Makes a branch in steps that each take a write quorum: the entry is proposed, the parent pins its LSN, the entry is confirmed.
-/// A step that fails leads back to a read of the catalog, so a request goes on where an earlier one with its volume id has stopped.
+/// Makes a branch in steps that each take a write quorum: the entry is proposed, the parent pins its LSN, the copies vote to keep
+/// the entry, and it is confirmed. A step that fails leads back to a read of the catalog, so a request goes on where an earlier one with
+/// its volume id has stopped.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
 /// <param name="catalog">This process's.</param>
 /// <param name="quorum">All copies' catalogs.</param>
 /// <param name="points">Finds and pins points in parents.</param>
 /// <param name="expiry">Frees the names of expired branches.</param>
+/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchMaker(
-    SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry)
+    SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {
+    /// <summary>Another request for the name usually finishes by itself within so many attempts.</summary>
+    private const int WaitsForRival = 4;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
 
@@ -26,7 +30,9 @@ internal sealed class BranchMaker(
     private string Root => context.Options.Volume;
 
     /// <summary>Makes a branch, or returns the one that has the request's volume id.</summary>
-    /// <exception cref="SnapshotException">It cannot be made. After <see cref="Refusal.NoQuorum"/> it may exist all the same.</exception>
+    /// <exception cref="SnapshotException">
+    /// It cannot be made. After <see cref="Refusal.NoQuorum"/> the outcome is open; after any other refusal it never takes effect.
+    /// </exception>
     public async Task<Branch> CreateAsync(CreateBranchRequest request, CancellationToken cancellation)
     {
         BranchLimits.Validate(request);
@@ -34,11 +40,24 @@ internal sealed class BranchMaker(
         {
             return await MakeAsync(request, cancellation).ConfigureAwait(false);
         }
-        catch (SnapshotException e) when (e.Refusal == Refusal.Unknown)
+        catch (SnapshotException e) when (e.Refusal is Refusal.Unknown or Refusal.NoQuorum)
         {
             throw new SnapshotException(Refusal.NoQuorum, e.Message);
         }
+        catch (SnapshotException) when (catalog.View.PinOf(request.Volume) is { Branch.IsHidden: false } own && IsOf(request, own))
+        {
+            // A refusal is final, so what this or an earlier attempt has stored is decided first.
+            if (!await settler.SettleAsync(request.Volume, cancellation).ConfigureAwait(false))
+            {
+                throw;
+            }
+
+            return await MakeAsync(request, cancellation).ConfigureAwait(false);
+        }
     }
+
+    private static bool IsOf(CreateBranchRequest request, SnapshotPin pin) =>
+        (CatalogView.NameOf(pin), pin.Branch!.Parent, pin.Branch.Replaces) == (request.Name, request.ParentVolume, request.Replaces);
 
     private static SnapshotException Spent(CreateBranchRequest request, string why) =>
         new(Refusal.Contradiction, $"volume {request.Volume} {why}; repeat the request with a new volume id");
@@ -54,10 +73,17 @@ internal sealed class BranchMaker(
                 throw new SnapshotException(Refusal.OlderRelease, $"{older} runs a release without branches; upgrade all storage first");
             }
 
+            if (attempt <= WaitsForRival && InTheWay(request).Any())
+            {
+                await Pause.ForAsync(RetryDelay * attempt, time, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
+            await settler.SettleAsync(InTheWay(request), cancellation).ConfigureAwait(false);
             await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
             var view = catalog.View;
             var known = view.PinOf(request.Volume);
-            await RequirePossibleAsync(request, view, known, cancellation).ConfigureAwait(false);
+            RequirePossible(request, view, known);
             var (votes, pin) = await AttemptAsync(request, view, known, cancellation).ConfigureAwait(false);
             if (votes.IsQuorum)
             {
@@ -73,7 +99,7 @@ internal sealed class BranchMaker(
 
             if (attempt > 1 && time.GetElapsedTime(begun) > Deadline)
             {
-                throw await FailureAsync(request, pin, votes.Problem, cancellation).ConfigureAwait(false);
+                throw Failure(request, votes.Problem);
             }
 
             // A copy may have refused because it has missed a deletion or a reset of that name.
@@ -85,6 +111,12 @@ internal sealed class BranchMaker(
         }
     }
 
+    /// <summary>Earlier requests for the name that may have succeeded: they decide which branch has it.</summary>
+    private IEnumerable<SnapshotPin> InTheWay(CreateBranchRequest request) =>
+        catalog.View.PinOf(request.Volume) is null or { Branch: { IsUndecided: true, Stage: BranchStage.Proposed } }
+            ? catalog.View.Undecided.Where(p => p.Branch!.MayBeKept && CatalogView.NameOf(p) == request.Name)
+            : [];
+
     /// <summary>Takes the steps that are left.</summary>
     /// <returns>The votes on the last one that was tried, and the entry.</returns>
     private async Task<(Answers<Pin> Votes, SnapshotPin Pin)> AttemptAsync(
@@ -95,7 +127,8 @@ internal sealed class BranchMaker(
         {
             var point = pin is null
                 ? await points.FindAsync(request, view, quorum.NowUnixMs, cancellation).ConfigureAwait(false)
-                : await RefindAsync(request, pin, cancellation).ConfigureAwait(false);
+                : await points.RefindAsync(pin.Branch!, cancellation).ConfigureAwait(false)
+                    ?? throw Spent(request, "was proposed at a point that storage no longer keeps");
             pin = pin is null ? Propose(request, view, point) : Request(pin, BranchStage.Proposed);
             var votes = await quorum.VoteAsync(pin, point.Epoch, cancellation).ConfigureAwait(false);
             if (!votes.IsQuorum)
@@ -110,7 +143,7 @@ internal sealed class BranchMaker(
             }
         }
 
-        if (pin.Branch!.At > pin.Branch.PinnedAt && pin.Branch.Stage != BranchStage.Confirmed)
+        if (pin.Branch!.At > pin.Branch.PinnedAt && pin.Branch is { IsUndecided: true, MayBeKept: false })
         {
             // The WAL between may go at any time, so the branch gets its name only when it needs that no more.
             var chosen = await quorum.VoteAsync(Request(pin, BranchStage.Chosen), 0, cancellation).ConfigureAwait(false);
@@ -122,22 +155,20 @@ internal sealed class BranchMaker(
             await points.SeedAsync(pin, cancellation).ConfigureAwait(false);
         }
 
-        return (await quorum.VoteAsync(Request(pin, BranchStage.Confirmed), 0, cancellation).ConfigureAwait(false), pin);
-    }
-
-    private static SnapshotPin Request(SnapshotPin pin, BranchStage stage) =>
-        pin with { Branch = pin.Branch! with { Stage = stage, IsAbandoned = false } };
-
-    private async Task<BranchPoint> RefindAsync(CreateBranchRequest request, SnapshotPin pin, CancellationToken cancellation)
-    {
-        if (await points.RefindAsync(pin.Branch!, cancellation).ConfigureAwait(false) is { } point)
+        // A copy that learns of the confirmation hides the branch that is replaced, so nobody may be able to give this one up by then.
+        if (pin.Branch.IsUndecided
+            && await quorum.VoteAsync(Request(pin, BranchStage.Chosen, BranchVerdict.Keep), 0, cancellation).ConfigureAwait(false)
+                is { IsQuorum: false } kept)
         {
-            return point;
+            return (kept, pin);
         }
 
-        await quorum.TryAbandonAsync(pin, cancellation).ConfigureAwait(false);
-        throw Spent(request, "was proposed at a point that storage no longer keeps");
+        var confirmed = Request(pin, BranchStage.Confirmed, BranchVerdict.Keep);
+        return (await quorum.VoteAsync(confirmed, 0, cancellation).ConfigureAwait(false), pin);
     }
+
+    private static SnapshotPin Request(SnapshotPin pin, BranchStage stage, BranchVerdict verdict = BranchVerdict.None) =>
+        pin with { Branch = pin.Branch! with { Stage = stage, IsAbandoned = false, Ballot = BranchBallot.For(0, verdict) } };
 
     /// <summary>The entry of a branch of a branch repeats the LSN of its parent's entry, and so keeps no more versions.</summary>
     private SnapshotPin Propose(CreateBranchRequest request, CatalogView view, BranchPoint point)
@@ -167,14 +198,12 @@ internal sealed class BranchMaker(
         };
     }
 
-    /// <summary>A proposal of an earlier attempt that can no longer succeed is given up, so that it holds up no other request.</summary>
-    private async Task RequirePossibleAsync(
-        CreateBranchRequest request, CatalogView view, SnapshotPin? known, CancellationToken cancellation)
+    private void RequirePossible(CreateBranchRequest request, CatalogView view, SnapshotPin? known)
     {
         if (known is { Branch: { IsHidden: false } data })
         {
             BranchLimits.Require(
-                (CatalogView.NameOf(known), data.Parent, data.Replaces) == (request.Name, request.ParentVolume, request.Replaces),
+                IsOf(request, known),
                 $"volume {request.Volume} belongs to another request, for branch '{CatalogView.NameOf(known)}'; use a new UUID");
             if (data.IsVisible)
             {
@@ -182,19 +211,6 @@ internal sealed class BranchMaker(
             }
         }
 
-        try
-        {
-            RequirePossible(request, view, known);
-        }
-        catch (SnapshotException) when (known is { Branch.IsHidden: false })
-        {
-            await quorum.TryAbandonAsync(known, cancellation).ConfigureAwait(false);
-            throw;
-        }
-    }
-
-    private void RequirePossible(CreateBranchRequest request, CatalogView view, SnapshotPin? known)
-    {
         var holder = view.Named(request.Name);
         if (holder is not null && holder.Id != request.Replaces)
         {
@@ -203,7 +219,7 @@ internal sealed class BranchMaker(
                 : $"branch '{request.Name}' has been reset or made anew meanwhile; look at it again");
         }
 
-        if (known is { Branch: { IsHidden: true } or { IsAbandoned: true } })
+        if (known is { Branch: { IsHidden: true } or { IsAbandoned: true } or { Ballot.Promised: > 0 } })
         {
             throw Spent(request, "is deleted or given up");
         }
@@ -241,14 +257,11 @@ internal sealed class BranchMaker(
             count < MaxCount, $"a cluster has at most {MaxCount} branches, deleted ones with children included; delete some first");
     }
 
-    private async Task<SnapshotException> FailureAsync(
-        CreateBranchRequest request, SnapshotPin pin, string? problem, CancellationToken cancellation)
+    /// <summary>Waiting does not help an entry that is undecided: it is settled, which fails unless a write quorum answers.</summary>
+    private SnapshotException Failure(CreateBranchRequest request, string? problem)
     {
         var shape = context.Options.Shape;
-        var known = catalog.View.PinOf(pin.Id);
-
-        // With a write quorum that answers, waiting does not help this proposal: it has lost, or its point is gone.
-        return known is { Branch.IsVisible: false } && await quorum.TryAbandonAsync(known, cancellation).ConfigureAwait(false)
+        return catalog.View.PinOf(request.Volume) is { Branch.IsVisible: false }
             ? Spent(request, $"was not accepted ({problem})")
             : new SnapshotException(
                 Refusal.NoQuorum,

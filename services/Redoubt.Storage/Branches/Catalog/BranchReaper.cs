@@ -4,7 +4,7 @@ using Redoubt.Storage.Snapshots;
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>
-/// The catalog's background work: it has expired branches hidden, gives up proposals that nobody finishes, and deletes hidden branches
+/// The catalog's background work: it has expired branches hidden, settles entries that nobody finishes, and deletes hidden branches
 /// that can have no child any more. Every copy runs it, each a little later than the one before, so that one is enough.
 /// </summary>
 /// <param name="context">Of the root's group 0.</param>
@@ -12,10 +12,12 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <param name="quorum">All copies' catalogs.</param>
 /// <param name="points">The pins in parents.</param>
 /// <param name="expiry">Knows what has expired.</param>
+/// <param name="settler">Decides unfinished entries.</param>
 internal sealed class BranchReaper(
-    SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry)
+    SegmentContext context, BranchCatalog catalog, CatalogQuorum quorum, BranchPoints points, BranchExpiry expiry, BranchSettler settler)
 {
-    private static readonly TimeSpan ProposalTimeout = TimeSpan.FromMinutes(1);
+    /// <summary>Short, because the branch that a reset replaces takes commits until the reset is decided.</summary>
+    private static readonly TimeSpan BallotTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>A chosen branch applies its parent's WAL.</summary>
     private static readonly TimeSpan SeedingTimeout = TimeSpan.FromHours(1);
@@ -28,7 +30,10 @@ internal sealed class BranchReaper(
     private readonly TimeSpan _turn = TimeSpan.FromMilliseconds(500) * context.Options.Index;
 
     /// <summary>Since when this process has known each entry that needs work.</summary>
-    private Dictionary<(string Volume, bool IsHidden), long> _since = [];
+    private Dictionary<(string Volume, TimeSpan Timeout), long> _since = [];
+
+    /// <summary>How long an entry may stay proposed.</summary>
+    public TimeSpan ProposalTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -118,15 +123,9 @@ internal sealed class BranchReaper(
         {
             var reading = await quorum.ReadAsync(cancellation).ConfigureAwait(false);
             await expiry.HideDueAsync(reading.AgreedUnixMs, cancellation).ConfigureAwait(false);
-            bool isDone = reading.AgreedUnixMs != 0;
-            var unfinished = catalog.View.InForce.Where(p => p.Branch is { IsHidden: false, IsVisible: false });
-            foreach (var pin in unfinished.Where(p => Left(p) <= TimeSpan.Zero))
-            {
-                isDone &= await quorum.TryAbandonAsync(pin, cancellation).ConfigureAwait(false);
-            }
-
+            await settler.SettleAsync(catalog.View.Undecided.Where(p => Left(p) <= TimeSpan.Zero), cancellation).ConfigureAwait(false);
             await ReapAsync(cancellation).ConfigureAwait(false);
-            return isDone;
+            return reading.AgreedUnixMs != 0;
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
@@ -145,7 +144,7 @@ internal sealed class BranchReaper(
         var view = catalog.View;
         long now = context.Time.GetTimestamp();
         SnapshotPin[] pending = [.. view.InForce.Where(p => p.Branch!.IsHidden ? !view.ChildrenOf(p.Id).Any() : !p.Branch.IsVisible)];
-        _since = pending.Select(p => (p.Id, p.Branch!.IsHidden)).ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
+        _since = pending.Select(p => (p.Id, TimeoutOf(p.Branch!))).ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
         var waits = pending.Select(Left).ToList();
         if (expiry.NextUnixMs is { } next)
         {
@@ -159,9 +158,13 @@ internal sealed class BranchReaper(
 
     private TimeSpan Left(SnapshotPin pin)
     {
-        var branch = pin.Branch!;
-        var timeout = branch.IsHidden ? TimeSpan.Zero : branch.Stage == BranchStage.Proposed ? ProposalTimeout : SeedingTimeout;
-        var known = _since.TryGetValue((pin.Id, branch.IsHidden), out long since) ? context.Time.GetElapsedTime(since) : TimeSpan.Zero;
+        var timeout = TimeoutOf(pin.Branch!);
+        var known = _since.TryGetValue((pin.Id, timeout), out long since) ? context.Time.GetElapsedTime(since) : TimeSpan.Zero;
         return timeout + _turn - known;
     }
+
+    private TimeSpan TimeoutOf(BranchData branch) => branch.IsHidden ? TimeSpan.Zero
+        : branch.Ballot != default ? BallotTimeout
+        : branch.Stage == BranchStage.Chosen && branch.At > branch.PinnedAt ? SeedingTimeout
+        : ProposalTimeout;
 }

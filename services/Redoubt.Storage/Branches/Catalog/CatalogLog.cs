@@ -16,4 +16,7 @@ internal static partial class CatalogLog
 
     [LoggerMessage(1423, LogLevel.Information, "deleted branch '{Name}' (volume {Volume}) has no children: its data is removed")]
     public static partial void BranchReaped(this ILogger log, string name, string volume);
+
+    [LoggerMessage(1424, LogLevel.Information, "the unfinished branch '{Name}' (volume {Volume}) is {Outcome}")]
+    public static partial void BranchSettled(this ILogger log, string name, string volume, string outcome);
 }

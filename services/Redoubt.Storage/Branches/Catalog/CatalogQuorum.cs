@@ -137,21 +137,6 @@ internal sealed class CatalogQuorum
         return votes;
     }
 
-    /// <summary>Gives up an entry that is not confirmed, unless it may have been acknowledged.</summary>
-    /// <returns>False when too few copies promise never to confirm it.</returns>
-    /// <exception cref="SnapshotException">Too few copies answer.</exception>
-    public async Task<bool> TryAbandonAsync(SnapshotPin pin, CancellationToken cancellation)
-    {
-        await WriteAsync([pin], $"volume {pin.Id} was proposed", cancellation).ConfigureAwait(false);
-        var votes = await VoteAsync(pin with { Branch = pin.Branch! with { IsAbandoned = true } }, 0, cancellation).ConfigureAwait(false);
-        if (votes.IsQuorum)
-        {
-            await HideAsync([pin], $"volume {pin.Id} is given up", cancellation).ConfigureAwait(false);
-        }
-
-        return votes.IsQuorum;
-    }
-
     /// <inheritdoc cref="WriteAsync"/>
     public Task HideAsync(IEnumerable<SnapshotPin> pins, string what, CancellationToken cancellation) =>
         WriteAsync([.. pins.Select(p => p with { Branch = p.Branch! with { IsHidden = true } })], what, cancellation);

@@ -60,6 +60,9 @@ internal sealed class CatalogView
     public SnapshotPin? Named(string name) =>
         Index.Named(SnapshotPin.BranchPrefix + name).FirstOrDefault(p => p.Branch is { IsVisible: true });
 
+    /// <summary>The entries that are neither confirmed nor hidden.</summary>
+    public IEnumerable<SnapshotPin> Undecided => InForce.Where(p => p.Branch!.IsUndecided);
+
     /// <summary>The entries in force that read through a volume, or will.</summary>
     public IEnumerable<SnapshotPin> ChildrenOf(string volume) => _children[volume];
 

@@ -27,9 +27,10 @@ internal sealed class RootBranches
         var points = _points = new BranchPoints(context, ledger, copies, archive);
         Catalog = new BranchCatalog(context, ledger, quorum);
         var expiry = new BranchExpiry(context, Catalog, quorum, points);
-        Maker = new BranchMaker(context, Catalog, quorum, points, expiry);
-        Directory = new BranchDirectory(context, Catalog, quorum, expiry);
-        Reaper = new BranchReaper(context, Catalog, quorum, points, expiry);
+        var settler = new BranchSettler(context, Catalog, quorum);
+        Maker = new BranchMaker(context, Catalog, quorum, points, expiry, settler);
+        Directory = new BranchDirectory(context, Catalog, quorum, expiry, settler);
+        Reaper = new BranchReaper(context, Catalog, quorum, points, expiry, settler);
     }
 
     public BranchCatalog Catalog { get; }

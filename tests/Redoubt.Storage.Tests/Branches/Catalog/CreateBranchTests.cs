@@ -211,13 +211,13 @@ public sealed class CreateBranchTests
         Assert.InRange(new FileInfo(Path.Combine(cluster.Volume.DataDir(0), "group-0", "segment")).Length, 1, 4096);
     }
 
-    /// <summary>As if the process that took the request died before it confirmed the branch.</summary>
+    /// <summary>As if the process that took the request died before the copies voted to keep the branch.</summary>
     private static async Task<CreateBranchRequest> ProposeAsync(CatalogVolume cluster, CreateBranchRequest request)
     {
         using var death = new CancellationTokenSource();
         var dying = cluster.Through(0, _ => Tampering.Losing(message =>
         {
-            if (message is PutPinRequest { Pin.Branch.Stage: (uint)BranchStage.Confirmed })
+            if (message is PutPinRequest { Pin.Branch.Stage: (uint)BranchStage.Chosen })
             {
                 death.Cancel();
             }

@@ -81,6 +81,36 @@ public sealed class PinRulesTests
     }
 
     [Fact]
+    public void A_copy_votes_in_no_ballot_below_its_promise_and_passes_the_promise_on()
+    {
+        var proposed = Entry("a", "dev", 1, BranchStage.Proposed);
+        var promised = Merged([], proposed with { Branch = proposed.Branch! with { Ballot = new BranchBallot(5, 0, BranchVerdict.None) } });
+        Assert.NotEqual(new PinIndex([proposed]).Digest.Sum, new PinIndex(promised).Digest.Sum);
+        Assert.Equal(Refusal.Contradiction, Against(new PinIndex(promised), Ballot(proposed, 0, BranchVerdict.Keep)));
+        Assert.Equal(Refusal.Contradiction, Against(new PinIndex(promised), Ballot(proposed, 4, BranchVerdict.GiveUp)));
+
+        // The vote of an earlier ballot that turns up later changes no verdict.
+        var givenUp = Voted(promised, Ballot(proposed, 5, BranchVerdict.GiveUp));
+        var late = Merged([.. givenUp.All], Ballot(proposed, 0, BranchVerdict.Keep));
+        Assert.Equal(BranchBallot.For(5, BranchVerdict.GiveUp), Assert.Single(late).Branch!.Ballot);
+    }
+
+    [Fact]
+    public void A_vote_to_keep_a_reset_hides_nothing_and_holds_off_later_proposals_and_a_reaper_without_ballots()
+    {
+        var (old, reset) = (Entry("a", "dev", 1, BranchStage.Confirmed), Entry("b", "dev", 2, BranchStage.Proposed));
+        var voted = Voted([old, reset], Ballot(reset, 0, BranchVerdict.Keep));
+        Assert.Equal(["a"], voted.All.Where(p => p.Branch!.IsVisible).Select(p => p.Id));
+        var later = Entry("c", "dev", 3, BranchStage.Proposed);
+        Assert.Equal(Refusal.Taken, Against(voted, later with { Branch = later.Branch! with { Replaces = "a" } }));
+        Assert.Equal(Refusal.Contradiction, Against(voted, reset with { Branch = reset.Branch! with { IsAbandoned = true } }));
+
+        // A decided entry has the digest that release 0.2.0 computes.
+        var confirmed = Entry("b", "dev", 2, BranchStage.Confirmed);
+        Assert.Equal(new PinIndex(Merged([old], confirmed)).Digest.Sum, new PinIndex(Merged([.. voted.All], confirmed)).Digest.Sum);
+    }
+
+    [Fact]
     public void A_digest_leaves_out_the_buckets_that_are_equal()
     {
         List<SnapshotPin> pins = [.. Enumerable.Range(1, 1000).Select(i => Entry($"id{i}", $"b{i}", i, BranchStage.Confirmed))];
@@ -101,6 +131,11 @@ public sealed class PinRulesTests
         CreatedUnixMs = Now,
         IsHeld = true,
         Branch = new BranchData { Parent = "root", At = 8, PinnedAt = 8, Serial = serial, Stage = stage },
+    };
+
+    private static SnapshotPin Ballot(SnapshotPin pin, ulong number, BranchVerdict verdict) => pin with
+    {
+        Branch = pin.Branch! with { Stage = BranchStage.Chosen, Ballot = BranchBallot.For(number, verdict) },
     };
 
     private static List<SnapshotPin> Merged(List<SnapshotPin> mine, params SnapshotPin[] theirs)
