@@ -100,4 +100,19 @@ public enum Goal
 
     /// <summary>A copy of a branch was rebuilt from a peer's pages.</summary>
     BranchRebuilt,
+
+    /// <summary>A branch was made at the earliest point that a refusal had named.</summary>
+    BranchAtEarliestPoint,
+
+    /// <summary>A copy applied its parent's WAL to a branch that begins above its pin.</summary>
+    BranchAboveItsPin,
+
+    /// <summary>A copy refused the counters at the start of its WAL, which is trimmed inside a batch and beyond the horizon.</summary>
+    CountersRefused,
+
+    /// <summary>A request whose outcome was open took effect.</summary>
+    OpenRequestKept,
+
+    /// <summary>A request whose outcome was open was given up.</summary>
+    OpenRequestGivenUp,
 }

@@ -1,5 +1,7 @@
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
+using Redoubt.Simulation.Branches;
+using Redoubt.Simulation.Volume;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using static Redoubt.Simulation.Tests.BranchScript;
@@ -41,6 +43,27 @@ public sealed class BranchScheduleTests
         script.UntilClosed();
         script.RequireAllWhole();
         Assert.NotEqual(0, script.Schedule.Reached(Goal.BranchRebuilt));
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_trim_inside_a_batch_moves_the_earliest_point_behind_that_batch(int groups) => Run(copies: 3, groups, seeds: 1, script =>
+    {
+        var parent = script.Create();
+        script.Commit(parent);
+        static bool IsCut(IReadOnlyList<GroupCopy> copies) => copies is [var first, ..]
+            && first.Pages.Counters!.Earliest() > first.Ledger.LogStart && first.Ledger.LogStart > first.Ledger.OldestPinnable;
+
+        script.Until(() => script.Nodes.Any(n => IsCut(n.CopiesOf(parent.Volume))), "a trim cuts a batch");
+        script.Nodes.ToList().ForEach(script.Tree.Probe);
+        Assert.True(script.Schedule.Reached(Goal.CountersRefused) > 0, script.Schedule.Violation);
+        parent.Writers[^1].Die();
+        script.Schedule.RunFor(2);
+        var made = script.Tree.CreateAtEarliestAsync(parent);
+        script.Until(() => made.IsCompleted, "the catalog answers");
+        script.Commit(Assert.IsType<ModelBranch>(made.Result)).Die();
+        script.RequireAllWhole();
     });
 
     [Fact]

@@ -29,18 +29,14 @@ internal sealed class BranchEnding(BranchTree tree)
         {
             KillWriters();
             await Task.WhenAll(requests).ConfigureAwait(false);
+            await ListAsync().ConfigureAwait(false);
             await DeleteAsync(b => b.Fate == BranchFate.Doubtful).ConfigureAwait(false);
             await UntilAsync(WhatLags).ConfigureAwait(false);
             await UntilAsync(() => Live.Select(WhatDiffers).ToList().Find(wrong => wrong is not null)).ConfigureAwait(false);
             KillWriters();
             bool deletesAll = _world.Random.Next(2) == 0;
             await DeleteAsync(_ => deletesAll).ConfigureAwait(false);
-            WhatIsLeft = "the branches are not listed";
-            while (!await tree.ListAsync().ConfigureAwait(false))
-            {
-                await PauseAsync().ConfigureAwait(false);
-            }
-
+            await ListAsync().ConfigureAwait(false);
             await UntilAsync(() => Nodes.Select(WhatRemains).FirstOrDefault(wrong => wrong is not null)).ConfigureAwait(false);
             WhatIsLeft = null;
         }
@@ -77,14 +73,18 @@ internal sealed class BranchEnding(BranchTree tree)
 
     private void KillWriters() => tree.All.SelectMany(b => b.Writers).Where(w => !w.IsDead).ToList().ForEach(w => w.Die());
 
+    /// <summary>Also decides every request whose outcome is open.</summary>
+    private async Task ListAsync()
+    {
+        WhatIsLeft = "the branches are not listed, or a request stays undecided";
+        while (!await tree.ListAsync().ConfigureAwait(false) || tree.Open.Count > 0)
+        {
+            await PauseAsync().ConfigureAwait(false);
+        }
+    }
+
     private async Task DeleteAsync(Func<ModelBranch, bool> which)
     {
-        // A branch that nobody was told of keeps its parent, as a proposal does until it is given up.
-        foreach (string volume in tree.Doubtful)
-        {
-            await tree.TryDeleteAsync(volume, attempts: 10).ConfigureAwait(false);
-        }
-
         while (tree.All.FirstOrDefault(b => b.Fate != BranchFate.Deleted && which(b)) is { } branch)
         {
             WhatIsLeft = $"{branch} cannot be deleted";
@@ -104,7 +104,7 @@ internal sealed class BranchEnding(BranchTree tree)
 
         try
         {
-            return writer.IsIdle ? branch.Watch.WhatIsNotWhole() : $"{branch} does not open, or does not commit";
+            return writer.IsIdle ? tree.WatchOf(branch).WhatIsNotWhole() : $"{branch} does not open, or does not commit";
         }
         catch (Exception e) when (e is SegmentNotReadyException or CrashException)
         {

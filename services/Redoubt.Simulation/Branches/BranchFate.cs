@@ -3,7 +3,7 @@ namespace Redoubt.Simulation.Branches;
 /// <summary>What a client knows of a branch.</summary>
 internal enum BranchFate
 {
-    /// <summary>Its creation was answered, and nobody has asked to delete or reset it.</summary>
+    /// <summary>Its creation was answered, nobody has asked to delete it, and every reset of it has failed for good.</summary>
     Live,
 
     /// <summary>A request to delete or reset it is under way, or ended without an answer.</summary>

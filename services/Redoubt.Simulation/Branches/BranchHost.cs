@@ -19,6 +19,9 @@ namespace Redoubt.Simulation.Branches;
 internal sealed class BranchHost
 {
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(700);
+
+    /// <summary>Shorter than an outage, as production's minute is.</summary>
+    private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(2);
     private readonly StorageNode _node;
     private readonly IReadOnlyList<GroupCopy> _root;
     private readonly SimulatedTime _time;
@@ -28,6 +31,9 @@ internal sealed class BranchHost
     /// <summary>Parents before their children.</summary>
     private readonly List<OpenBranch> _open = [];
     private readonly Dictionary<string, OpenBranch> _byVolume = [];
+
+    /// <summary>The groups of branches that apply their parent's WAL now.</summary>
+    private readonly List<(BranchEntry Entry, int Group)> _seeding = [];
     private CancellationToken _life;
 
     public BranchHost(
@@ -35,6 +41,7 @@ internal sealed class BranchHost
     {
         (_node, _root, _time, _processes, _make) = (node, root, time, processes, make);
         Root = new RootBranches(root[0].Context, root[0].Ledger, [.. peers.Append(self).OrderBy(p => p.Index)]);
+        Root.Reaper.ProposalTimeout = ProposalTimeout;
         Members = new BranchMembers([.. root.Select(g => (g.Context, g.Ledger))], Catalog, new PeerSet(StorageNodes.Root, peers));
         Root.Local = () => Catalog.Entries.Select(
             e => new BranchCopy { Volume = e.Volume, Counts = Members.Counts(e), HasFolder = node.BranchDisk.Has(e.Volume) });
@@ -122,13 +129,15 @@ internal sealed class BranchHost
 
             bool isIdle = Catalog.IsGone(branch.Volume)
                 || (_time.Now - branch.UsedAt > Linger && !rotten.Contains(branch.Volume) && !branch.Groups.Any(g => g.Ledger.HasWork));
-            if (isIdle && branch.Users == 0 && !_open.Exists(b => b.Parent == branch.Volume))
+            bool isRead = _open.Exists(b => b.Parent == branch.Volume) || _seeding.Exists(s => s.Entry.Parent == branch.Volume);
+            if (isIdle && branch.Users == 0 && !isRead)
             {
                 Close(branch);
             }
         }
 
-        foreach (string volume in Disk.FolderNames(BranchDisk.Folder).Where(v => Catalog.IsGone(v) && Find(v) is null))
+        var gone = Disk.FolderNames(BranchDisk.Folder).Where(v => Catalog.IsGone(v) && Find(v) is null);
+        foreach (string volume in gone.Except(_seeding.Select(s => s.Entry.Volume)))
         {
             Disk.RemoveFolder($"{BranchDisk.Folder}/{volume}");
             _processes.Probes.Reach(Goal.BranchRemoved);
@@ -172,6 +181,12 @@ internal sealed class BranchHost
             try
             {
                 string folder = $"{options.DataDir}/group-{group}";
+                if (!BranchSeeding.IsSeeded(Disk, folder) && entry.At > link.RequirePin().At)
+                {
+                    _ = SeedAsync(entry, options, group, folder, link);
+                    throw new SegmentNotReadyException(NotReadyReason.Incomplete, $"branch {entry.Volume} applies its parent's WAL");
+                }
+
                 BranchSeeding.Seed(options, group, Disk, folder, link, path => PageStore.Open(path, new MemoryRows(Disk, path)));
             }
             catch (SegmentNotReadyException)
@@ -203,6 +218,38 @@ internal sealed class BranchHost
         }
 
         return branch;
+    }
+
+    /// <summary>Seeds a group of a branch that begins above its pin, unless that is under way. A later call opens the branch.</summary>
+    private async Task SeedAsync(BranchEntry entry, StorageOptions options, int group, string folder, ParentSegment parent)
+    {
+        if (_seeding.Exists(s => (s.Entry.Volume, s.Group) == (entry.Volume, group)))
+        {
+            return;
+        }
+
+        _seeding.Add((entry, group));
+        var disk = Disk;
+        var stores = new BranchSeeding.Stores(disk, path => PageStore.Open(path, new MemoryRows(disk, path)), disk.RemoveFolder);
+        try
+        {
+            await BranchSeeding.SeedAsync(
+                options, group, stores, folder, parent, entry.At,
+                (g, after, upTo, ct) => Root.ReadParentLogAsync(entry, g, after, upTo, ct), _life).ConfigureAwait(false);
+            _processes.Probes.Reach(Goal.BranchAboveItsPin);
+        }
+        catch (Exception e) when (e is SegmentNotReadyException or CrashException or IOException || disk.IsDead)
+        {
+            // The next call begins again.
+        }
+        catch (Exception e)
+        {
+            _processes.Violated($"storage-{_node.Index} cannot seed {entry.Volume}: {e}");
+        }
+        finally
+        {
+            _seeding.Remove((entry, group));
+        }
     }
 
     /// <summary>A read of an open branch prompts its parent as seeding does.</summary>

@@ -1,26 +1,29 @@
-using Grpc.Core;
+using System.Text.RegularExpressions;
+using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 using Redoubt.Simulation.Volume;
-using Redoubt.Storage;
-using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Branches;
 
 /// <summary>The client's side of branches: its requests to the catalog, the model that follows from the answers, and writers.</summary>
 /// <param name="world">The schedule's.</param>
 /// <param name="root">The root's model.</param>
-internal sealed class BranchTree(World world, Truth root)
+internal sealed partial class BranchTree(World world, Truth root)
 {
-    /// <summary>The client's number on the network.</summary>
-    public const int Number = 92;
-
     private const int FirstWriter = 500;
+
+    /// <summary>The request for a point above a pin waits for minutes if the WAL between is removed meanwhile.</summary>
+    private static readonly TimeSpan SeedingDeadline = TimeSpan.FromSeconds(2);
     private readonly List<ModelBranch> _branches = [];
     private readonly List<Writer> _writers = [];
 
-    /// <summary>Volumes of requests that failed: each may exist or not.</summary>
-    private readonly List<string> _doubtful = [];
+    /// <summary>Requests that have ended without an answer.</summary>
+    private readonly List<Creation> _open = [];
+
+    /// <summary>Volumes of requests that were refused or given up.</summary>
+    private readonly HashSet<string> _failed = [];
     private int _names;
 
     public World World => world;
@@ -30,8 +33,14 @@ internal sealed class BranchTree(World world, Truth root)
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<ModelBranch> All => _branches;
 
-    /// <inheritdoc cref="_doubtful"/>
-    public IReadOnlyList<string> Doubtful => _doubtful;
+    /// <inheritdoc cref="_open"/>
+    public IReadOnlyList<Creation> Open => _open;
+
+    public CatalogClient Client { get; } = new(world);
+
+    public Ambush Ambush => field ??= new Ambush(world, Client);
+
+    public PointCheck Points { get; } = new(world);
 
     /// <summary>Requests that create a branch and are under way.</summary>
     public int Creating { get; private set; }
@@ -43,22 +52,36 @@ internal sealed class BranchTree(World world, Truth root)
     public int Reads => _writers.Sum(w => w.Reads);
 
     /// <summary>On the network: the client, and the writers that live.</summary>
-    public IEnumerable<int> WriterNumbers => _writers.Where(w => !w.IsDead).Select(w => w.Number).Append(Number);
+    public IEnumerable<int> WriterNumbers => _writers.Where(w => !w.IsDead).Select(w => w.Number).Append(CatalogClient.Number);
 
     private Probes Probes => world.Processes.Probes;
 
     /// <summary>Checks every branch that may still be needed.</summary>
     public void Look()
     {
+        Ambush.Look();
         foreach (var branch in _branches)
         {
             // What closed copies hold does not change.
-            if (IsOpenAnywhere(branch.Volume) && IsNeeded(branch))
+            if (!IsOpenAnywhere(branch.Volume))
             {
-                branch.Watch.Look();
+                continue;
+            }
+
+            if (IsNeeded(branch))
+            {
+                WatchOf(branch).Look();
+            }
+            else
+            {
+                branch.Watch = null;
             }
         }
     }
+
+    public Watch WatchOf(ModelBranch branch) => branch.Watch ??= new Watch(
+        world.Processes, new DurabilityWatch(world.Shape, world.Processes, world.Issuer, branch.Truth, branch.Volume), branch.Truth,
+        branch.Volume);
 
     /// <summary>True when clients rely on a branch's data: it is live, or a live one reads through it.</summary>
     public bool IsNeeded(ModelBranch branch) =>
@@ -67,89 +90,113 @@ internal sealed class BranchTree(World world, Truth root)
     /// <summary>Creates a branch, with retries under one volume id.</summary>
     /// <param name="parent">Null: the root.</param>
     /// <param name="replaces">The branch to reset; null: none.</param>
-    /// <param name="past">The snapshot to begin at; null: now.</param>
+    /// <param name="past">The snapshot to begin at, or without a name an LSN that is durable; null: now.</param>
     /// <param name="attempts">Then the client gives up.</param>
+    /// <param name="isAmbushed">One of its steps reaches only a minority.</param>
     /// <returns>Null: it was refused, or nobody knows.</returns>
     public async Task<ModelBranch?> CreateAsync(
-        ModelBranch? parent, ModelBranch? replaces = null, (string Name, ulong At)? past = null, int attempts = 10)
+        ModelBranch? parent, ModelBranch? replaces = null, (string Name, ulong At)? past = null, int attempts = 10, bool isAmbushed = false)
     {
-        byte[] id = new byte[16];
-        world.Random.NextBytes(id);
-        var request = new CreateBranchRequest
-        {
-            Root = StorageNodes.Root,
-            Name = replaces?.Name ?? $"b{++_names}",
-            Volume = new Guid(id).ToString("D"),
-            ParentVolume = parent?.Volume ?? StorageNodes.Root,
-            Replaces = replaces?.Volume ?? "",
-        };
+        var (request, model) = (NewRequest(parent, replaces), parent?.Truth ?? root);
+        var creation = new Creation(request, model, replaces, model.End, ulong.MaxValue);
         if (past is var (name, lsn))
         {
             request.MergeFrom(name.Length > 0 ? new CreateBranchRequest { Snapshot = name } : new CreateBranchRequest { Lsn = lsn });
+            ulong at = name.Length > 0 ? lsn : model.EndUpTo(lsn);
+            creation = creation with { Lowest = at, Highest = at };
         }
 
-        var model = parent?.Truth ?? root;
-        var (acknowledged, wasDeleted) = (model.End, parent?.Fate == BranchFate.Deleted);
-        replaces?.Fate = BranchFate.Doubtful;
-        Creating++;
-        var made = await AskAsync((b, ct) => b.Maker.CreateAsync(request, ct), attempts).ConfigureAwait(false);
-        Creating--;
-        if (made is null)
+        if (isAmbushed)
         {
-            _doubtful.Add(request.Volume);
+            Ambush.Arm(request.Volume);
+        }
+
+        bool wasDeleted = parent?.Fate == BranchFate.Deleted;
+        replaces?.OpenResets += 1;
+        Creating++;
+        var (made, refusal) = await Client.AskAsync(
+            (b, ct) => b.Maker.CreateAsync(request, ct), attempts, request.Lsn != 0 ? SeedingDeadline : null).ConfigureAwait(false);
+        Creating--;
+        if (made is null && refusal is null)
+        {
+            _open.Add(creation);
             return null;
         }
 
-        world.Say($"branch {made.Name} is {made.Volume}, of {made.ParentVolume} at {made.Lsn:X}");
-        Require(!wasDeleted, $"branch {made.Name} was made of a deleted parent");
-        Require(
-            made.ParentVolume == request.ParentVolume && (past is null ? made.Lsn >= acknowledged : made.Lsn == past.Value.At),
-            $"branch {made.Name} begins at {made.Lsn:X} of {made.ParentVolume}, where {past?.At ?? acknowledged:X} was asked for");
-        replaces?.Fate = BranchFate.Deleted;
-        Probes.Reach(Goal.BranchOfBranch, parent is not null);
-        Probes.Reach(Goal.BranchOfUnopened, parent is { Writers.Count: 0 });
-        Probes.Reach(Goal.BranchOfPast, past is not null);
-        Probes.Reach(Goal.BranchReset, replaces is not null);
-        return Add(made, model);
+        Require(made is null || !wasDeleted, $"branch {request.Name} was made of a deleted parent");
+        Probes.Reach(Goal.BranchOfBranch, made is not null && parent is not null);
+        Probes.Reach(Goal.BranchOfUnopened, made is not null && parent is { Writers.Count: 0 });
+        Probes.Reach(Goal.BranchOfPast, made is not null && past is not null);
+        return Conclude(creation, made);
+    }
+
+    /// <summary>Creates a branch at the point that the refusal of an earlier one recommends.</summary>
+    public async Task<ModelBranch?> CreateAtEarliestAsync(ModelBranch? parent, ModelBranch? replaces = null)
+    {
+        var early = NewRequest(parent, null);
+        early.Lsn = VdlRecovery.FirstRecord + 1;
+        var (made, refusal) = await Client.AskAsync((b, ct) => b.Maker.CreateAsync(early, ct), attempts: 3).ConfigureAwait(false);
+        Require(made is null, "a branch was made before the first record");
+        ulong lsn = EarliestPoint().Match(refusal ?? "") is { Success: true } named ? Lsn.Parse(named.Groups[1].Value).Value : 0;
+        if (lsn == 0 || lsn > (parent?.Truth ?? root).End || parent?.Fate == BranchFate.Deleted)
+        {
+            return null;
+        }
+
+        var branch = await CreateAsync(parent, replaces, ("", lsn)).ConfigureAwait(false);
+        Probes.Reach(Goal.BranchAtEarliestPoint, branch is not null);
+        return branch;
     }
 
     /// <summary>Deletes a branch.</summary>
     public async Task DeleteAsync(ModelBranch branch, int attempts = 10)
     {
-        branch.Fate = branch.Fate == BranchFate.Live ? BranchFate.Doubtful : branch.Fate;
-        if (await TryDeleteAsync(branch.Volume, attempts).ConfigureAwait(false))
+        branch.IsBeingDeleted = true;
+        var request = new DeleteBranchRequest { Root = StorageNodes.Root, Volume = branch.Volume };
+        if ((await Client.AskAsync((b, ct) => b.Directory.DeleteAsync(request, ct), attempts).ConfigureAwait(false)).Answer is not null)
         {
             world.Say($"{branch} is deleted");
-            branch.Fate = BranchFate.Deleted;
+            branch.IsGone = true;
             Probes.Reach(Goal.ParentDeleted, IsNeeded(branch));
         }
     }
 
-    /// <summary>Deletes a volume that may not exist.</summary>
-    public async Task<bool> TryDeleteAsync(string volume, int attempts) => await AskAsync(
-        (b, ct) => b.Directory.DeleteAsync(new DeleteBranchRequest { Root = StorageNodes.Root, Volume = volume }, ct), attempts)
-        .ConfigureAwait(false) is not null;
-
-    /// <summary>Lists the branches: all live ones with their parents and LSNs, no deleted one, and no name twice.</summary>
+    /// <summary>
+    /// Lists the branches: all live ones with their parents and LSNs, none that was deleted or refused, and exactly one for each name
+    /// that nobody has asked to delete.
+    /// </summary>
+    /// <param name="settles">The requests whose outcome is open are decided, as the supervisor has it done.</param>
     /// <returns>False: there was no answer.</returns>
-    public async Task<bool> ListAsync()
+    public async Task<bool> ListAsync(bool settles = true)
     {
         var before = _branches.ConvertAll(b => (Branch: b, b.Fate));
-        var request = new ListBranchesRequest { Root = StorageNodes.Root };
-        if (await AskAsync((b, ct) => b.Directory.ListAsync(request, ct), attempts: 1).ConfigureAwait(false) is not { } reply)
+        var open = settles ? _open.ToList() : [];
+        var request = new ListBranchesRequest { Root = StorageNodes.Root, Settle = { open.Select(c => c.Request.Volume) } };
+        var (reply, _) = await Client.AskAsync((b, ct) => b.Directory.ListAsync(request, ct), attempts: 1).ConfigureAwait(false);
+        if (reply is null)
         {
             return false;
         }
 
         Require(reply.Branches.DistinctBy(b => b.Name).Count() == reply.Branches.Count, $"a name is listed twice: {reply}");
-        foreach (var (branch, fate) in before)
+        Require(!reply.Branches.Any(b => _failed.Contains(b.Volume)), $"a request that has failed for good has made a branch: {reply}");
+        foreach (var (branch, fate) in before.Where(b => reply.Undecided.All(undecided => undecided.Name != b.Branch.Name)))
         {
             var listed = reply.Branches.FirstOrDefault(b => b.Volume == branch.Volume);
             Require(listed is null || fate != BranchFate.Deleted, $"{branch} was deleted and is listed");
             Require(listed is not null || branch.Fate != BranchFate.Live, $"{branch} is not listed");
             Require(
+                reply.Branches.Any(b => b.Name == branch.Name) || _branches.Exists(b => b.Name == branch.Name && b.IsBeingDeleted),
+                $"nobody has deleted {branch}, and no branch has its name");
+            Require(
                 listed is null || (listed.Name, listed.ParentVolume, listed.Lsn) == (branch.Name, branch.Parent, branch.Truth.Origin),
                 $"{branch} is listed as {listed}");
+        }
+
+        foreach (var creation in open.Where(c => reply.Undecided.All(b => b.Volume != c.Request.Volume) && _open.Remove(c)))
+        {
+            var made = Conclude(creation, reply.Branches.FirstOrDefault(b => b.Volume == creation.Request.Volume));
+            Probes.Reach(made is null ? Goal.OpenRequestGivenUp : Goal.OpenRequestKept);
         }
 
         return true;
@@ -183,6 +230,11 @@ internal sealed class BranchTree(World world, Truth root)
         try
         {
             host.KeepHouse(flush, trim, mark);
+            if (trim)
+            {
+                Probe(node);
+            }
+
             if (node.Groups.Any(g => g.State().WantedGeneration > 0))
             {
                 world.Issuer.Resume();
@@ -199,6 +251,16 @@ internal sealed class BranchTree(World world, Truth root)
         catch (Exception e) when (e is CrashException or IOException)
         {
             // It is restarted, or tries again when its disk has room.
+        }
+    }
+
+    /// <summary>Checks the edges of a process's WAL, in the root and in every open branch that is needed.</summary>
+    public void Probe(StorageNode node)
+    {
+        var volumes = _branches.Where(IsNeeded).Select(b => (b.Volume, b.Truth)).Append((StorageNodes.Root, root));
+        foreach (var (volume, truth) in node.Disk is { IsDead: false } ? volumes : [])
+        {
+            node.CopiesOf(volume).ToList().ForEach(copy => Points.Probe(copy, truth));
         }
     }
 
@@ -226,48 +288,53 @@ internal sealed class BranchTree(World world, Truth root)
         s => s.Value.Folder is not null && !node.Branches!.Catalog.IsGone(s.Key)
             && !node.Disk!.FileExists($"{BranchDisk.Folder}/{s.Key}/group-{root.Group}/segment")) == true;
 
-    private ModelBranch? Add(Branch made, Truth parent)
+    [GeneratedRegex("the earliest point for a branch is ([0-9A-F/]+)")]
+    private static partial Regex EarliestPoint();
+
+    private CreateBranchRequest NewRequest(ModelBranch? parent, ModelBranch? replaces)
     {
+        byte[] id = new byte[16];
+        world.Random.NextBytes(id);
+        return new CreateBranchRequest
+        {
+            Root = StorageNodes.Root,
+            Name = replaces?.Name ?? $"b{++_names}",
+            Volume = new Guid(id).ToString("D"),
+            ParentVolume = parent?.Volume ?? StorageNodes.Root,
+            Replaces = replaces?.Volume ?? "",
+        };
+    }
+
+    /// <summary>The client has learned the outcome of a request: the branch, or null when it has failed for good.</summary>
+    private ModelBranch? Conclude(Creation creation, Branch? made)
+    {
+        creation.Replaces?.OpenResets -= 1;
+        if (made is null)
+        {
+            _failed.Add(creation.Request.Volume);
+            return null;
+        }
+
+        world.Say($"branch {made.Name} is {made.Volume}, of {made.ParentVolume} at {made.Lsn:X}");
+        Require(
+            made.ParentVolume == creation.Request.ParentVolume && made.Lsn >= creation.Lowest && made.Lsn <= creation.Highest,
+            $"branch {made.Name} begins at {made.Lsn:X} of {made.ParentVolume}, where {creation.Lowest:X} was asked for");
+        Require(
+            !_branches.Exists(b => b.Name == made.Name && b != creation.Replaces && b.Fate == BranchFate.Live),
+            $"two requests for the name {made.Name} have succeeded");
+        creation.Replaces?.IsGone = true;
+        Probes.Reach(Goal.BranchReset, creation.Replaces is not null);
         try
         {
-            var truth = world.Processes.Truths[made.Volume] = parent.Fork(made.Lsn);
-            var durability = new DurabilityWatch(world.Shape, world.Processes, world.Issuer, truth, made.Volume);
-            var watch = new Watch(world.Processes, durability, truth, made.Volume);
-            _branches.Add(new ModelBranch(made.Volume, made.Name, made.ParentVolume, truth, watch));
+            var truth = world.Processes.Truths[made.Volume] = creation.Parent.Fork(made.Lsn);
+            _branches.Add(new ModelBranch(made.Volume, made.Name, made.ParentVolume, truth));
+            Points.CheckPins(_branches[^1]);
             return _branches[^1];
         }
         catch (SimulationException e)
         {
             Require(false, e.Message);
             return null;
-        }
-    }
-
-    /// <summary>Asks one process after another, until one answers or refuses for good.</summary>
-    private async Task<T?> AskAsync<T>(Func<RootBranches, CancellationToken, Task<T>> ask, int attempts)
-        where T : class
-    {
-        var givesUpAt = world.Time.Now + TimeSpan.FromSeconds(5);
-        for (int attempt = 1; ; attempt++)
-        {
-            var node = world.Processes.Configured[world.Random.Next(world.Shape.Copies)];
-            try
-            {
-                return await world.Network.Call(
-                    Number, node.Number, () => node.Handler(0, (_, ct) => ask(node.Branches!.Root, ct)), null, CancellationToken.None)
-                    .ConfigureAwait(false);
-            }
-            catch (RpcException e)
-            {
-                world.Say($"the catalog of storage-{node.Index} says: {e.Status.Detail}");
-                bool isFinal = e.StatusCode is not (StatusCode.Unavailable or StatusCode.Internal);
-                if (isFinal || attempt == attempts || world.Time.Now > givesUpAt)
-                {
-                    return null;
-                }
-            }
-
-            await Pause.ForAsync(TimeSpan.FromMilliseconds(50), world.Time, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

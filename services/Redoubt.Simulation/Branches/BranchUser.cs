@@ -35,6 +35,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
     /// <summary>The faults are over.</summary>
     public void MakePeace()
     {
+        tree.Ambush.Disarm();
         _ending = new BranchEnding(tree);
         _ = _ending.RunAsync(_requests);
     }
@@ -50,20 +51,27 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
         var live = tree.All.Where(b => b.Fate == BranchFate.Live).ToList();
         var branch = live.Count > 0 ? live[_random.Next(live.Count)] : null;
         bool mayAsk = _requests.Count < MostRequests && tree.Root.End > VdlRecovery.FirstRecord;
-        switch (branch is null ? 0 : _random.Next(16))
+        tree.Probe(_world.Processes.Configured[_random.Next(_world.Shape.Copies)]);
+        if (mayAsk && tree.Open.Count > 0 && _random.Next(4) == 0)
+        {
+            _requests.Add(tree.ListAsync());
+            return;
+        }
+
+        switch (branch is null ? 0 : _random.Next(18))
         {
             case < 4 when mayAsk && live.Count < MostLive:
-                var parent = _random.Next(2) == 0 ? branch : null;
-                _requests.Add(tree.CreateAsync(parent, null, parent is null && _random.Next(4) == 0 ? snapshots.Any() : null, Attempts()));
+                _requests.Add(CreateAsync(_random.Next(2) == 0 ? branch : null, null));
                 break;
-            case 4 when mayAsk:
-                _requests.Add(tree.CreateAsync(live.Find(b => b.Volume == branch!.Parent), branch, null, Attempts()));
+            case 4 or 16 when mayAsk:
+                var reset = Racing() ?? branch!;
+                _requests.Add(CreateAsync(live.Find(b => b.Volume == reset.Parent), reset));
                 break;
             case 5 when mayAsk:
-                _requests.Add(tree.DeleteAsync(branch!, Attempts()));
+                _requests.Add(tree.DeleteAsync(Racing() ?? branch!, Attempts()));
                 break;
-            case 6 when mayAsk:
-                _requests.Add(tree.ListAsync());
+            case 6 or 17 when mayAsk:
+                _requests.Add(tree.ListAsync(settles: false));
                 break;
             case >= 7 and < 11:
                 ReplaceWriter(branch!);
@@ -71,7 +79,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
             case 11 or 12:
                 branch!.Writers.FindAll(w => !w.IsDead).ForEach(w => (_random.Next(2) == 0 ? (Action)w.Die : w.Stop)());
                 break;
-            case >= 13:
+            case >= 13 and < 16:
                 Damage(tree.All[_random.Next(tree.All.Count)].Volume, _world.Processes.Configured[_random.Next(_world.Shape.Copies)]);
                 break;
             default:
@@ -80,6 +88,31 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
     }
 
     private int Attempts() => _random.Next(4) == 0 ? 1 : 10;
+
+    /// <summary>Often a branch whose reset is under way or open, if there is one.</summary>
+    private ModelBranch? Racing() => _random.Next(2) == 0 ? tree.All.FirstOrDefault(b => b is { OpenResets: > 0, IsGone: false }) : null;
+
+    /// <summary>At the earliest point, at an edge of a copy's WAL, at a snapshot, or now.</summary>
+    private Task<ModelBranch?> CreateAsync(ModelBranch? parent, ModelBranch? replaces)
+    {
+        int kind = _random.Next(8);
+        if (kind == 0)
+        {
+            return tree.CreateAtEarliestAsync(parent, replaces);
+        }
+
+        bool isAmbushed = _random.Next(replaces is null ? 8 : 2) == 0;
+        var past = kind is 1 or 2 ? AnyEdge(parent) : kind == 3 && parent is null ? snapshots.Any() : null;
+        return tree.CreateAsync(parent, replaces, past, isAmbushed && _random.Next(4) != 0 ? 1 : Attempts(), isAmbushed);
+    }
+
+    private (string Name, ulong At)? AnyEdge(ModelBranch? parent)
+    {
+        var edges = _world.Processes.Configured.Where(node => node.Disk is { IsDead: false })
+            .SelectMany(node => node.CopiesOf(parent?.Volume ?? StorageNodes.Root))
+            .SelectMany(copy => tree.Points.Edges(copy, parent?.Truth ?? tree.Root)).ToList();
+        return edges.Count == 0 ? null : ("", edges[_random.Next(edges.Count)]);
+    }
 
     /// <summary>The one before may run on. The new one may die within its recovery, and then often is the branch's last.</summary>
     private void ReplaceWriter(ModelBranch branch)

@@ -33,7 +33,11 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
         (_context, _ledger, _disk, _copyOf) = (context, ledger, disk, copyOf);
         _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration) { Parent = context.Parent };
         _applier = new Applier(context, ledger, _slot, () => { });
+        Counters = context.Group == 0 ? new CounterReads(context, ledger, _slot) : null;
     }
+
+    /// <summary>Null in the groups that have none.</summary>
+    public CounterReads? Counters { get; }
 
     public ulong Applied => _ledger.Applied;
 

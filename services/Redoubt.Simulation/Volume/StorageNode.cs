@@ -434,7 +434,8 @@ internal sealed class StorageNode(
         ("Configure", ConfigureRequest r) => Handler(0, (_, _) => Task.FromResult<IReadOnlyList<object>>([Configure(r.Configuration)])),
         ("CompareDisks", CompareDisksRequest r) => Unary(r.Segment, g => g.CompareDisks(r)),
         ("FetchLog", FetchLogRequest r) => PeerHandler<IReadOnlyList<object>>(r.Segment, g => g.FetchLog(r)),
-        ("LocateLsn", LocateLsnRequest r) => Unary(r.Segment, g => PinMessages.Answer(g.Ledger, r, (_, _) => [])),
+        ("LocateLsn", LocateLsnRequest r) => Unary(
+            r.Segment, g => PinMessages.Answer(g.Ledger, r, processes.HaveBranches ? g.Pages.Counters : null)),
         ("PutPin", PutPinRequest r) => Unary(r.Segment, g => Put(g, r)),
         ("SyncPins", SyncPinsRequest r) => Unary(r.Segment, g => PinMessages.Answer(g.Ledger, r)),
         ("GetBranchStates", BranchStatesRequest r) => Unary(r.Segment, _ => Branches!.Members.Answer(r)),

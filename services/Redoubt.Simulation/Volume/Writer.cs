@@ -20,6 +20,7 @@ internal sealed class Writer : IVolumeOpenerEvents
     private const ulong LeaseMs = 5000;
     private static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(1);
     private static readonly byte[] Imported = new ImportItemWriter().File("global/imported", "contents"u8).ToArray();
+    private static readonly byte[] FirstCounters = new ImportItemWriter().Control(ControlState.Blank(PgVersion.Pg17).Encode()).ToArray();
     private readonly int _number;
     private readonly string _volumeId;
     private readonly VolumeShape _shape;
@@ -188,6 +189,11 @@ internal sealed class Writer : IVolumeOpenerEvents
             for (ulong at = 0; at < ImportEntries; at++)
             {
                 Add(LogEntryKind.Import, at, at + 1, RandomMask(), Imported);
+            }
+
+            if (_processes.HaveBranches)
+            {
+                Add(LogEntryKind.Import, ImportEntries, ImportEntries + 1, 1, FirstCounters);
             }
         }
 

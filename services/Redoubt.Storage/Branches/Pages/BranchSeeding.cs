@@ -36,13 +36,21 @@ internal static class BranchSeeding
         StorageOptions options, int group, string folder, ParentSegment parent, ulong at, RocksCache cache, BranchLog? log,
         CancellationToken cancellation)
     {
-        var disk = RealDisk.Instance;
-        if (IsSeeded(disk, folder))
+        if (!IsSeeded(RealDisk.Instance, folder))
         {
-            return;
+            await parent.AwaitReadableAsync(cancellation).ConfigureAwait(false);
+            var stores = new Stores(
+                RealDisk.Instance, path => PageStore.Open(path, cache, StorageOptions.WriteBufferBytes), StoreFolders.Remove);
+            await SeedAsync(options, group, stores, folder, parent, at, log, cancellation).ConfigureAwait(false);
         }
+    }
 
-        await parent.AwaitReadableAsync(cancellation).ConfigureAwait(false);
+    /// <summary>The same for a folder without a segment file, on any disk and without waiting for the parent.</summary>
+    public static async Task SeedAsync(
+        StorageOptions options, int group, Stores stores, string folder, ParentSegment parent, ulong at, BranchLog? log,
+        CancellationToken cancellation)
+    {
+        var disk = stores.Disk;
         var end = parent.RequirePin();
         if (at < end.At || (at > end.At && log is null))
         {
@@ -55,7 +63,7 @@ internal static class BranchSeeding
         string path = StoreFolders.Of(folder, Seeding.FirstGeneration);
         try
         {
-            using var store = PageStore.Open(path, cache, StorageOptions.WriteBufferBytes);
+            using var store = stores.Open(path);
             WriteRows(store, parent, end);
             var source = new SeedingLog.Source(
                 at,
@@ -68,14 +76,14 @@ internal static class BranchSeeding
         catch (Exception e) when (e is StoreCorruptException { IsParents: false } or RocksDbException { IsCorruption: true })
         {
             // Nothing was promised by it yet.
-            StoreFolders.Remove(path);
+            stores.Remove(path);
             throw;
         }
         catch (WalGoneException)
         {
             // A write quorum has applied it. This copy begins at the pin, and is rebuilt like any that is far behind.
-            StoreFolders.Remove(path);
-            Seed(options, group, disk, folder, parent, empty => PageStore.Open(empty, cache, StorageOptions.WriteBufferBytes));
+            stores.Remove(path);
+            Seed(options, group, disk, folder, parent, stores.Open);
             return;
         }
 
@@ -84,7 +92,7 @@ internal static class BranchSeeding
         (Seeding.FileAt(end, options, group).With(epochs) with { IsBranched = true }).Write(disk, folder);
     }
 
-    /// <summary>As <see cref="SeedAsync"/> for a branch that begins at its pin, on any disk and without waiting.</summary>
+    /// <summary>The same for a branch that begins at its pin, on any disk and without waiting.</summary>
     public static void Seed(
         StorageOptions options, int group, IDisk disk, string folder, ParentSegment parent, Func<string, PageStore> open)
     {
@@ -143,5 +151,12 @@ internal static class BranchSeeding
         store.Flush();
     }
 
-    private static bool IsSeeded(IDisk disk, string folder) => disk.FileExists(Path.Combine(folder, SegmentFile.FileName));
+    /// <summary>True when a folder has its segment file.</summary>
+    public static bool IsSeeded(IDisk disk, string folder) => disk.FileExists(Path.Combine(folder, SegmentFile.FileName));
+
+    /// <summary>Where page stores are kept.</summary>
+    /// <param name="Disk">Has the segment's folder.</param>
+    /// <param name="Open">Opens or makes the store in a folder.</param>
+    /// <param name="Remove">Removes such a folder.</param>
+    internal sealed record Stores(IDisk Disk, Func<string, PageStore> Open, Action<string> Remove);
 }
