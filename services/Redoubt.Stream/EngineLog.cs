@@ -23,6 +23,12 @@ internal static partial class EngineLog
     [LoggerMessage(LogLevel.Information, "Table {Table} no longer goes to {Topic}")]
     public static partial void TableRetired(this ILogger logger, string table, string topic);
 
+    [LoggerMessage(LogLevel.Information, "Table {Table} needs a new snapshot: {Cause}")]
+    public static partial void TableStale(this ILogger logger, string table, string cause);
+
+    [LoggerMessage(LogLevel.Warning, "The requested snapshot of all tables replaces their changes from {Position} on: {Cause}")]
+    public static partial void ChangesReplaced(this ILogger logger, Lsn position, string cause);
+
     [LoggerMessage(LogLevel.Information, "Removed table {Table} from the publication")]
     public static partial void TableUnpublished(this ILogger logger, string table);
 

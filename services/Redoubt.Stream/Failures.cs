@@ -22,7 +22,7 @@ internal static class Failures
         PostgresException { SqlState: ['2', '2', ..] or ['5', '4', ..] } e => new(
             e.SqlState[0] == '2' ? StreamReasons.TableUnsupported : StreamReasons.EventTooLarge,
             $"PostgreSQL cannot send a row ({TextOf(e)}{(e.Where is { } place ? $"; {place.ReplaceLineEndings(" ")}" : "")}); "
-            + $"correct the data, {BeginAgain}.",
+            + "correct the data, and then request a new snapshot of all tables.",
             e),
 
         // The decoder's copy, after the primary has vacuumed its catalogs. PostgreSQL's words would read like a lost slot.
@@ -32,6 +32,10 @@ internal static class Failures
         _ when IsOfConnection(error) => new(StreamReasons.DatabaseUnavailable, $"The database is unavailable: {TextOf(error)}.", error),
         _ => null,
     };
+
+    /// <summary>Whether a row cannot be published. That stays so at every try, also after the row is corrected.</summary>
+    public static bool IsOfRow(Exception error, StreamDefinition stream) => Of(error, stream)
+        is { Reason: StreamReasons.EventTooLarge } or { Reason: StreamReasons.TableUnsupported, InnerException: PostgresException };
 
     /// <summary>Whether a server or the way to it has failed.</summary>
     public static bool IsOfConnection(Exception error) =>

@@ -111,13 +111,37 @@ internal sealed class StreamEngine
         _status.Succeed();
     }
 
+    /// <summary>A requested snapshot of all tables is the way past a row that cannot be published: it needs no earlier change.</summary>
     private async Task PublishAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await PublishAsync(obstacle: null, cancellation);
+        }
+        catch (Exception e) when (Failures.IsOfRow(e, _options.Definition) && IsAllRequested(_status.State))
+        {
+            await PublishAsync(Failures.TextOf(e), cancellation);
+        }
+    }
+
+    private bool IsAllRequested(StreamState state) =>
+        new SnapshotRequests(_options.Definition) is var requests && state.Position is not null
+        && state.Live.All(table => requests.IsDue(table, table.Ancestors));
+
+    private async Task PublishAsync(string? obstacle, CancellationToken cancellation)
     {
         await using var sink = _sinks();
         using var destination = await Destination.OpenAsync(sink, _options.Definition, _status.Committed, cancellation);
         _status.Opened(destination.State);
         var storage = await CheckVolumeAsync(destination, cancellation);
         var admission = destination.State.Position is null ? await BeginAsync(destination, storage, cancellation) : null;
+        if (obstacle is not null && IsAllRequested(destination.State))
+        {
+            await destination.CommitAsync(null, state => state.Retire(state.Live, _options.Definition) with { Stop = null }, cancellation);
+            _logger.ChangesReplaced(destination.Position.Lsn, obstacle);
+            admission = await _setup.AdmitAllAsync(destination.State, cancellation);
+        }
+
         while (true)
         {
             await new SnapshotRun(_options, _reader, destination, _status, _logger).RunAsync(admission, cancellation);

@@ -17,6 +17,15 @@ public sealed record StreamDefinition
     /// <summary>Names as in SQL, with or without a schema. Empty: all tables, also those created later.</summary>
     public IReadOnlyList<string> Tables { get; init => field = value ?? []; } = [];
 
+    /// <summary>Whether the partitions of a partitioned table share its topic, instead of having one each.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool PublishViaPartitionRoot { get; init; }
+
+    /// <summary>
+    /// By a table's name as in SQL, or by <see cref="AllTables"/>: any text. Each new text gives those tables one new snapshot. Null: none.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? SnapshotRequests { get; init; }
+
     /// <summary>Topics are named <c>PREFIX.SCHEMA.TABLE</c>.</summary>
     public required string TopicPrefix { get; init; }
 
@@ -39,6 +48,9 @@ public sealed record StreamDefinition
     /// <summary>The name of its replication slot, its publication and its pin.</summary>
     [JsonIgnore]
     public string Slot => $"{SlotPrefix}{Id:N}";
+
+    /// <summary>The key in <see cref="SnapshotRequests"/> that means all tables.</summary>
+    public const string AllTables = "*";
 
     /// <summary>How every <see cref="Slot"/> begins.</summary>
     public const string SlotPrefix = "redoubt_stream_";

@@ -19,6 +19,7 @@ public static class StreamFormats
     {
         { DecimalHandling: not null } or { SkipTruncates: true } => 2,
         { Kafka: { ReplicationFactor: not null } or { SaslUser: not null } } => 2,
+        { PublishViaPartitionRoot: true } or { SnapshotRequests: not null } => 2,
         _ => First,
     };
 

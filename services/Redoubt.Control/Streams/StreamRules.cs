@@ -35,6 +35,7 @@ public static class StreamRules
         NameProblem(stream.Name) ?? DatabaseProblem(stream.Database) ?? PrefixProblem(stream.TopicPrefix) ?? TablesProblem(stream.Tables)
         ?? (stream.DecimalHandling is { } handling && !DecimalHandlings.All.Contains(handling)
             ? $"{UserText.Quote(handling)} is no way to write decimals; use {string.Join(", ", DecimalHandlings.All)}" : null)
+        ?? SnapshotRequestsProblem(stream.SnapshotRequests)
         ?? (stream.Id == Guid.Empty ? "The stream has no id" : null)
         ?? (stream.Folder, stream.Kafka) switch
         {
@@ -89,6 +90,11 @@ public static class StreamRules
             return e.Message;
         }
     }
+
+    /// <summary>For <see cref="StreamDefinition.SnapshotRequests"/>.</summary>
+    public static string? SnapshotRequestsProblem(IReadOnlyDictionary<string, string>? requests) =>
+        requests?.Keys.Where(key => key != StreamDefinition.AllTables).Select(key => TablesProblem([key])).OfType<string>().FirstOrDefault()
+            is { } problem ? $"A snapshot is requested for a wrong name. {problem}" : null;
 
     /// <summary>For <see cref="StreamDefinition.Kafka"/>.</summary>
     public static string? KafkaProblem(KafkaTarget kafka) => kafka switch

@@ -42,6 +42,7 @@ internal sealed class BatchExchange(
     private bool _isInTransaction;
     private bool _isFinishing;
     private Lsn _limit = NoLimit;
+    private Lsn _finishAt = NoLimit;
     private long _oldestMicros;
     private long _newestMicros;
 
@@ -62,6 +63,29 @@ internal sealed class BatchExchange(
         lock (_gate)
         {
             _isFinishing = true;
+        }
+
+        _wake.Release();
+    }
+
+    /// <summary>Holds back all transactions that have not begun.</summary>
+    /// <returns>The commit records of the others begin before it.</returns>
+    public Lsn Hold()
+    {
+        lock (_gate)
+        {
+            _limit = _reached.Lsn;
+            return _isInTransaction || _reached.Split is not null ? _reached.Lsn + 1 : _reached.Lsn;
+        }
+    }
+
+    /// <summary>Lets <see cref="RunAsync"/> return when exactly the transactions before <paramref name="end"/> are committed.</summary>
+    /// <param name="end">The end of a record, not before what <see cref="Hold"/> has returned.</param>
+    public void FinishAt(Lsn end)
+    {
+        lock (_gate)
+        {
+            _limit = _finishAt = end;
         }
 
         _wake.Release();
@@ -173,6 +197,7 @@ internal sealed class BatchExchange(
             {
                 // Keepalives may never stop coming.
                 Reach(_isFinishing ? Lsn.Invalid : keepalive);
+                _isFinishing |= _reached.Lsn >= _finishAt;
                 bool hasMoved = _reached != (destination.Position.Lsn, destination.Position.Split);
                 if (Filling.Events.Count > 0 || (hasMoved && _isFinishing)
                     || sinceCommit >= (hasMoved ? options.PollInterval : options.AdvanceInterval))

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using Npgsql;
 using Npgsql.Replication;
 using Npgsql.Replication.Internal;
 using NpgsqlTypes;
@@ -12,23 +10,19 @@ namespace Redoubt.Streaming.Decoding;
 
 /// <summary>Turns the decoder's pgoutput messages into events. It allocates nothing for a row.</summary>
 /// <param name="options">The stream's.</param>
-/// <param name="destination">Tells the position to begin at, and the tables.</param>
+/// <param name="destination">Tells the position to begin at.</param>
 /// <param name="batches">Takes the events.</param>
-/// <param name="types">A session on the decoder, to describe tables.</param>
-internal sealed class ChangeReader(StreamOptions options, Destination destination, BatchExchange batches, NpgsqlConnection types)
+/// <param name="routes">Tells where a change goes.</param>
+internal sealed class ChangeReader(StreamOptions options, Destination destination, BatchExchange batches, TableRoutes routes)
 {
     private const int UsualMessageBytes = 64 << 10;
 
     private readonly StreamPosition _start = destination.Position;
-    private readonly TableCatalog _catalog = new();
     private readonly EventEncoder _encoder = new();
-    private readonly Dictionary<uint, TableEncoder> _encoders = [];
 
     /// <summary>A change of more bytes may be refused. Less than the limit, which also covers an event's headers.</summary>
     private readonly int _riskyBytes =
         options.Definition.Kafka is { } kafka ? (kafka.MaxEventBytes ?? KafkaTarget.DefaultMaxEventBytes) - 256 : int.MaxValue;
-    private ImmutableDictionary<string, TableState>? _tables;
-    private Dictionary<uint, TableState> _live = [];
     private byte[] _message = new byte[UsualMessageBytes];
     private Lsn _commit;
     private ChangeCursor _cursor;
@@ -48,11 +42,19 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
         await foreach (var message in messages)
         {
             int length = Read(message.Data);
-            switch (PgOutput.KindOf(_message.AsSpan(0, length)))
+            var kind = PgOutput.KindOf(_message.AsSpan(0, length));
+            switch (kind)
             {
                 case PgOutputKind.Insert or PgOutputKind.Update or PgOutputKind.Delete or PgOutputKind.Truncate:
                     var record = new Lsn((ulong)message.WalStart);
-                    while (!TryWrite(_message.AsSpan(0, length), record))
+                    if (kind is PgOutputKind.Insert or PgOutputKind.Update && routes.HasUnknownLabel(_message.AsSpan(0, length)))
+                    {
+                        await routes.CheckLabelsAsync(_message.AsMemory(0, length), cancellation);
+                    }
+
+                    var truncated = kind != PgOutputKind.Truncate ? null
+                        : await routes.TruncatedAsync(PgOutput.TruncatedRelations(_message.AsSpan(0, length)), cancellation);
+                    while (!TryWrite(_message.AsSpan(0, length), record, truncated))
                     {
                         await batches.FlushAsync(_cursor.Changes > 0 ? _cursor : null, cancellation);
                     }
@@ -76,14 +78,14 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
                     batches.Leave(new Lsn(CommitMessage.Parse(_message.AsSpan(0, length)).EndLsn));
                     break;
                 case PgOutputKind.Relation:
-                    await DescribeAsync(RelationMessage.Parse(_message.AsSpan(0, length)), cancellation);
+                    await routes.DescribeAsync(RelationMessage.Parse(_message.AsSpan(0, length)), cancellation);
                     break;
                 case PgOutputKind.Type:
-                    _catalog.Learn(TypeMessage.Parse(_message.AsSpan(0, length)));
+                    routes.Learn(TypeMessage.Parse(_message.AsSpan(0, length)));
                     break;
-                case PgOutputKind.Origin:
+                case PgOutputKind.Origin or PgOutputKind.StreamAbort:
                     break;
-                case var kind:
+                default:
                     throw new InvalidDataException($"pgoutput has sent a message of kind {kind}, which was not asked for.");
             }
         }
@@ -114,29 +116,11 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
         }
 
         _encoder.Begin(begin);
-        if (destination.State is var state && state.Tables != _tables)
-        {
-            (_tables, _live) = (state.Tables, state.Live.ToDictionary(table => table.Oid));
-        }
-    }
-
-    private async Task DescribeAsync(RelationMessage relation, CancellationToken cancellation)
-    {
-        if (!_live.TryGetValue(relation.Id, out var table))
-        {
-            return;
-        }
-
-        var shape = await _catalog.DescribeAsync(types, relation, cancellation);
-        _encoders[relation.Id] = new TableEncoder(options.Definition, shape, table.Topic);
-        if (_commit >= table.Since && !table.IsLeaving && !shape.KeyForms(options.Definition.IncludeSchema).SequenceEqual(table.Key))
-        {
-            await destination.CommitAsync(null, state => state.Leave([table]), cancellation);
-        }
+        routes.Begin(_commit);
     }
 
     /// <returns>False when the batch must be committed first.</returns>
-    private bool TryWrite(ReadOnlySpan<byte> message, Lsn record)
+    private bool TryWrite(ReadOnlySpan<byte> message, Lsn record, List<TableEncoder>? truncated)
     {
         var next = _cursor.After(record);
         if (_sent is { } sent)
@@ -157,17 +141,14 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
             return false;
         }
 
-        if (PgOutput.KindOf(message) == PgOutputKind.Truncate)
+        if (truncated is not null)
         {
-            foreach (uint relation in PgOutput.TruncatedRelations(message))
+            foreach (var table in truncated)
             {
-                if (EncoderOf(relation) is { } truncated)
-                {
-                    _encoder.WriteTruncate(truncated, record.Value, _cursor.Changes, batch);
-                }
+                _encoder.WriteTruncate(table, record.Value, _cursor.Changes, batch);
             }
         }
-        else if (EncoderOf(PgOutput.RelationOf(message)) is { } table)
+        else if (routes.EncoderOf(PgOutput.RelationOf(message)) is { } table)
         {
             _encoder.WriteChange(table, message, record.Value, _cursor.Changes, batch);
         }
@@ -182,10 +163,6 @@ internal sealed class ChangeReader(StreamOptions options, Destination destinatio
         _cursor = next;
         return true;
     }
-
-    /// <returns>Null for a table that is not the stream's, or whose snapshot has the transaction.</returns>
-    private TableEncoder? EncoderOf(uint relation) =>
-        _live.TryGetValue(relation, out var table) && _commit >= table.Since ? _encoders[relation] : null;
 
     private sealed class Slot(string name) : LogicalReplicationSlot("pgoutput", new ReplicationSlotOptions(name));
 }

@@ -61,13 +61,15 @@ internal sealed class DecodingRun(
             end,
             () => new Lsn((ulong)replication.LastReceivedLsn),
             committed => replication.SetReplicationStatus(new NpgsqlLogSequenceNumber(committed.Value)));
-        await using var watch = new TableWatch(options, reader, setup, destination, batches, status, logger);
+        using var layouts = new LayoutWatch(_stream, destination, logger);
+        await using var watch = new TableWatch(options, reader, setup, destination, batches, layouts, status, logger);
         status.Enter(StreamStates.Streaming, "The stream publishes changes.");
         await watch.LookAsync(catalog, cancellation);
-        var changes = new ChangeReader(options, destination, batches, types);
+        var changes = new ChangeReader(options, destination, batches, new TableRoutes(_stream, destination, layouts, types));
+        Lsn? pin = null;
         await TaskGroup.RunAsync(
             [batches.RunAsync, token => changes.RunAsync(replication, token), WatchAsync], untilFirst: true, cancellation);
-        return watch.Admission!;
+        return watch.Admission! with { Pin = pin };
 
         async Task WatchAsync(CancellationToken token)
         {
@@ -82,9 +84,26 @@ internal sealed class DecodingRun(
                 await watch.LookAsync(catalog, token);
             }
 
-            batches.Finish();
+            pin = await FinishAsync(batches, watch.Admission, token);
             await Task.Delay(Timeout.Infinite, token);
         }
+    }
+
+    /// <summary>A topic that has changes gets all of them up to its new snapshot, and none beyond, so that none is skipped.</summary>
+    /// <returns>The pin for that; null if the snapshot may choose it.</returns>
+    private async Task<Lsn?> FinishAsync(BatchExchange batches, Admission admission, CancellationToken cancellation)
+    {
+        if (!admission.Tables.Any(table => destination.State.Tables.GetValueOrDefault(table.Topic) is { IsRetired: false }))
+        {
+            batches.Finish();
+            return null;
+        }
+
+        await destination.RequireUnfencedAsync(cancellation);
+        var held = batches.Hold();
+        var pin = await reader.PinAsync(admission.From > held ? admission.From : held, cancellation);
+        batches.FinishAt(pin);
+        return pin;
     }
 
     /// <summary>

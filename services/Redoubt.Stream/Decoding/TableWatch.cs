@@ -21,6 +21,7 @@ internal sealed class TableWatch(
     PrimarySetup setup,
     Destination destination,
     BatchExchange batches,
+    LayoutWatch layouts,
     StreamStatus status,
     ILogger logger)
     : IAsyncDisposable
@@ -30,8 +31,11 @@ internal sealed class TableWatch(
 
     private readonly StreamDefinition _stream = options.Definition;
 
-    /// <summary>By topic: the position at which its table's last change has gone out.</summary>
+    /// <summary>By <see cref="TableState.Id"/>: the position at which its table's last change has gone out.</summary>
     private Dictionary<string, Lsn> _ends = [];
+
+    /// <summary>By topic: the position from which it gets its new snapshot. The catalog is not watched on the way to a pin.</summary>
+    private Dictionary<string, Lsn> _stale = [];
     private TableSelection? _selection;
     private Lsn _replayed;
     private TimeSpan _readTime;
@@ -73,13 +77,15 @@ internal sealed class TableWatch(
 
         var selection = await ReadAsync(decoder, cancellation);
         await RetireAsync(selection.RemovedIn(destination.State), cancellation);
-        var problem = selection.ProblemIn(destination.State) ?? await ObstacleAsync(selection.NewIn(destination.State), cancellation);
+        var problem = selection.ProblemIn(destination.State)
+            ?? await ObstacleAsync(selection.NewIn(destination.State, selection.StaleIn(destination.State)), cancellation);
         await StopForAsync(problem, cancellation);
 
         // While the stream is stopped a table keeps its place: the fix may be to give it its name back.
         if (problem is null)
         {
             await RetireEndedAsync(selection.EndedIn(destination.State), cancellation);
+            _stale = await EndsAsync(selection.StaleIn(destination.State), _stale, cancellation);
         }
         else if (_isAdmitting)
         {
@@ -89,8 +95,9 @@ internal sealed class TableWatch(
         status.Selected(selection);
         if (_job is null)
         {
+            var due = _stale.Keys.Where(topic => destination.Position.Lsn >= _stale[topic]).ToHashSet(StringComparer.Ordinal);
             await StartJobAsync(
-                selection.SurplusIn(destination.State), problem is null ? selection.NewIn(destination.State) : [], cancellation);
+                selection.SurplusIn(destination.State), problem is null ? selection.NewIn(destination.State, due) : [], cancellation);
         }
     }
 
@@ -108,10 +115,12 @@ internal sealed class TableWatch(
                 throw Catalog.PublicationChanged(_stream);
             }
 
+            await layouts.FollowAsync(decoder, cancellation);
+
             // The first reading fetches the catalog from storage.
             _readTime = _selection is null ? TimeSpan.Zero
                 : TimeSpan.FromTicks(Math.Min(Stopwatch.GetElapsedTime(began).Ticks, options.PollInterval.Ticks / 2));
-            (_selection, _replayed) = (new TableSelection(_stream, tables), replayed);
+            (_selection, _replayed) = (new TableSelection(_stream, tables, destination.State), replayed);
         }
 
         return _selection;
@@ -119,7 +128,7 @@ internal sealed class TableWatch(
 
     private async Task<StreamException?> ObstacleAsync(List<WantedTable> added, CancellationToken cancellation)
     {
-        string[] topics = [.. added.Select(table => table.Topic).Order(StringComparer.Ordinal)];
+        string[] topics = WantedTable.TopicsOwnedBy(added);
         if (!topics.SequenceEqual(_asked.Topics) || Stopwatch.GetElapsedTime(_asked.At) > options.AdvanceInterval)
         {
             var obstacle = await destination.ObstacleAsync(topics, cancellation);
@@ -149,18 +158,25 @@ internal sealed class TableWatch(
         }
     }
 
+    /// <summary>For each key, the end of the WAL when it was first seen.</summary>
+    private async Task<Dictionary<string, Lsn>> EndsAsync(
+        IReadOnlyCollection<string> keys, Dictionary<string, Lsn> known, CancellationToken cancellation)
+    {
+        var end = keys.All(known.ContainsKey) ? default : (await reader.InspectAsync(cancellation)).End;
+        return keys.ToDictionary(key => key, key => known.GetValueOrDefault(key, end), StringComparer.Ordinal);
+    }
+
     private async Task RetireEndedAsync(List<TableState> ended, CancellationToken cancellation)
     {
-        var end = ended.TrueForAll(table => _ends.ContainsKey(table.Topic)) ? default : (await reader.InspectAsync(cancellation)).End;
-        _ends = ended.ToDictionary(table => table.Topic, table => _ends.GetValueOrDefault(table.Topic, end), StringComparer.Ordinal);
-        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Topic]), cancellation);
+        _ends = await EndsAsync(ended.ConvertAll(table => table.Id), _ends, cancellation);
+        await RetireAsync(ended.FindAll(table => destination.Position.Lsn >= _ends[table.Id]), cancellation);
     }
 
     private async Task RetireAsync(List<TableState> tables, CancellationToken cancellation)
     {
         if (tables.Count > 0)
         {
-            await destination.CommitAsync(null, state => state.Retire(tables), cancellation);
+            await destination.CommitAsync(null, state => state.Retire(tables, _stream), cancellation);
             tables.ForEach(table => logger.TableRetired(UserText.Quote(table.Table.ToString()), table.Topic));
         }
     }

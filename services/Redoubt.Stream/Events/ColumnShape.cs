@@ -6,4 +6,8 @@ namespace Redoubt.Streaming.Events;
 /// <param name="Name">Its name.</param>
 /// <param name="Type">How its values are written.</param>
 /// <param name="IsKey">Whether it is in the events' key.</param>
-internal sealed record ColumnShape(string Name, ColumnType Type, bool IsKey);
+internal sealed record ColumnShape(string Name, ColumnType Type, bool IsKey)
+{
+    /// <summary>Events list the columns by rising rank, and those of one rank in the table's order.</summary>
+    public int Rank { get; init; }
+}

@@ -89,15 +89,19 @@ internal sealed class EventEncoder(TimeProvider? clock = null)
     }
 
     /// <summary>Writes an event for each whole line of the output of <see cref="TableShape.CopyCommand"/>.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="copyText">The output.</param>
+    /// <param name="batch">Gets the events.</param>
+    /// <param name="firstIndex">Is added to each row's <c>ctid</c> for its position.</param>
     /// <returns>The number of bytes used; the rest begins the next line.</returns>
-    public int WriteRows(TableEncoder table, ReadOnlySpan<byte> copyText, EventBatch batch)
+    public int WriteRows(TableEncoder table, ReadOnlySpan<byte> copyText, EventBatch batch, long firstIndex = 0)
     {
         var fields = Fields(table.Row.Columns.Length);
         int used = 0;
         for (int length; (length = copyText[used..].IndexOf((byte)'\n')) >= 0; used += length + 1)
         {
             var line = copyText.Slice(used, length);
-            long index = CopyText.TakeRowId(ref line);
+            long index = firstIndex + CopyText.TakeRowId(ref line);
             var data = CopyText.Split(line, fields, _unescaped);
             _after.Encode(table.Row, data, fields);
             _envelope.Write(table, 'r', EncodeKey(_key, table, data, fields), null, _after, _snapshotLsn, index, batch);

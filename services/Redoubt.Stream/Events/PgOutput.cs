@@ -13,7 +13,7 @@ internal static class PgOutput
             throw new InvalidDataException("A pgoutput message is empty.");
         }
 
-        return "IUDBCRYTOM"u8.Contains(message[0])
+        return "IUDBCRYTOMA"u8.Contains(message[0])
             ? (PgOutputKind)message[0]
             : throw new InvalidDataException($"A pgoutput message has the unknown kind 0x{message[0]:x2}.");
     }

@@ -13,4 +13,10 @@ internal enum PgOutputKind : byte
     Delete = (byte)'D',
     Truncate = (byte)'T',
     Message = (byte)'M',
+
+    /// <summary>
+    /// Of version 2. PostgreSQL 18 sends it unasked for a subtransaction of a large transaction that was rolled back, of which it has
+    /// sent nothing.
+    /// </summary>
+    StreamAbort = (byte)'A',
 }

@@ -15,6 +15,7 @@ internal sealed class RowLayout(IReadOnlyList<ColumnShape> columns, bool keyOnly
     [
         .. columns.Index()
             .Where(column => column.Item.IsKey || !keyOnly)
+            .OrderBy(column => column.Item.Rank)
             .Select((c, i) => (c.Item, c.Index, Encoding.UTF8.GetBytes($"{(i == 0 ? "" : ",")}{JsonText.Quote(c.Item.Name)}:"))),
     ];
 }

@@ -9,15 +9,23 @@ namespace Redoubt.Streaming.Events;
 /// </summary>
 internal sealed class TableCatalog
 {
-    // A deferrable primary key is no key: within a transaction two rows may share it, and their events would overwrite each other.
-    // PostgreSQL 17 publishes no generated column, and 18 publishes the stored ones.
-    private const string ColumnsSql = """
-        SELECT n.nspname::text, c.relname::text, a.attname::text, a.atttypid, a.atttypmod, a.attisdropped,
-               EXISTS (SELECT FROM pg_catalog.pg_index i
-                       WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
-                         AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
-                         AND a.attnum = ANY ((i.indkey::pg_catalog.int2[])[0:i.indnkeyatts - 1])),
-               a.attgenerated = '' OR a.attgenerated = 's' AND pg_catalog.current_setting('server_version_num')::int >= 180000,
+    /// <summary>
+    /// Whether the column <c>a</c> of the table <c>c</c> is in its key. A deferrable primary key is no key: within a transaction two rows
+    /// may share it, and their events would overwrite each other.
+    /// </summary>
+    public const string IsKeySql = """
+        EXISTS (SELECT FROM pg_catalog.pg_index i
+                WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
+                  AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
+                  AND a.attnum = ANY ((i.indkey::pg_catalog.int2[])[0:i.indnkeyatts - 1]))
+        """;
+
+    /// <summary>Of the column <c>a</c>. PostgreSQL 17 publishes no generated column, and 18 publishes the stored ones.</summary>
+    public const string IsPublishedSql =
+        "a.attgenerated = '' OR a.attgenerated = 's' AND pg_catalog.current_setting('server_version_num')::int >= 180000";
+
+    private const string ColumnsSql = $"""
+        SELECT n.nspname::text, c.relname::text, a.attname::text, a.atttypid, a.atttypmod, a.attisdropped, {IsKeySql}, {IsPublishedSql},
                c.relreplident = 'f'
         FROM pg_catalog.pg_class c
         JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
@@ -44,12 +52,18 @@ internal sealed class TableCatalog
     }
 
     /// <summary>The table as it was at the changes that follow the message. It may have been altered or dropped since.</summary>
-    public async Task<TableShape> DescribeAsync(NpgsqlConnection connection, RelationMessage relation, CancellationToken cancellationToken)
+    /// <param name="connection">Its catalog may be newer than the message.</param>
+    /// <param name="relation">The message.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="topicKey">The key columns of its topic's events so far. With <c>FULL</c>, the message does not tell the key.</param>
+    public async Task<TableShape> DescribeAsync(
+        NpgsqlConnection connection, RelationMessage relation, CancellationToken cancellationToken, string[]? topicKey = null)
     {
         if (relation.ReplicaIdentity == 'f')
         {
-            var table = await ReadAsync(connection, relation.Id, cancellationToken);
-            string[] key = (table is null ? null : PrimaryKey(relation, table)) ?? LastKey(relation);
+            string[] key = topicKey is not null && topicKey.All(name => relation.Columns.Any(c => c.Name == name)) ? topicKey
+                : (await ReadAsync(connection, relation.Id, cancellationToken) is { } table ? PrimaryKey(relation, table) : null)
+                    ?? LastKey(relation);
             relation = relation with { Columns = [.. relation.Columns.Select(c => c with { IsIdentity = key.Contains(c.Name) })] };
         }
 

@@ -68,12 +68,9 @@ internal sealed class Destination : IDisposable
         try
         {
             _failure?.Throw();
-            var uses = topics.Select(topic => (topic, _state.Tables.GetValueOrDefault(topic) switch
-            {
-                null => TopicUse.FirstSnapshot,
-                { IsRetired: true } => TopicUse.NewSnapshot,
-                _ => TopicUse.ResumedSnapshot,
-            })).ToList();
+            var unfinished = _state.Live.Where(table => table.Ranges.Count > 0).Select(table => table.Topic).ToHashSet();
+            var uses = topics.Select(topic => (topic, unfinished.Contains(topic) ? TopicUse.ResumedSnapshot
+                : _state.Tables.ContainsKey(topic) ? TopicUse.NewSnapshot : TopicUse.FirstSnapshot)).ToList();
             return uses.Count == 0 ? null : await _sink.ObstacleAsync(uses, cancellation);
         }
         finally

@@ -8,7 +8,7 @@ namespace Redoubt.Streaming.Progress;
 
 /// <summary>All that a stream remembers, and its form as keys and values of a destination.</summary>
 /// <param name="Position">Null: the stream has not begun.</param>
-/// <param name="Tables">By topic.</param>
+/// <param name="Tables">By <see cref="TableState.Id"/>.</param>
 /// <param name="Stop">Null: no table has a problem.</param>
 internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary<string, TableState> Tables, StopPoint? Stop)
 {
@@ -59,12 +59,28 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
     }
 
     public StreamState With(IEnumerable<TableState> tables) =>
-        this with { Tables = Tables.SetItems(tables.Select(table => KeyValuePair.Create(table.Topic, table))) };
+        this with { Tables = Tables.SetItems(tables.Select(table => KeyValuePair.Create(table.Id, table))) };
 
-    public StreamState Leave(IEnumerable<TableState> tables) => With(tables.Select(table => Tables[table.Topic] with { IsLeaving = true }));
+    /// <summary>Changes the latest entries of these tables, as far as they still have one.</summary>
+    public StreamState Change(IEnumerable<TableState> tables, Func<TableState, TableState> change) =>
+        With(tables.Select(table => Tables.GetValueOrDefault(table.Id)).OfType<TableState>().Select(change));
 
-    public StreamState Retire(IEnumerable<TableState> tables) =>
-        With(tables.Select(table => Tables[table.Topic] with { IsRetired = true, Ranges = [] }));
+    public StreamState Leave(IEnumerable<TableState> tables) => Change(tables, table => table with { IsLeaving = true });
+
+    /// <summary>
+    /// Ends the tables' events. The topic of a root that loses a partition needs a new snapshot, unless its consumers keep removed rows.
+    /// </summary>
+    public StreamState Retire(IEnumerable<TableState> tables, StreamDefinition stream)
+    {
+        var (partitions, owners) = (tables.Where(t => t.Root is not null).ToList(), tables.Where(t => t.Root is null).ToList());
+        return (this with { Tables = Tables.RemoveRange(partitions.Select(partition => partition.Id)) }).WithoutPartitionsOf(owners)
+            .Leave(partitions.Where(_ => !stream.SkipTruncates).Select(partition => Tables[partition.Topic]))
+            .Change(owners, table => table with { IsRetired = true, Ranges = [] });
+    }
+
+    /// <summary>Adds tables whose snapshot begins. The owner of a topic replaces all of that topic's entries.</summary>
+    public StreamState Plan(IReadOnlyList<TableState> tables) =>
+        WithoutPartitionsOf(tables.Where(table => table.Root is null)).With(tables);
 
     /// <summary>The keys to write so that <paramref name="before"/> becomes this; an empty value removes its key.</summary>
     public Dictionary<string, byte[]> ChangesSince(StreamState before)
@@ -82,13 +98,25 @@ internal sealed record StreamState(StreamPosition? Position, ImmutableDictionary
 
         if (Tables != before.Tables)
         {
-            foreach (var table in Tables.Values.Where(table => !ReferenceEquals(table, before.Tables.GetValueOrDefault(table.Topic))))
+            foreach (var table in Tables.Values.Where(table => !ReferenceEquals(table, before.Tables.GetValueOrDefault(table.Id))))
             {
-                values[TablePrefix + table.Topic] = JsonSerializer.SerializeToUtf8Bytes(table, StateJson.Default.TableState);
+                values[TablePrefix + table.Id] = JsonSerializer.SerializeToUtf8Bytes(table, StateJson.Default.TableState);
+            }
+
+            foreach (string id in before.Tables.Keys.Where(id => !Tables.ContainsKey(id)))
+            {
+                values[TablePrefix + id] = [];
             }
         }
 
         return values;
+    }
+
+    private StreamState WithoutPartitionsOf(IEnumerable<TableState> owners)
+    {
+        var topics = owners.Select(owner => owner.Topic).ToHashSet(StringComparer.Ordinal);
+        var partitions = Tables.Values.Where(table => table.Root is not null && topics.Contains(table.Topic));
+        return this with { Tables = Tables.RemoveRange(partitions.Select(table => table.Id)) };
     }
 
     private static void RequireFormat(byte[] position)

@@ -4,9 +4,18 @@ using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Progress;
 
-/// <summary>The table that feeds a topic, or fed it last.</summary>
+/// <summary>
+/// The table that feeds a topic, or fed it last. A partitioned table with a topic has no rows and no changes; each of its partitions has
+/// an entry with a <see cref="Root"/> for as long as it feeds that topic.
+/// </summary>
 internal sealed record TableState
 {
+    /// <summary>As many as <see cref="FirstIndex"/> tells apart.</summary>
+    public const int MostParts = 1 << (63 - RowBits);
+
+    /// <summary>Of a <c>ctid</c>.</summary>
+    private const int RowBits = 32 + BlockRange.ItemBits;
+
     public required string Topic { get; init; }
 
     /// <summary>Its changes are found by this, whatever it is called by then.</summary>
@@ -32,12 +41,38 @@ internal sealed record TableState
     /// <summary>What the snapshot has yet to send.</summary>
     public IReadOnlyList<BlockRange> Ranges { get; init => field = value ?? []; } = [];
 
-    /// <summary>It needs a new snapshot: the stream unpublishes it, or its key has changed. Its earlier changes still go out.</summary>
+    /// <summary>Its topic needs a new snapshot, as the stream unpublishes it or after a migration. Its changes still go out.</summary>
     public bool IsLeaving { get; init; }
 
     /// <summary>Nothing more is sent of it. The entry stays, since the topic's next table must begin with a truncate event.</summary>
     public bool IsRetired { get; init; }
 
+    /// <summary>What its events so far are right for. Null in a state of release 0.2.0.</summary>
+    public TableLayout? Layout { get; init; }
+
+    /// <summary>The commit in which it had another name or had left its root; null: none. No later change of it is sent.</summary>
+    public Lsn? Until { get; init; }
+
+    /// <summary>The requests that its snapshot has served; null: none.</summary>
+    public IReadOnlyList<string>? Requests { get; init; }
+
+    /// <summary>OID of the partitioned table whose topic it feeds; null: the topic is its own.</summary>
+    public uint? Root { get; init; }
+
+    /// <summary>Its number among the tables of its topic that have the same <see cref="Since"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Part { get; init; }
+
+    /// <summary>Its key in <see cref="StreamState.Tables"/>.</summary>
+    [JsonIgnore]
+    public string Id => IdOf(Topic, Root, Oid);
+
+    /// <summary>Keeps the positions of its snapshot's rows apart from those of other partitions.</summary>
+    [JsonIgnore]
+    public long FirstIndex => (long)Part << RowBits;
+
     [JsonIgnore]
     public long BlocksLeft => Ranges.Sum(range => range.EndBlock - range.FirstBlock);
+
+    public static string IdOf(string topic, uint? root, uint oid) => root is null ? topic : FormattableString.Invariant($"{topic}/{oid}");
 }

@@ -40,8 +40,8 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
 
             selection = new TableSelection(_stream, await Catalog.TablesAsync(connection, _stream, cancellation));
             status.Selected(selection);
-            string[] topics = [.. selection.NewIn(StreamState.Empty).Select(table => table.Topic)];
-            if ((selection.ProblemIn(StreamState.Empty) ?? await obstacleOfTopics(topics)) is { } problem)
+            string[] topics = WantedTable.TopicsOwnedBy(selection.NewIn(StreamState.Empty));
+            if ((selection.Refusal ?? await obstacleOfTopics(topics)) is { } problem)
             {
                 throw problem;
             }
@@ -58,6 +58,19 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
         var (publication, lsn) = await CreateAsync(session, cancellation);
         var position = new StreamPosition { Stream = _stream.Id, Volume = volume, Publication = publication, Lsn = lsn };
         return (position.WithOptionsOf(_stream), selection.NewIn(StreamState.Empty));
+    }
+
+    /// <summary>For a stream without tables whose decoder cannot go on: admits those that the primary's catalog has.</summary>
+    public async Task<Admission> AdmitAllAsync(StreamState state, CancellationToken cancellation)
+    {
+        TableSelection selection;
+        await using (var connection = await primary.OpenAsync(cancellation))
+        {
+            selection = new TableSelection(_stream, await Catalog.TablesAsync(connection, _stream, cancellation), state);
+        }
+
+        status.Selected(selection);
+        return selection.ProblemIn(state) is { } problem ? throw problem : await AdmitAsync(selection.NewIn(state), cancellation);
     }
 
     /// <summary>Adds tables to the publication, and waits until no transaction is left that may have changed them unpublished.</summary>
@@ -207,6 +220,12 @@ internal sealed class PrimarySetup(StreamOptions options, PrimaryServer primary,
     /// <returns>Null when the table is no longer what it was.</returns>
     private async Task<CatalogTable?> PublishAsync(NpgsqlConnection connection, CatalogTable table, CancellationToken cancellation)
     {
+        if (table.Kind == 'p')
+        {
+            // In the publication, it would make PostgreSQL refuse updates of a new partition without a replica identity.
+            return table;
+        }
+
         await using var transaction = await connection.BeginTransactionAsync(cancellation);
         await connection.QueryAsync(LockTimeout, cancellation);
         var now = await FindAsync(connection, table.Oid, cancellation);

@@ -31,14 +31,14 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
     public async Task RunAsync(Admission? admission, CancellationToken cancellation)
     {
         // The catalog at a pin never changes, so only the decoder would see that a table gets a name whose topic is free.
-        var topics = Unfinished.Select(table => table.Topic).Concat(admission?.Tables.Select(table => table.Topic) ?? []);
+        var topics = Unfinished.Select(table => table.Topic).Union(WantedTable.TopicsOwnedBy(admission?.Tables ?? []));
         if (await destination.ObstacleAsync(topics, cancellation) is not null)
         {
-            await destination.CommitAsync(null, state => state.Retire(Unfinished), cancellation);
+            await destination.CommitAsync(null, state => state.Retire(Unfinished, _stream), cancellation);
             admission = null;
         }
 
-        var pin = Unfinished.FirstOrDefault()?.Since;
+        var pin = Unfinished.FirstOrDefault()?.Since ?? admission?.Pin;
         if (pin is null && admission is { Tables.Count: > 0 })
         {
             await destination.RequireUnfencedAsync(cancellation);
@@ -55,7 +55,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             catch (Exception e) when (e is StreamException { Reason: StreamReasons.SlotLost }
                 or PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable })
             {
-                await destination.CommitAsync(null, state => state.Retire(Unfinished), cancellation);
+                await destination.CommitAsync(null, state => state.Retire(Unfinished, _stream), cancellation);
                 logger.SnapshotAbandoned(at, e is PostgresException ? "a prepared transaction has locked a table" : "its pin is gone");
             }
         }
@@ -70,14 +70,14 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         await using (var connection = await server.OpenAsync(cancellation, Settings))
         {
             var catalog = await Catalog.TablesAsync(connection, _stream, cancellation);
-            var selection = new TableSelection(_stream, catalog);
+            var selection = new TableSelection(_stream, catalog, destination.State);
             if (admission is not null)
             {
-                await PlanAsync(connection, pin, admission, catalog, cancellation);
+                await PlanAsync(connection, pin, admission, selection, cancellation);
             }
             else if (selection.RemovedIn(destination.State) is { Count: > 0 } removed)
             {
-                await destination.CommitAsync(null, state => state.Retire(removed), cancellation);
+                await destination.CommitAsync(null, state => state.Retire(removed, _stream), cancellation);
             }
 
             status.Selected(selection);
@@ -100,18 +100,22 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
     }
 
     private async Task PlanAsync(
-        NpgsqlConnection connection, Lsn pin, Admission admission, List<CatalogTable> catalog, CancellationToken cancellation)
+        NpgsqlConnection connection, Lsn pin, Admission admission, TableSelection selection, CancellationToken cancellation)
     {
         var planned = new List<TableState>();
         var truncates = new EventBatch();
         var shapes = new TableCatalog();
         var encoder = new EventEncoder();
         encoder.BeginSnapshot(pin.Value, SnapshotWorker.NowMicros());
+        var layouts = await Layouts.ReadAsync(connection, _stream, cancellation);
+        var requests = new SnapshotRequests(_stream);
 
-        // A table that has changed since its admission is found again by the decoder.
-        var present = catalog.Where(table => !table.IsFiltered).Select(table => (table.Oid, table.Name, table.Membership)).ToHashSet();
-        foreach (var (table, topic, ancestors) in
-            admission.Tables.Where(t => present.Contains((t.Table.Oid, t.Table.Name, t.Table.Membership))))
+        // A table that has changed since its admission is found again by the decoder. Partitions wait for their root.
+        var present = selection.Wanted.Where(wanted => !wanted.Table.IsFiltered).Select(wanted => wanted.Identity).ToHashSet();
+        var members = admission.Tables.GroupBy(wanted => wanted.Topic)
+            .Where(topic => topic.All(wanted => wanted.Root is not null || present.Contains(wanted.Identity)))
+            .SelectMany(topic => topic.Where(wanted => present.Contains(wanted.Identity)).Index());
+        foreach (var (part, (table, topic, ancestors, root)) in members)
         {
             string size = $"SELECT pg_relation_size({table.Oid}::oid) / current_setting('block_size')::int";
             long blocks = long.Parse((await connection.ValueAsync(size, cancellation))!, CultureInfo.InvariantCulture);
@@ -127,8 +131,12 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
                 Since = pin,
                 Blocks = blocks,
                 Ranges = BlockRange.Cover(blocks),
+                Layout = layouts[table.Oid],
+                Requests = requests.For(table.Name, ancestors),
+                Root = root,
+                Part = part,
             });
-            if (destination.State.Tables.ContainsKey(topic))
+            if (root is null && destination.State.Tables.ContainsKey(topic))
             {
                 encoder.WriteSnapshotTruncate(new TableEncoder(_stream, shape, topic), truncates);
             }
@@ -146,7 +154,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
         // Without another table, nothing before the pin is of interest.
         await destination.CommitAsync(
             truncates,
-            state => state.With(planned) with
+            state => state.Plan(planned) with
             {
                 Position = state.Live.Any() || position.Lsn >= pin ? position : position with { Lsn = pin, Split = null },
             },

@@ -4,6 +4,7 @@ using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.Tables;
 using Redoubt.Wal;
 
 namespace Redoubt.Streaming.Snapshots;
@@ -18,7 +19,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
     private readonly EventBatch _batch = new();
 
     /// <summary>Where the batch leaves each of its ranges; null: at the end.</summary>
-    private readonly Dictionary<(string Topic, long EndBlock), long?> _progress = [];
+    private readonly Dictionary<(string Id, long EndBlock), long?> _progress = [];
     private byte[] _text = new byte[64 << 10];
 
     public static long NowMicros() => (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
@@ -37,8 +38,8 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
             var export = await connection.BeginTextExportAsync(copy, cancellation);
             try
             {
-                await ReadAsync(
-                    ((StreamReader)export).BaseStream, new TableEncoder(options.Definition, shape, table.Topic), range, cancellation);
+                var encoder = TopicEncoders.Of(options.Definition, destination.State, table, shape);
+                await ReadAsync(((StreamReader)export).BaseStream, table, encoder, range, cancellation);
             }
             catch
             {
@@ -48,7 +49,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
             }
 
             await export.DisposeAsync();
-            _progress[(table.Topic, range.EndBlock)] = null;
+            _progress[(table.Id, range.EndBlock)] = null;
         }
 
         await CommitAsync(cancellation);
@@ -72,7 +73,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
         return at;
     }
 
-    private async Task ReadAsync(Stream rows, TableEncoder table, BlockRange range, CancellationToken cancellation)
+    private async Task ReadAsync(Stream rows, TableState table, TableEncoder encoder, BlockRange range, CancellationToken cancellation)
     {
         long last = range.After;
         int length = 0;
@@ -83,12 +84,12 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
             {
                 int first = _batch.Events.Count;
                 int used = last == range.After ? SentBytes(_text.AsSpan(0, length), last) : 0;
-                used += _encoder.WriteRows(table, _text.AsSpan(used, length - used), _batch);
+                used += _encoder.WriteRows(encoder, _text.AsSpan(used, length - used), _batch, table.FirstIndex);
                 _text.AsSpan(used, length - used).CopyTo(_text);
                 length -= used;
                 for (int i = first; i < _batch.Events.Count; i++)
                 {
-                    long row = _batch.Events[i].Position.Index;
+                    long row = _batch.Events[i].Position.Index - table.FirstIndex;
                     last = row > last ? row
                         : throw new InvalidDataException($"The rows of {table.Topic} are not in the order of their ctid.");
                 }
@@ -101,7 +102,7 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
 
             if (_batch.Bytes.WrittenCount >= options.BatchBytes / 2)
             {
-                _progress[(table.Topic, range.EndBlock)] = last;
+                _progress[(table.Id, range.EndBlock)] = last;
                 await CommitAsync(cancellation);
             }
         }
@@ -118,9 +119,9 @@ internal sealed class SnapshotWorker(StreamOptions options, Destination destinat
         _batch.Clear();
         _progress.Clear();
 
-        static StreamState Apply(StreamState state, KeyValuePair<(string Topic, long EndBlock), long?> progress)
+        static StreamState Apply(StreamState state, KeyValuePair<(string Id, long EndBlock), long?> progress)
         {
-            var table = state.Tables[progress.Key.Topic];
+            var table = state.Tables[progress.Key.Id];
             var ranges = table.Ranges.Select(range => range.EndBlock != progress.Key.EndBlock ? range
                 : progress.Value is { } after ? range with { After = after } : null);
             return state.With([table with { Ranges = [.. ranges.OfType<BlockRange>()] }]);

@@ -46,7 +46,10 @@ internal sealed class StreamStatus
     public long Events => Interlocked.Read(ref _events);
 
     /// <summary>The last that the destination is known to have committed.</summary>
-    public StreamPosition? Position => Volatile.Read(ref _state).Position;
+    public StreamState State => Volatile.Read(ref _state);
+
+    /// <inheritdoc cref="State"/>
+    public StreamPosition? Position => State.Position;
 
     /// <summary>Of the problem that is shown; null without one.</summary>
     public string? Reason => Volatile.Read(ref _problem)?.Reason;
@@ -76,7 +79,7 @@ internal sealed class StreamStatus
         }
     }
 
-    public void Selected(TableSelection selection) => Volatile.Write(ref _selection, selection);
+    public void Selected(TableSelection selection) => Change(() => _selection = selection);
 
     public void Opened(StreamState state)
     {
@@ -162,7 +165,7 @@ internal sealed class StreamStatus
                 Name = _name,
                 State = _problem is null ? _phase : _problem.IsTransient ? StreamStates.Waiting : StreamStates.Stopped,
                 Reason = _problem?.Reason,
-                Message = _problem?.Message ?? _wait ?? _message,
+                Message = _problem?.Message ?? _wait ?? (_selection?.Notice is { } notice ? $"{_message} {notice}" : _message),
                 SupersededBy = _problem?.SupersededBy,
 
                 // Callers take a position as the sign that the definition's tables have been compared with the state.

@@ -7,4 +7,5 @@ namespace Redoubt.Streaming.Tables;
 /// </summary>
 /// <param name="Tables">With the membership for which that is true.</param>
 /// <param name="From">Durable on the primary.</param>
-internal sealed record Admission(IReadOnlyList<WantedTable> Tables, Lsn From);
+/// <param name="Pin">The stream's pin, at which its position is; null: the snapshot makes one.</param>
+internal sealed record Admission(IReadOnlyList<WantedTable> Tables, Lsn From, Lsn? Pin = null);

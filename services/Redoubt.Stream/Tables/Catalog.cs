@@ -8,6 +8,11 @@ namespace Redoubt.Streaming.Tables;
 /// <summary>Reads tables and the publication from a server's catalogs, without a lock on any user's table.</summary>
 internal static class Catalog
 {
+    private const string KeyNames = """
+        (SELECT string_agg(quote_ident(attname), ',' ORDER BY attname) FROM pg_attribute
+          WHERE attrelid = c.oid AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))
+        """;
+
     /// <summary>All users' relations that a name could mean, or only the one with <paramref name="oid"/>.</summary>
     public static async Task<List<CatalogTable>> TablesAsync(
         NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation, uint? oid = null)
@@ -21,10 +26,11 @@ internal static class Catalog
                    EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND {(publishesStored
                        ? "attgenerated = 'v' AND c.relreplident = 'f'"
                        : "attgenerated <> '' AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])")}),
-                   coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL
+                   coalesce(r.oid::int8, 0), r.prqual IS NOT NULL OR r.prattrs IS NOT NULL,
+                   {(stream.PublishViaPartitionRoot ? KeyNames : "NULL::text")}
               FROM pg_class c
               JOIN pg_namespace n ON n.oid = c.relnamespace
-              LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition
+              LEFT JOIN pg_inherits h ON h.inhrelid = c.oid AND c.relispartition AND NOT h.inhdetachpending
               LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indisvalid AND i.indislive AND i.indimmediate
                    AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
               LEFT JOIN pg_publication_rel r
@@ -43,8 +49,15 @@ internal static class Catalog
             HasGeneratedIdentity = row[8] == "t",
             Membership = Oid(row[9]),
             IsFiltered = row[10] == "t",
+            Key = row[11],
         })];
     }
+
+    /// <summary>Whether a table exists, and is no longer a partition of <paramref name="root"/>.</summary>
+    public static async Task<bool> IsDetachedAsync(NpgsqlConnection connection, uint table, uint root, CancellationToken cancellation) =>
+        await connection.ValueAsync(
+            $"SELECT NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) WHERE relid = {root}::oid) FROM pg_class WHERE oid = {table}::oid",
+            cancellation) == "t";
 
     /// <summary>OID and <c>xmin</c> of the publication's row; null if there is none that publishes every kind of change.</summary>
     public static Task<string?> PublicationAsync(NpgsqlConnection connection, StreamDefinition stream, CancellationToken cancellation) =>
@@ -59,5 +72,5 @@ internal static class Catalog
         StreamReasons.SlotLost,
         $"Somebody has dropped or altered the publication {stream.Slot}, so changes may be missing; {Failures.BeginAgain}.");
 
-    private static uint Oid(string? text) => uint.Parse(text!, CultureInfo.InvariantCulture);
+    public static uint Oid(string? text) => uint.Parse(text!, CultureInfo.InvariantCulture);
 }

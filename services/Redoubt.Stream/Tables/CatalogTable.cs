@@ -22,6 +22,9 @@ internal sealed record CatalogTable(uint Oid, SqlTableName Name)
     /// <summary>Its replica identity has a generated column that this PostgreSQL cannot publish.</summary>
     public bool HasGeneratedIdentity { get; init; }
 
+    /// <summary>The names of its key columns, sorted; null without a key. Only a stream with topics of partition roots reads it.</summary>
+    public string? Key { get; init; }
+
     /// <summary>OID of its row in <c>pg_publication_rel</c> for the stream's publication; 0: it is not published.</summary>
     public uint Membership { get; init; }
 

@@ -1,5 +1,6 @@
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
+using Redoubt.Processes;
 using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Progress;
 
@@ -11,13 +12,21 @@ internal sealed class TableSelection
     private readonly StreamDefinition _stream;
     private readonly IReadOnlyList<CatalogTable> _catalog;
     private readonly HashSet<SqlTableName> _names;
-    private readonly List<WantedTable> _wanted = [];
+    private readonly SnapshotRequests _requests;
+    private readonly List<WantedTable> _wanted;
     private readonly List<StreamTableReport> _others = [];
     private readonly List<StreamException> _problems = [];
 
-    public TableSelection(StreamDefinition stream, IReadOnlyList<CatalogTable> catalog)
+    /// <summary>Of the tables that a stream of all tables excludes although a user could expect them.</summary>
+    private readonly List<TableFlaw> _flaws = [];
+
+    /// <param name="stream">The definition.</param>
+    /// <param name="catalog">The relations.</param>
+    /// <param name="state">Tells which topics are taken, and which tables have consumers; null: the stream has not begun.</param>
+    public TableSelection(StreamDefinition stream, IReadOnlyList<CatalogTable> catalog, StreamState? state = null)
     {
-        (_stream, _catalog, _names) = (stream, catalog, [.. stream.Tables.Select(SqlTableName.Parse)]);
+        state ??= StreamState.Empty;
+        (_stream, _catalog, _names, _requests) = (stream, catalog, [.. stream.Tables.Select(SqlTableName.Parse)], new(stream));
         foreach (var name in _names.Except(catalog.Select(table => table.Name)))
         {
             _others.Add(new StreamTableReport { Name = name.ToString(), State = StreamTableStates.Pending });
@@ -28,21 +37,26 @@ internal sealed class TableSelection
         }
 
         var byOid = catalog.DistinctBy(table => table.Oid).ToDictionary(table => table.Oid);
-        var byTopic = new Dictionary<string, WantedTable>(StringComparer.Ordinal);
-        foreach (var table in catalog.DistinctBy(table => table.Oid).Where(table => table.Kind != 'p'))
-        {
-            var ancestors = new List<SqlTableName>();
-            for (uint oid = table.Parent; byOid.TryGetValue(oid, out var parent); oid = parent.Parent)
-            {
-                ancestors.Add(parent.Name);
-            }
-
-            if (IsNamed(table.Name, ancestors))
-            {
-                Consider(new WantedTable(table, TopicNames.Of(stream.TopicPrefix, table.Name.Schema, table.Name.Name), ancestors), byTopic);
-            }
-        }
+        var published = state.Live.Select(table => (table.Oid, table.Table)).ToHashSet();
+        List<List<WantedTable>> topics =
+        [
+            .. catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid)).OfType<WantedTable>()
+                .GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
+                .Where(members => Accept(members, published.Contains((members[0].Table.Oid, members[0].Table.Name)))),
+        ];
+        var chosen = TopicChoice.For(stream, state, topics.ConvertAll(members => members[0].Table.Name));
+        _wanted = [.. topics.SelectMany(members => members.Select(member => member with { Topic = chosen[members[0].Table.Name] }))];
     }
+
+    /// <summary>The table that owns a topic comes before its partitions.</summary>
+    public IReadOnlyList<WantedTable> Wanted => _wanted;
+
+    /// <summary>Why a new stream does not begin, while its user is there to decide; null: it does.</summary>
+    public StreamException? Refusal => ProblemIn(StreamState.Empty) ?? (_flaws is [var flaw, ..] ? ProblemOf(flaw) : null);
+
+    /// <summary>A sentence on the tables that are excluded for a flaw; null: none is.</summary>
+    public string? Notice => _flaws is not [var flaw, ..] ? null
+        : $"It excludes {Plural.Of(_flaws.Count, "table")}: {Show(flaw.Table)} {flaw.Cause}.";
 
     /// <summary>Why the stream cannot go on with these tables; null: it can.</summary>
     public StreamException? ProblemIn(StreamState state)
@@ -52,8 +66,9 @@ internal sealed class TableSelection
             return _problems[0];
         }
 
-        var removed = _wanted.Find(wanted => wanted.Table.IsFiltered || (wanted.Table.Membership == 0
-            && state.Tables.GetValueOrDefault(wanted.Topic) is { IsRetired: false, IsLeaving: false } known
+        var removed = _wanted.Find(wanted => wanted.Table.IsFiltered || (wanted.Table is { Membership: 0, Kind: not 'p' }
+            && state.Tables.GetValueOrDefault(TableState.IdOf(wanted.Topic, wanted.Root, wanted.Table.Oid))
+                is { IsRetired: false, IsLeaving: false } known
             && known.Oid == wanted.Table.Oid));
         return removed is null ? null : new StreamException(
             StreamReasons.SlotLost,
@@ -62,19 +77,36 @@ internal sealed class TableSelection
     }
 
     /// <summary>Tables that need a snapshot, and whose topic and OID are free for it.</summary>
-    public List<WantedTable> NewIn(StreamState state)
+    /// <param name="state">The destination's.</param>
+    /// <param name="due">Those of <see cref="StaleIn"/> whose time has come.</param>
+    public List<WantedTable> NewIn(StreamState state, IReadOnlySet<string>? due = null)
     {
-        var oids = state.Live.Select(table => table.Oid).ToHashSet();
-        var topics = state.Live.Select(table => TopicNames.CollisionKey(table.Topic)).ToHashSet(StringComparer.Ordinal);
-        return _wanted.FindAll(wanted => !oids.Contains(wanted.Table.Oid) && !topics.Contains(TopicNames.CollisionKey(wanted.Topic)));
+        var (ended, stale) = (EndedIn(state), StaleIn(state));
+        var busyOids = ended.Select(table => table.Oid).ToHashSet();
+        var busyTopics = ended.Select(table => TopicNames.CollisionKey(table.Topic)).ToHashSet(StringComparer.Ordinal);
+        return
+        [
+            .. _wanted.GroupBy(wanted => wanted.Topic)
+                .Where(topic => !busyTopics.Contains(TopicNames.CollisionKey(topic.Key)))
+                .Where(topic => !topic.Any(member => busyOids.Contains(member.Table.Oid)))
+                .Where(topic => !stale.Contains(topic.Key) || due?.Contains(topic.Key) == true)
+                .SelectMany(topic => topic.Where(member => stale.Contains(topic.Key) || member.EntryIn(state) is null)
+                    .Take(TableState.MostParts)),
+        ];
     }
 
-    /// <summary>Tables that were dropped, renamed or unpublished. Their changes up to then must still go out.</summary>
+    /// <summary>Topics that go on, and need a new snapshot: after a migration, or on request.</summary>
+    public HashSet<string> StaleIn(StreamState state) =>
+    [
+        .. _wanted.Where(wanted => wanted.EntryIn(state) is { } entry && (entry.IsLeaving || _requests.IsDue(entry, wanted.Ancestors)))
+            .Select(wanted => wanted.Topic),
+    ];
+
+    /// <summary>Tables that were dropped, renamed, detached or unpublished. Their changes up to then must still go out.</summary>
     public List<TableState> EndedIn(StreamState state)
     {
-        var continued = _wanted.Where(wanted => wanted.Continues(state.Tables.GetValueOrDefault(wanted.Topic)))
-            .Select(wanted => wanted.Topic).ToHashSet(StringComparer.Ordinal);
-        return [.. state.Live.Where(table => !continued.Contains(table.Topic))];
+        var continued = _wanted.Select(wanted => wanted.EntryIn(state)?.Id).ToHashSet(StringComparer.Ordinal);
+        return [.. state.Live.Where(table => !continued.Contains(table.Id))];
     }
 
     /// <summary>Tables that the user has taken out of the definition. Nothing more is sent of them.</summary>
@@ -89,64 +121,88 @@ internal sealed class TableSelection
 
     /// <param name="state">The destination's.</param>
     /// <param name="wait">What pending tables wait for.</param>
-    public IReadOnlyList<StreamTableReport> Report(StreamState state, string? wait) =>
-    [
-        .. _wanted.Select(wanted => Report(wanted, state.Tables.GetValueOrDefault(wanted.Topic), wait)).Concat(_others)
-            .OrderBy(table => table.Name, StringComparer.Ordinal),
-    ];
-
-    private static StreamTableReport Report(WantedTable wanted, TableState? state, string? wait)
+    public IReadOnlyList<StreamTableReport> Report(StreamState state, string? wait)
     {
-        var report = new StreamTableReport { Name = wanted.Table.Name.ToString(), Topic = wanted.Topic, State = StreamStates.Streaming };
-        return !wanted.Continues(state) ? report with { State = StreamTableStates.Pending, Message = wait }
-            : state!.Ranges.Count == 0 ? report
-            : report with
-            {
-                State = StreamStates.Snapshotting,
-                Message = $"{state.Blocks - state.BlocksLeft} of {state.Blocks} blocks are sent.",
-            };
+        var stale = StaleIn(state);
+        var topics = _wanted.GroupBy(wanted => wanted.Topic).Select(topic =>
+        {
+            var report = new StreamTableReport { Name = $"{topic.First().Table.Name}", Topic = topic.Key, State = StreamStates.Streaming };
+            var entries = topic.Select(wanted => wanted.EntryIn(state)).OfType<TableState>().ToList();
+            var (blocks, left) = (entries.Sum(entry => entry.Blocks), entries.Sum(entry => entry.BlocksLeft));
+            string? why = stale.Contains(topic.Key) ? "It gets a new snapshot." : null;
+            return why is not null || entries.Count < topic.Count()
+                ? report with { State = StreamTableStates.Pending, Message = wait ?? why }
+                : entries.TrueForAll(entry => entry.Ranges.Count == 0) ? report
+                : report with { State = StreamStates.Snapshotting, Message = $"{blocks - left} of {blocks} blocks are sent." };
+        });
+        var unknown = _requests.Unknown(_wanted, state)
+            .Select(name => Excluded(name, "A snapshot of it is requested, but it is no table of the stream."));
+        return [.. topics.Concat(_others).Concat(unknown).DistinctBy(table => table.Name).OrderBy(t => t.Name, StringComparer.Ordinal)];
     }
+
+    private static StreamTableReport Excluded(SqlTableName name, string why) =>
+        new() { Name = name.ToString(), State = StreamTableStates.Excluded, Message = why };
 
     private static string Show(SqlTableName name) => UserText.Quote(name.ToString());
 
-    private bool IsNamed(SqlTableName name, IReadOnlyList<SqlTableName> ancestors) =>
+    private bool IsNamed(SqlTableName name, IEnumerable<SqlTableName> ancestors) =>
         _names.Count == 0 || _names.Contains(name) || ancestors.Any(_names.Contains);
 
-    private void Consider(WantedTable wanted, Dictionary<string, WantedTable> byTopic)
+    /// <returns>Without a topic yet; null if the definition does not mean it.</returns>
+    private WantedTable? Named(CatalogTable table, Dictionary<uint, CatalogTable> byOid)
     {
-        var table = wanted.Table;
-        string? unlogged = table.Kind switch
+        var ancestors = new List<CatalogTable>();
+        for (uint oid = table.Parent; byOid.TryGetValue(oid, out var parent); oid = parent.Parent)
         {
-            'v' or 'm' => "is a view, which has no changes of its own",
-            'f' => "is a foreign table, whose changes are not in the WAL",
-            _ => table.IsUnlogged ? "is unlogged, so its changes are not in the WAL" : null,
-        };
-        if (_names.Count == 0 && (unlogged is not null || table.IsOfExtension))
+            ancestors.Add(parent);
+        }
+
+        var names = ancestors.ConvertAll(ancestor => ancestor.Name);
+        var root = _stream.PublishViaPartitionRoot ? ancestors.FindLast(ancestor => IsNamed(ancestor.Name, [])) : null;
+        bool isOfTopic = table.Kind != 'p' || (_stream.PublishViaPartitionRoot && root is null);
+        return isOfTopic && IsNamed(table.Name, names) ? new WantedTable(table, "", names, root?.Oid) : null;
+    }
+
+    /// <summary>
+    /// A flaw stops the stream if the table is named or has consumers. Otherwise any scratch table would stop a stream of all tables.
+    /// </summary>
+    /// <param name="members">The tables of one topic, its owner first.</param>
+    /// <param name="isPublished">Whether the topic gets the owner's changes.</param>
+    /// <returns>False when they are excluded.</returns>
+    private bool Accept(List<WantedTable> members, bool isPublished)
+    {
+        var owner = members[0].Table;
+        var flaw = members.Select(member => TableFlaw.Of(member.Table, owner)).FirstOrDefault(found => found is not null);
+        bool isNeverLogged = flaw is { Remedy: null } && owner.Kind != 'p';
+        if (_names.Count == 0 && (isNeverLogged || owner.IsOfExtension))
         {
-            if (table.Kind is not ('v' or 'm'))
+            if (owner.Kind is not ('v' or 'm'))
             {
-                string why = unlogged ?? "belongs to an extension, and is published only if the stream names it";
-                _others.Add(
-                    new StreamTableReport { Name = table.Name.ToString(), State = StreamTableStates.Excluded, Message = $"It {why}." });
+                string why = isNeverLogged ? flaw!.Cause : "belongs to an extension, and is published only if the stream names it";
+                _others.Add(Excluded(owner.Name, $"It {why}."));
             }
 
-            return;
+            return false;
         }
 
-        _wanted.Add(wanted);
-        string leaveOut = _names.Count == 0 ? "name the stream's tables without it" : "remove it from the stream's tables";
-        string key = TopicNames.CollisionKey(wanted.Topic);
-        string? problem = unlogged is not null ? $"{unlogged}; {leaveOut}"
-            : !table.HasIdentity ? $"has no replica identity; give it a primary key or REPLICA IDENTITY FULL, or {leaveOut}"
-            : table.HasGeneratedIdentity
-                ? $"has a generated column in its replica identity that PostgreSQL cannot publish; change the identity, or {leaveOut}"
-            : !byTopic.TryAdd(key, wanted)
-                ? $"and the table {Show(byTopic[key].Table.Name)} would share the topic {wanted.Topic}; rename one, or {leaveOut}"
-            : null;
-        if (problem is not null)
+        if (flaw is not null && _names.Count == 0 && !isPublished)
         {
-            string reason = unlogged is null && !table.HasIdentity ? StreamReasons.NoReplicaIdentity : StreamReasons.TableUnsupported;
-            _problems.Add(new StreamException(reason, $"The table {Show(table.Name)} {problem}."));
+            string subject = flaw.Table == owner.Name ? "It" : $"Its partition {Show(flaw.Table)}";
+            _others.Add(Excluded(owner.Name, $"{subject} {flaw.Cause}{(flaw.Remedy is null ? "" : $"; to publish it, {flaw.Remedy}")}."));
+            _flaws.Add(flaw);
+            return false;
         }
+
+        if (flaw is not null)
+        {
+            _problems.Add(ProblemOf(flaw));
+        }
+
+        return true;
     }
+
+    private StreamException ProblemOf(TableFlaw flaw) => new(
+        flaw.Reason,
+        $"The table {Show(flaw.Table)} {flaw.Cause}; {(flaw.Remedy is null ? "" : $"{flaw.Remedy}, or ")}"
+        + (_names.Count == 0 ? "name the stream's tables without it." : "remove it from the stream's tables."));
 }

@@ -7,10 +7,18 @@ namespace Redoubt.Streaming.Tables;
 /// <param name="Table">As the catalog has it.</param>
 /// <param name="Topic">Where its events go.</param>
 /// <param name="Ancestors">The partitioned tables that it is a partition of.</param>
-internal sealed record WantedTable(CatalogTable Table, string Topic, IReadOnlyList<SqlTableName> Ancestors)
+/// <param name="Root"><see cref="TableState.Root"/>.</param>
+internal sealed record WantedTable(CatalogTable Table, string Topic, IReadOnlyList<SqlTableName> Ancestors, uint? Root = null)
 {
-    /// <summary>Whether the topic has had all of this table's rows and changes, and gets the next.</summary>
-    public bool Continues(TableState? state) =>
-        state is { IsRetired: false, IsLeaving: false }
-        && (state.Topic, state.Oid, state.Table, state.Membership) == (Topic, Table.Oid, Table.Name, Table.Membership);
+    /// <summary>What must stay the same for its changes to go on into its topic.</summary>
+    public (uint, SqlTableName, uint, uint?) Identity => (Table.Oid, Table.Name, Table.Membership, Root);
+
+    /// <summary>The topics that begin anew with a snapshot of these tables. A new partition only adds to its root's.</summary>
+    public static string[] TopicsOwnedBy(IEnumerable<WantedTable> tables) =>
+        [.. tables.Where(table => table.Root is null).Select(table => table.Topic).Order(StringComparer.Ordinal)];
+
+    /// <summary>Its entry, if the topic gets this table's changes; otherwise null.</summary>
+    public TableState? EntryIn(StreamState state) =>
+        state.Tables.GetValueOrDefault(TableState.IdOf(Topic, Root, Table.Oid)) is { IsRetired: false } entry
+        && (entry.Oid, entry.Table, entry.Membership, entry.Root) == Identity ? entry : null;
 }

@@ -41,6 +41,8 @@ public sealed class StreamKillTests
             await stop.CancelAsync();
             await clients;
 
+            // A stream that has found this table has also found the last migration.
+            await workload.AddTableAsync("last", 1);
             string[] tables = await workload.TablesAsync();
             await stream.CatchUpAsync(tables.Length);
             Consume(stream, consumer);

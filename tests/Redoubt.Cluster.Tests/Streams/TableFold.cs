@@ -19,6 +19,9 @@ internal sealed class TableFold(string table, bool isOnePartition = true)
     /// <summary>For each transaction whose events and tally differ: by how many.</summary>
     private readonly Dictionary<long, long> _open = [];
 
+    /// <summary>The rows before a new snapshot that it has not sent again. It must send exactly those, as it skips no change.</summary>
+    private Dictionary<long, Row>? _replaced;
+
     /// <summary>The number of events for each operation.</summary>
     public SortedDictionary<string, long> Counts { get; } = new(StringComparer.Ordinal);
 
@@ -71,6 +74,22 @@ internal sealed class TableFold(string table, bool isOnePartition = true)
     {
         string op = change.GetProperty("op").GetString()!;
         Counts[op] = Counts.GetValueOrDefault(op) + 1;
+        if (op != "r" && _replaced is not null)
+        {
+            (int missing, _replaced) = (_replaced.Count, null);
+            if (missing > 0)
+            {
+                return $"the snapshot before it lacks {missing} rows";
+            }
+        }
+
+        if (op == "t" && change.GetProperty("source").GetProperty("txId").ValueKind == JsonValueKind.Null)
+        {
+            _replaced = new(_rows);
+            _rows.Clear();
+            return _open.Count > 0 ? $"the transaction before it differs from its tally: {_open.First()}" : null;
+        }
+
         if (op == "t")
         {
             _rows.Clear();
@@ -83,7 +102,9 @@ internal sealed class TableFold(string table, bool isOnePartition = true)
         string? problem = op switch
         {
             _ when row.GetValueOrDefault("note") == Workload.RolledBack => "it was rolled back",
-            "r" when isOnePartition && Counts.Count > 1 => "a row of the snapshot follows a change",
+            "r" when _replaced is not null && !(_replaced.Remove(id, out var old) && old.SequenceEqual(row)) =>
+                "the changes before the snapshot do not give this row",
+            "r" when isOnePartition && Counts.Count > 1 && _replaced is null => "a row of the snapshot follows a change",
             "r" or "c" when known is not null => $"the row exists as {Show(known)}",
             "u" or "d" when known is null => "there is no such row",
             "c" when Number(row, "version") != 1 => "a new row has version 1",

@@ -38,6 +38,14 @@ public sealed class TableFoldTests
             () => Fold([.. Events[..4], Event("c", 8, Row(2, 1, note: Workload.RolledBack)), .. Events[5..]]));
     }
 
+    [Fact]
+    public void A_change_that_a_new_snapshot_hides_is_found()
+    {
+        JsonElement[] snapshot = [Event("t", null, null), Event("r", null, Table[0]), Event("r", null, Table[1])];
+        Fold([.. Events, .. snapshot]);
+        Assert.Throws<InvalidDataException>(() => Fold([.. Events[..7], .. snapshot]));
+    }
+
     private static void Fold(JsonElement[] events)
     {
         var fold = new TableFold("plain");
@@ -48,6 +56,6 @@ public sealed class TableFoldTests
     private static JsonElement Row(int id, int version, int? tally = null, string? note = null) =>
         JsonSerializer.SerializeToElement(new { id, version, tally, note });
 
-    private static JsonElement Event(string op, int txId, JsonElement row) => JsonSerializer.SerializeToElement(
-        new { op, before = op == "d" ? row : (JsonElement?)null, after = op == "d" ? (JsonElement?)null : row, source = new { txId } });
+    private static JsonElement Event(string op, int? txId, JsonElement? row) => JsonSerializer.SerializeToElement(
+        new { op, before = op == "d" ? row : null, after = op == "d" ? null : row, source = new { txId } });
 }

@@ -12,6 +12,8 @@ public sealed class EngineCluster : ICollectionFixture<EngineCluster>, IAsyncDis
     private TestCluster? _cluster;
     private ReaderProcess? _reader;
 
+    public int Major { get; init; } = 17;
+
     public async ValueTask DisposeAsync()
     {
         await using var cluster = _cluster;
@@ -21,12 +23,13 @@ public sealed class EngineCluster : ICollectionFixture<EngineCluster>, IAsyncDis
     /// <summary>A stream that does not run yet. Without <paramref name="tables"/> it has all.</summary>
     internal async Task<TestStream> StreamAsync(string database, params string[] tables)
     {
-        _cluster ??= await SharedSetup.RunAsync(() => TestCluster.StartAsync(copies: 1, parameters: new Dictionary<string, string>
+        var parameters = new Dictionary<string, string>
         {
             ["wal_level"] = "logical",
             ["max_replication_slots"] = $"{Slots}",
             ["autovacuum"] = "off",
-        }));
+        };
+        _cluster ??= await SharedSetup.RunAsync(() => TestCluster.StartAsync(copies: 1, postgres: Major, parameters: parameters));
         _reader ??= await SharedSetup.RunAsync(() => Task.FromResult(new ReaderProcess(_cluster, "reader")));
         return new TestStream(_cluster, _reader, database, tables);
     }

@@ -1,5 +1,6 @@
 using Npgsql;
 using Redoubt.Control.Streams;
+using Redoubt.Streaming.Events;
 using Redoubt.Streaming.Postgres;
 using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Tables;
@@ -51,13 +52,73 @@ public sealed class SelectionTests(EventServers servers)
     }
 
     [Theory]
-    [InlineData("a b", "a_b")]
-    [InlineData("a.b", "a_b")]
-    public void Two_tables_with_one_topic_stop_the_stream(string first, string second)
+    [InlineData("a b", "a_b", @"s.public.a_b-\w{8} s.public.a_b")]
+    [InlineData("a.b", "a_b", @"s.public.a\.b s.public.a_b-\w{8}")]
+    [InlineData("订单", "客户", @"s.public.__-\w{8} s.public.__-\w{8}")]
+    public void No_name_gets_the_topic_of_another_and_each_keeps_its_own(string first, string second, string topics)
     {
-        var problem = new TableSelection(All, [Table(1, first), Table(2, second)]).ProblemIn(StreamState.Empty)!;
-        Assert.Equal(StreamReasons.TableUnsupported, problem.Reason);
-        Assert.Contains($"'public.{second}' and the table 'public.\"{first}\"'", problem.Message, StringComparison.Ordinal);
+        var both = new TableSelection(All, [Table(1, first), Table(2, second)]);
+        Assert.Null(both.Refusal);
+        Assert.Matches($"^{topics}$", string.Join(' ', both.Wanted.Select(table => table.Topic).Distinct()));
+
+        var state = Planned(new TableSelection(All, [Table(1, first)]));
+        string topic = Assert.Single(state.Tables).Key;
+        var later = new TableSelection(All, [Table(2, second), Table(3, first)], state.Retire(state.Live, All)).Wanted;
+        Assert.Equal((TopicNames.Of("s", "public", first), topic), (topic, later[1].Topic));
+        Assert.NotEqual(TopicNames.CollisionKey(topic), TopicNames.CollisionKey(later[0].Topic));
+        Assert.NotEqual(topic, new TableSelection(All, [Table(2, second)], state.Retire(state.Live, All)).Wanted[0].Topic);
+    }
+
+    [Fact]
+    public void A_table_without_an_identity_stops_a_stream_of_all_tables_only_at_its_start_or_if_it_is_published()
+    {
+        var orders = Table(1, "orders") with { Membership = 9 };
+        var state = Planned(new TableSelection(All, [orders]));
+        var scratch = new TableSelection(All, [orders, Table(2, "copy") with { HasIdentity = false }], state);
+        Assert.Null(scratch.ProblemIn(state));
+        Assert.Empty(scratch.NewIn(state));
+        Assert.Equal(["Excluded", "Streaming"], scratch.Report(state, null).Select(table => table.State));
+        Assert.Equal(StreamReasons.NoReplicaIdentity, scratch.Refusal!.Reason);
+
+        var keyless = orders with { HasIdentity = false };
+        Assert.Equal(StreamReasons.NoReplicaIdentity, new TableSelection(All, [keyless], state).ProblemIn(state)!.Reason);
+        var putAside = new TableSelection(All, [keyless with { Name = new("public", "orders_old") }], state);
+        Assert.Equal((null, 1), (putAside.ProblemIn(state), putAside.SurplusIn(state).Count));
+    }
+
+    [Theory]
+    [InlineData(false, "sales two")]
+    [InlineData(true, "")]
+    public void A_root_that_loses_a_partition_gets_a_snapshot_unless_its_consumers_keep_removed_rows(bool skips, string again)
+    {
+        var stream = All with { Tables = ["sales"], PublishViaPartitionRoot = true, SkipTruncates = skips };
+        var root = Table(2, "sales") with { Kind = 'p', Parent = 1, Key = "id" };
+        CatalogTable[] catalog = [Table(1, "top") with { Kind = 'p' }, root, Leaf(3, "two"), Leaf(4, "one")];
+        var state = Planned(new TableSelection(stream, catalog));
+        Assert.Equal(Enumerable.Repeat("s.public.sales", 3), state.Live.Select(table => table.Topic));
+        Assert.Equal("new", Assert.Single(new TableSelection(stream, [.. catalog, Leaf(5, "new")], state).NewIn(state)).Table.Name.Name);
+
+        var dropped = new TableSelection(stream, catalog[..^1], state);
+        var after = state.Retire(dropped.EndedIn(state), stream);
+        Assert.Empty(after.ChangesSince(state)["table.s.public.sales/4"]);
+        Assert.Equal(again, string.Join(' ', dropped.NewIn(after, dropped.StaleIn(after)).Select(wanted => wanted.Table.Name.Name)));
+
+        var otherKey = new TableSelection(stream, [root, Leaf(3, "two") with { Key = "code" }], state).ProblemIn(state)!;
+        Assert.Contains("'public.two' has another key", otherKey.Message, StringComparison.Ordinal);
+
+        static CatalogTable Leaf(uint oid, string name) => Table(oid, name) with { Parent = 2, Key = "id", Membership = oid };
+    }
+
+    [Fact]
+    public void A_request_means_a_table_or_its_partitions_and_one_that_means_none_is_shown()
+    {
+        CatalogTable[] catalog = [Table(1, "parted") with { Kind = 'p' }, Table(2, "part") with { Parent = 1 }, Table(3, "other")];
+        var state = Planned(new TableSelection(All, catalog));
+        var selection = new TableSelection(All with { SnapshotRequests = SnapshotRequest.For(["Parted", "typo"]) }, catalog, state);
+        Assert.Equal(
+            ["public.other Streaming", "public.part Pending", "public.typo Excluded"],
+            selection.Report(state, null).Select(table => $"{table.Name} {table.State}"));
+        Assert.Contains("wrong name", StreamRules.SnapshotRequestsProblem(SnapshotRequest.For(["a b"])), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -99,6 +160,17 @@ public sealed class SelectionTests(EventServers servers)
         Assert.Equal((1, 0), (dropped.EndedIn(state).Count, dropped.RemovedIn(state).Count));
         Assert.Single(new TableSelection(All with { Tables = ["other"] }, catalog).RemovedIn(state));
     }
+
+    private static StreamState Planned(TableSelection selection) => StreamState.Empty.With(selection.Wanted.Select(wanted => new TableState
+    {
+        Topic = wanted.Topic,
+        Oid = wanted.Table.Oid,
+        Table = wanted.Table.Name,
+        Ancestors = wanted.Ancestors,
+        Membership = wanted.Table.Membership,
+        Root = wanted.Root,
+        Since = default,
+    }));
 
     private static CatalogTable Table(uint oid, string name) => new(oid, new SqlTableName("public", name));
 }

@@ -46,11 +46,19 @@ public sealed class StateTests
     }
 
     [Fact]
+    public void Layouts_partitions_and_requests_are_read_and_written_as_they_were()
+    {
+        var state = StreamState.Read(Fixture(variant: "-layout"), Shop);
+        Assert.Equal(1L << 48, state.Tables["shop.public.sales/16500"].FirstIndex);
+        Assert.Equal(Text(Fixture(variant: "-layout")), Text(state.ChangesSince(StreamState.Empty)));
+    }
+
+    [Fact]
     public void Only_what_has_changed_is_written()
     {
         var state = StreamState.Read(Fixture(), Shop);
         Assert.Empty(state.ChangesSince(state));
-        var changes = (state.Retire(state.Live) with { Stop = null }).ChangesSince(state);
+        var changes = (state.Retire(state.Live, Shop) with { Stop = null }).ChangesSince(state);
         Assert.Equal(["stop", "table.shop.public.orders"], changes.Keys.Order(StringComparer.Ordinal));
         Assert.Empty(changes["stop"]);
     }
@@ -117,9 +125,9 @@ public sealed class StateTests
         Assert.Equal(7, clock.SecondsAt(now));
     }
 
-    private static Dictionary<string, byte[]> Fixture(int format = 1) =>
-        JsonElement.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engine", $"state-{format}.json"))).EnumerateObject()
-            .ToDictionary(member => member.Name, member => Encoding.UTF8.GetBytes(member.Value.GetRawText()));
+    private static Dictionary<string, byte[]> Fixture(int format = 1, string variant = "") =>
+        JsonElement.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engine", $"state-{format}{variant}.json")))
+            .EnumerateObject().ToDictionary(member => member.Name, member => Encoding.UTF8.GetBytes(member.Value.GetRawText()));
 
     private static IEnumerable<string> Text(Dictionary<string, byte[]> values) =>
         values.Select(pair => $"{pair.Key}={Encoding.UTF8.GetString(pair.Value)}").Order(StringComparer.Ordinal);

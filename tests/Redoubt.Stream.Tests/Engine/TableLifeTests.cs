@@ -36,9 +36,9 @@ public sealed class TableLifeTests(EngineCluster cluster)
             "TRUNCATE parted; INSERT INTO parted VALUES (2); ALTER TABLE parted ALTER v TYPE int8; UPDATE parted SET v = 1");
         await using var later = stream.Start();
         await stream.VerifyAsync(later, "again", "after", "child", "part");
-        Assert.Equal(["rc", "rruutrrr", "rruu", "rr", "rtcu"], "gone again before after part".Split(' ').Select(stream.Operations));
+        Assert.Equal(["rc", "rruutrrr", "rruu", "rr", "rtcutr"], "gone again before after part".Split(' ').Select(stream.Operations));
         Assert.Equal(
-            3, stream.Kafka.Committed("t.public.part").Count(record => record.Value!.Contains("\"day\":31", StringComparison.Ordinal)));
+            4, stream.Kafka.Committed("t.public.part").Count(record => record.Value!.Contains("\"day\":31", StringComparison.Ordinal)));
 
         await stream.ExecuteAsync("ALTER TABLE child DROP CONSTRAINT child_pkey, ADD PRIMARY KEY (id, v); INSERT INTO child VALUES (8)");
         await later.UntilAsync("a snapshot with the new key", _ => stream.Operations("child") == "ructrr");
@@ -48,18 +48,19 @@ public sealed class TableLifeTests(EngineCluster cluster)
     }
 
     [Fact]
-    public async Task A_key_gets_a_new_snapshot_only_when_its_new_type_is_written_differently()
+    public async Task A_key_gets_a_new_snapshot_when_its_rows_are_rewritten_even_if_no_change_follows()
     {
         await using var stream = await cluster.StreamAsync("postgres", "retyped");
-        await stream.ExecuteAsync(TestStream.Table("retyped", 1));
+        await stream.ExecuteAsync("CREATE TABLE retyped (id varchar(1) PRIMARY KEY); INSERT INTO retyped VALUES ('1')");
         await using var engine = stream.Start();
         await stream.CatchUpAsync(engine, "retyped");
 
-        await stream.ExecuteAsync("ALTER TABLE retyped ALTER id TYPE int8; INSERT INTO retyped VALUES (2)");
+        await stream.ExecuteAsync("ALTER TABLE retyped ALTER id TYPE text; INSERT INTO retyped VALUES ('02')");
         await stream.CatchUpAsync(engine, "retyped");
-        await stream.ExecuteAsync("ALTER TABLE retyped ALTER id TYPE text; INSERT INTO retyped VALUES ('3')");
+        await stream.ExecuteAsync("ALTER TABLE retyped ALTER id TYPE int USING id::int");
 
-        await engine.UntilAsync("a snapshot with the new keys", _ => stream.Operations("retyped") == "rcctrrr");
+        await engine.UntilAsync("a snapshot with the new keys", _ => stream.Operations("retyped") == "rctrr");
+        await stream.CompareAsync("retyped");
     }
 
     [Fact]

@@ -98,6 +98,34 @@ internal sealed class TestStream(TestCluster cluster, ReaderProcess reader, stri
         }
     }
 
+    /// <summary>Compares tables of integers and strings with their topics, folded by key from the last truncate event on.</summary>
+    public async Task CompareAsync(params string[] names)
+    {
+        foreach (string name in names)
+        {
+            var records = Kafka.Committed($"t.public.{name}").Where(record => record.Value is not null).ToList();
+            Assert.Equal(records.Count, records.DistinctBy(record => record.Position).Count());
+            var rows = new Dictionary<string, string>();
+            foreach (var record in records.Skip(Operations(name).LastIndexOf('t') + 1))
+            {
+                var change = JsonElement.Parse(record.Value!);
+                Assert.Equal(change.GetProperty("op").GetString() is "u" or "d", rows.Remove(record.Key!));
+                if (change.GetProperty("after") is { ValueKind: JsonValueKind.Object } after)
+                {
+                    rows[record.Key!] = TextOf(after);
+                }
+            }
+
+            string table = await cluster.QueryAsync<string>($"SELECT coalesce(json_agg(t), '[]')::text FROM public.{name} t", database);
+            Assert.Equal(
+                JsonElement.Parse(table).EnumerateArray().Select(TextOf).Order(StringComparer.Ordinal),
+                rows.Values.Order(StringComparer.Ordinal));
+        }
+
+        static string TextOf(JsonElement row) => string.Join(' ', row.EnumerateObject().Where(c => c.Value.ValueKind != JsonValueKind.Null)
+            .Select(column => $"{column.Name}={column.Value}").Order(StringComparer.Ordinal));
+    }
+
     /// <summary>The <c>op</c> of each event of a table's topic.</summary>
     public string Operations(string table) => string.Concat(Events(table).Select(e => e.GetProperty("op").GetString()));
 

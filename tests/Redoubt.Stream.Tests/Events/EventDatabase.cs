@@ -2,7 +2,9 @@ using System.Globalization;
 using Npgsql;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Events;
+using Redoubt.Streaming.Progress;
 using Redoubt.Streaming.Sinks;
+using Redoubt.Streaming.Tables;
 
 namespace Redoubt.Streaming.Tests.Events;
 
@@ -64,6 +66,10 @@ internal sealed class EventDatabase : IAsyncDisposable
 
     public async Task<TableShape> DescribeAsync(string table) =>
         (await DescribeAsync((uint)(await RunAsync($"select '{table}'::regclass::oid"))!))!;
+
+    /// <summary>Of the one table in the publication that has the stream's name.</summary>
+    public async Task<(string? Stamp, TableLayout Layout)> LayoutAsync() =>
+        (await Layouts.StampAsync(_reader, default), (await Layouts.ReadAsync(_reader, Stream, default)).Values.Single());
 
     public async Task<byte[]> CopyAsync(TableShape table, long firstBlock = 0, long? endBlock = null)
     {

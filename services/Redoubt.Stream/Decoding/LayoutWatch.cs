@@ -1,0 +1,69 @@
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+using Redoubt.Streaming.Progress;
+using Redoubt.Streaming.Tables;
+
+namespace Redoubt.Streaming.Decoding;
+
+/// <summary>
+/// Keeps the layouts in the state up with the decoder's catalog. A harmless migration is taken over. Any other marks its table for a
+/// new snapshot, and the state keeps that mark even if the migration is undone.
+/// </summary>
+internal sealed class LayoutWatch(StreamDefinition stream, Destination destination, ILogger logger) : IDisposable
+{
+    /// <summary>An older reading must not be compared with what a newer one has stored.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+    private string? _stamp;
+
+    public async Task FollowAsync(NpgsqlConnection decoder, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            if (await Layouts.StampAsync(decoder, cancellation) is var stamp && stamp != _stamp)
+            {
+                await CompareAsync(await Layouts.ReadAsync(decoder, stream, cancellation), cancellation);
+                _stamp = stamp;
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Marks a table for a new snapshot, for what its changes show.</summary>
+    public async Task MarkAsync(TableState table, string cause, CancellationToken cancellation)
+    {
+        if (destination.State.Tables.GetValueOrDefault(table.Id) is { IsLeaving: false })
+        {
+            await destination.CommitAsync(null, state => state.Leave([table]), cancellation);
+            logger.TableStale(UserText.Quote(table.Table.ToString()), cause);
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task CompareAsync(Dictionary<uint, TableLayout> layouts, CancellationToken cancellation)
+    {
+        // A state of release 0.2.0 has no layouts, and takes the first ones as they are.
+        var changed = destination.State.Live
+            .Where(table => !table.IsLeaving && layouts.TryGetValue(table.Oid, out var now) && table.Layout?.IsSame(now) != true)
+            .ToLookup(table => table.Layout?.ChangeTo(layouts[table.Oid]));
+        if (changed.Count == 0)
+        {
+            return;
+        }
+
+        var stale = changed.Where(cause => cause.Key is not null).ToList();
+        await destination.CommitAsync(
+            null,
+            state => state.Change(changed[null], table => table with { Layout = layouts[table.Oid] }).Leave(stale.SelectMany(same => same)),
+            cancellation);
+        foreach (var (table, cause) in stale.SelectMany(same => same.Select(table => (table, same.Key!))))
+        {
+            logger.TableStale(UserText.Quote(table.Table.ToString()), cause);
+        }
+    }
+}

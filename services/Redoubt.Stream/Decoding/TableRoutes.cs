@@ -1,0 +1,141 @@
+using System.Collections.Immutable;
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Streaming.Events;
+using Redoubt.Streaming.Progress;
+using Redoubt.Streaming.Tables;
+using Redoubt.Wal;
+
+namespace Redoubt.Streaming.Decoding;
+
+/// <summary>
+/// Decides into which topic a relation's changes go, if any. It also finds the migrations that only the changes show, because they
+/// were undone before <see cref="LayoutWatch"/> looked. A finding is committed before the change that shows it.
+/// </summary>
+/// <param name="stream">The definition.</param>
+/// <param name="destination">Tells the tables.</param>
+/// <param name="layouts">Marks tables for a new snapshot.</param>
+/// <param name="decoder">A session on the decoder, whose catalog is no older than any change.</param>
+internal sealed class TableRoutes(StreamDefinition stream, Destination destination, LayoutWatch layouts, NpgsqlConnection decoder)
+{
+    private readonly TableCatalog _catalog = new();
+
+    /// <summary>By the last Relation message.</summary>
+    private readonly Dictionary<uint, (RelationMessage Relation, TableEncoder Encoder, LabelCheck? Labels)> _routes = [];
+
+    /// <summary>Those that have got their <see cref="TableState.Until"/>, from the change on that showed it.</summary>
+    private readonly HashSet<uint> _muted = [];
+    private ImmutableDictionary<string, TableState>? _tables;
+    private Dictionary<uint, TableState> _live = [];
+    private Lsn _commit;
+
+    public void Begin(Lsn commit)
+    {
+        _commit = commit;
+        if (destination.State is var state && state.Tables != _tables)
+        {
+            (_tables, _live) = (state.Tables, state.Live.ToDictionary(table => table.Oid));
+        }
+    }
+
+    public void Learn(TypeMessage type) => _catalog.Learn(type);
+
+    public async Task DescribeAsync(RelationMessage relation, CancellationToken cancellation)
+    {
+        if (!_live.TryGetValue(relation.Id, out var table))
+        {
+            return;
+        }
+
+        string[]? key = table.Layout?.Columns.Where(column => column.IsKey).Select(column => column.Name).ToArray();
+        var shape = await _catalog.DescribeAsync(decoder, relation, cancellation, key);
+        if (Counts(table) && await HasLeftAsync(relation, table, cancellation))
+        {
+            _muted.Add(relation.Id);
+            await destination.CommitAsync(
+                null, state => state.Change([table], entry => entry with { IsLeaving = true, Until = _commit }), cancellation);
+        }
+        else if (Counts(table))
+        {
+            await CompareAsync(relation, shape, table, cancellation);
+        }
+
+        _routes[relation.Id] = (relation, TopicEncoders.Of(stream, destination.State, table, shape), LabelCheck.Of(shape, Latest(table)));
+    }
+
+    /// <returns>Null for a table that is not the stream's, or whose snapshot has the transaction.</returns>
+    public TableEncoder? EncoderOf(uint relation) =>
+        _live.TryGetValue(relation, out var table) && Counts(table) ? _routes[relation].Encoder : null;
+
+    /// <summary>Whether an insert or an update needs <see cref="CheckLabelsAsync"/>.</summary>
+    public bool HasUnknownLabel(ReadOnlySpan<byte> change) =>
+        PgOutput.RelationOf(change) is var relation && _routes.GetValueOrDefault(relation).Labels is { } labels
+        && EncoderOf(relation) is not null && labels.HasUnknown(change);
+
+    public async Task CheckLabelsAsync(ReadOnlyMemory<byte> change, CancellationToken cancellation)
+    {
+        var table = _live[PgOutput.RelationOf(change.Span)];
+        await layouts.FollowAsync(decoder, cancellation);
+
+        // That also puts the new label into the events' schema.
+        await DescribeAsync(_routes[table.Oid].Relation, cancellation);
+        if (HasUnknownLabel(change.Span))
+        {
+            _routes[table.Oid] = _routes[table.Oid] with { Labels = null };
+            await layouts.MarkAsync(table, "a change has a label that its enum no longer has", cancellation);
+        }
+    }
+
+    /// <returns>An encoder for each topic that a TRUNCATE empties. One that loses only some partitions' rows needs a snapshot.</returns>
+    public async Task<List<TableEncoder>> TruncatedAsync(uint[] relations, CancellationToken cancellation)
+    {
+        var emptied = new List<TableEncoder>();
+        foreach (var topic in relations.Where(oid => EncoderOf(oid) is not null).Select(oid => _live[oid]).GroupBy(table => table.Topic))
+        {
+            var first = topic.First();
+            if (first.Root is null || topic.Count() == _live.Values.Count(table => table.Root == first.Root))
+            {
+                emptied.Add(_routes[first.Oid].Encoder);
+            }
+            else if (!stream.SkipTruncates)
+            {
+                await layouts.MarkAsync(first, "it was truncated without the other partitions of its topic", cancellation);
+            }
+        }
+
+        return emptied;
+    }
+
+    private static bool Fits(RelationMessage relation, TableLayout layout) =>
+        relation.Columns.Select(column => (column.Name, LayoutColumn.TypeOf(column.Type, column.Modifier)))
+            .SequenceEqual(layout.Columns.Take(relation.Columns.Count).Select(column => (column.Name, column.Type)));
+
+    private bool Counts(TableState table) => _commit >= table.Since && !(_commit > table.Until) && !_muted.Contains(table.Oid);
+
+    private TableState? Latest(TableState table) => destination.State.Tables.GetValueOrDefault(table.Id);
+
+    /// <summary>
+    /// Whether the changes that follow are of a table that the topic is not for. The WAL does not tell when a partition was detached, so
+    /// the catalog decides. Consumers that get no truncate event keep that partition's rows, and so get its changes too.
+    /// </summary>
+    private async Task<bool> HasLeftAsync(RelationMessage relation, TableState table, CancellationToken cancellation) =>
+        new SqlTableName(relation.Schema, relation.Name) != table.Table
+        || (table.Root is { } root && !stream.SkipTruncates && await Catalog.IsDetachedAsync(decoder, table.Oid, root, cancellation));
+
+    private async Task CompareAsync(RelationMessage relation, TableShape shape, TableState table, CancellationToken cancellation)
+    {
+        if (Latest(table) is { IsLeaving: false, Layout: { } known } && !Fits(relation, known))
+        {
+            await layouts.FollowAsync(decoder, cancellation);
+        }
+
+        if (Latest(table)?.Layout is { } layout && !Fits(relation, layout))
+        {
+            await layouts.MarkAsync(table, "some of its changes have other columns", cancellation);
+        }
+        else if (!shape.KeyForms(stream.IncludeSchema).SequenceEqual(table.Key))
+        {
+            await layouts.MarkAsync(table, "some of its changes have another key", cancellation);
+        }
+    }
+}

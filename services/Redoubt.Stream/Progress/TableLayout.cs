@@ -1,0 +1,55 @@
+namespace Redoubt.Streaming.Progress;
+
+/// <summary>
+/// What the catalog says of a table that bears on its rows' events. DDL can change every row without a change in the WAL, and a later
+/// layout tells whether it may have (docs/decisions/0164).
+/// </summary>
+internal sealed record TableLayout
+{
+    /// <summary><c>relfilenode</c>. A rewrite gives another, as do <c>TRUNCATE</c> and <c>VACUUM FULL</c>.</summary>
+    public required uint File { get; init; }
+
+    /// <summary><c>relnatts</c>.</summary>
+    public required int Attributes { get; init; }
+
+    /// <summary>How many of those are dropped.</summary>
+    public required int Dropped { get; init; }
+
+    /// <summary>OID of the primary key's constraint; 0: none.</summary>
+    public required uint PrimaryKey { get; init; }
+
+    public required bool IsIdentityFull { get; init; }
+
+    public required IReadOnlyList<LayoutColumn> Columns { get; init; }
+
+    /// <summary>
+    /// A key for each version of an enum's label, with that label, and for each version of a composite type, at any depth of the columns.
+    /// </summary>
+    public required IReadOnlyDictionary<string, string?> Types { get; init; }
+
+    public bool IsSame(TableLayout other) =>
+        this with { Columns = other.Columns, Types = other.Types } == other && Columns.SequenceEqual(other.Columns)
+        && Types.Count == other.Types.Count && Types.Keys.All(other.Types.ContainsKey);
+
+    /// <summary>Why the events so far may not add up to the rows of <paramref name="now"/>; null: they do.</summary>
+    /// <remarks>A column that is added without a value changes no row: a member that an event lacks is null.</remarks>
+    public string? ChangeTo(TableLayout now)
+    {
+        var added = now.Columns.Skip(Columns.Count).ToList();
+        return now.Dropped != Dropped ? "a column was dropped"
+            : now.Columns.Count < Columns.Count || Differ(column => column.Number) || added.Exists(column => column.Number <= Attributes)
+                ? "other columns are published"
+            : Differ(column => column.Name) ? "a column was renamed"
+            : Differ(column => column.Type) ? "a column has another type"
+
+            // With FULL, no change in the WAL tells that the primary key was gone for a while.
+            : Differ(column => column.IsKey) || added.Exists(column => column.IsKey)
+                || (now.PrimaryKey != PrimaryKey && (IsIdentityFull || now.IsIdentityFull)) ? "it has another key"
+            : added.Exists(column => column.HasMissing) ? "a column was added with a default"
+            : now.File != File && (added.Count > 0 || Differ(column => column.Revision)) ? "its rows were rewritten"
+            : !Types.Keys.All(now.Types.ContainsKey) ? "an enum or a composite type of its columns was altered"
+            : null;
+
+        bool Differ<T>(Func<LayoutColumn, T> part) => !Columns.Select(part).SequenceEqual(now.Columns.Take(Columns.Count).Select(part));
+    }
+}

@@ -1,0 +1,31 @@
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Tables;
+
+/// <summary>Why a relation cannot be published.</summary>
+/// <param name="Table">Its name.</param>
+/// <param name="Cause">Continues a sentence whose subject is the table.</param>
+/// <param name="Remedy">An imperative; null: there is none but to leave it out.</param>
+/// <param name="Reason">One of <see cref="StreamReasons"/>.</param>
+internal sealed record TableFlaw(SqlTableName Table, string Cause, string? Remedy = null, string Reason = StreamReasons.TableUnsupported)
+{
+    /// <param name="table">The relation.</param>
+    /// <param name="owner">The table whose topic it goes to: itself, or its root.</param>
+    /// <returns>Null if it can be published.</returns>
+    public static TableFlaw? Of(CatalogTable table, CatalogTable owner) => table switch
+    {
+        { Kind: 'p' } => null,
+        { Kind: 'v' or 'm' } => new(table.Name, "is a view, which has no changes of its own"),
+        { Kind: 'f' } => new(table.Name, "is a foreign table, whose changes are not in the WAL"),
+        { IsUnlogged: true } => new(table.Name, "is unlogged, so its changes are not in the WAL"),
+        { HasIdentity: false } => new(
+            table.Name, "has no replica identity", "give it a primary key or REPLICA IDENTITY FULL", StreamReasons.NoReplicaIdentity),
+        { HasGeneratedIdentity: true } => new(
+            table.Name, "has a generated column in its replica identity that PostgreSQL cannot publish", "change the identity"),
+
+        // Only the root's key is unique across its partitions.
+        _ when table.Key != owner.Key => new(
+            table.Name, "has another key than the partitioned table whose topic it shares", "give both the same key"),
+        _ => null,
+    };
+}

@@ -1,0 +1,182 @@
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Streaming.Tests.Engine;
+
+/// <summary>The events, folded, equal the tables after migrations. <see cref="LayoutTests"/> has all that the catalog shows.</summary>
+[Full]
+[Collection(nameof(EngineCluster))]
+public sealed class MigrationTests(EngineCluster cluster)
+{
+    [Fact]
+    public async Task A_stream_that_was_away_during_migrations_gives_new_snapshots_to_the_tables_that_need_one_and_to_no_other()
+    {
+        // Each table's migration, with a bar between transactions, and the operations of its topic.
+        (string Table, string Migration, string Operations)[] cases =
+        [
+            ("widened", "ALTER TABLE @ ADD z int, ALTER note TYPE text | UPDATE @ SET z = 1 WHERE id = 1 | VACUUM FULL plain", "rru"),
+            ("plain", "ALTER TYPE plain_mood ADD VALUE 'new' | INSERT INTO @ (id, mood) VALUES (3, 'new')", "rrc"),
+            ("defaulted", "ALTER TABLE @ ADD z int DEFAULT 5 | INSERT INTO @ VALUES (3)", "rrctrrr"),
+            ("rekeyed", "ALTER TABLE @ ALTER id TYPE int USING id + 10 | DELETE FROM @ WHERE id = 11", "rrdtr"),
+            ("column_back", "ALTER TABLE @ RENAME note TO x | INSERT INTO @ VALUES (3) | ALTER TABLE @ RENAME x TO note", "rrctrrr"),
+            ("column_new", "ALTER TABLE @ ADD x int | UPDATE @ SET x = 1 | ALTER TABLE @ RENAME x TO y", "rruutrr"),
+            ("label_new", "ALTER TYPE @_mood ADD VALUE 'x' | UPDATE @ SET mood = 'x' "
+                + "| ALTER TYPE @_mood RENAME VALUE 'x' TO 'y'", "rruutrr"),
+            ("key_back", "ALTER TABLE @ REPLICA IDENTITY USING INDEX @_u_key | UPDATE @ SET id = 9 WHERE id = 1 "
+                + "| ALTER TABLE @ REPLICA IDENTITY DEFAULT", "rrutrr"),
+            ("hidden", "INSERT INTO @ VALUES (3); ALTER TABLE @ SET SCHEMA private; INSERT INTO private.@ VALUES (4) "
+                + "| DELETE FROM private.@ WHERE id = 4 | ALTER TABLE private.@ SET SCHEMA public | DELETE FROM @ WHERE id = 1", "rrctrr"),
+            ("green", "INSERT INTO @ VALUES (3)", "rrctrrr"),
+            ("blue", "ALTER TABLE @ RENAME TO x; ALTER TABLE green RENAME TO @; ALTER TABLE x RENAME TO green "
+                + "| INSERT INTO @ VALUES (4) | INSERT INTO green VALUES (5)", "rrtrrrr"),
+        ];
+        string[] tables = [.. cases.Select(one => one.Table)];
+        await using var stream = await cluster.StreamAsync("migrated");
+        await stream.Cluster.ExecuteAsync("CREATE DATABASE migrated");
+        await stream.ExecuteAsync("CREATE SCHEMA private;" + string.Concat(tables.Append("whole").Select(table => $"""
+            CREATE TYPE {table}_mood AS ENUM ('old');
+            CREATE TABLE {table} (id int PRIMARY KEY, u serial UNIQUE, note varchar(9) DEFAULT 'n', mood {table}_mood DEFAULT 'old');
+            INSERT INTO {table} VALUES (1), (2);
+            """)) + "ALTER TABLE whole REPLICA IDENTITY FULL");
+        await using (var first = stream.Start())
+        {
+            await stream.CatchUpAsync(first, [.. tables, "whole"]);
+        }
+
+        await stream.ExecuteAsync("DELETE FROM whole WHERE id = 1; DROP TABLE whole; CREATE TABLE backup AS TABLE plain");
+        foreach (string statement in cases.SelectMany(one => one.Migration.Replace("@", one.Table, StringComparison.Ordinal).Split('|')))
+        {
+            await stream.ExecuteAsync(statement);
+        }
+
+        await using var engine = stream.Start();
+        await stream.CatchUpAsync(engine, tables);
+        Assert.Equal(cases.Select(one => (one.Table, one.Operations)), tables.Select(table => (table, stream.Operations(table))));
+        await stream.CompareAsync(tables);
+        Assert.Equal("""{"id":1}""", stream.Kafka.Committed("t.public.whole")[^1].Key);
+        Assert.Contains("'public.backup' has no replica identity", engine.Report.Message, StringComparison.Ordinal);
+        await stream.ExecuteAsync("UPDATE backup SET id = 0");
+    }
+
+    [Fact]
+    public async Task A_requested_snapshot_is_taken_once_and_skips_no_change_even_if_the_stream_dies_before_its_plan()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "asked", "unasked");
+        await stream.ExecuteAsync(TestStream.Table("asked", 1) + TestStream.Table("unasked", 1));
+        await using (var first = stream.Start())
+        {
+            await stream.CatchUpAsync(first, "asked", "unasked");
+        }
+
+        stream.Definition = stream.Definition with { SnapshotRequests = new Dictionary<string, string> { ["asked"] = "1" } };
+        int plans = 0;
+        await using (var engine = stream.Start(commit => commit is { HasTables: true, Events: > 0 } && ++plans == 1
+            ? throw new StreamException(StreamReasons.DestinationUnavailable, "The first plan is lost.") : Task.CompletedTask))
+        {
+            await using var session = await stream.ConnectAsync();
+            await Wait.UntilAsync("changes after the snapshot", async () =>
+            {
+                await stream.ExecuteAsync("UPDATE asked SET v = v + 1; UPDATE unasked SET v = v + 1", session);
+                return stream.Operations("asked").Contains("tru", StringComparison.Ordinal);
+            });
+            await stream.VerifyAsync(engine, "asked", "unasked");
+        }
+
+        await using var later = stream.Start();
+        await stream.CatchUpAsync(later, "asked", "unasked");
+        Assert.Matches("^ru+tru+$", stream.Operations("asked"));
+        Assert.Equal(stream.Operations("unasked"), stream.Operations("asked").Replace("tr", "", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_requested_snapshot_of_all_tables_gets_past_a_row_that_PostgreSQL_cannot_send()
+    {
+        await using var stream = await cluster.StreamAsync("western");
+        await stream.Cluster.ExecuteAsync("CREATE DATABASE western TEMPLATE template0 ENCODING 'WIN1252' LOCALE 'C'");
+        await stream.ExecuteAsync("CREATE TABLE texts (id int PRIMARY KEY, body text); INSERT INTO texts VALUES (1, 'größer €')");
+        await using (var engine = stream.Start())
+        {
+            await stream.CatchUpAsync(engine, "texts");
+            await stream.ExecuteAsync("INSERT INTO texts VALUES (2, chr(129))");
+            Assert.Contains("request a new snapshot", await engine.StoppedAsync(StreamReasons.TableUnsupported), StringComparison.Ordinal);
+        }
+
+        await stream.ExecuteAsync("UPDATE texts SET body = '?' WHERE id = 2");
+        stream.Definition = stream.Definition with { SnapshotRequests = new Dictionary<string, string> { ["*"] = "1" } };
+        await using var later = stream.Start();
+        await stream.CatchUpAsync(later, "texts");
+        await stream.ExecuteAsync("INSERT INTO texts VALUES (3, 'ü')");
+        await stream.CatchUpAsync(later, "texts");
+        Assert.Equal("rtrrc", stream.Operations("texts"));
+        await stream.CompareAsync("texts");
+    }
+
+    [Fact]
+    public async Task The_topic_of_a_root_has_the_rows_of_its_partitions_as_they_come_and_go()
+    {
+        await using var stream = await cluster.StreamAsync("postgres", "sales");
+        stream.Definition = stream.Definition with { PublishViaPartitionRoot = true };
+        await stream.ExecuteAsync("""
+            CREATE TABLE sales (day int, id int, v int, PRIMARY KEY (day, id)) PARTITION BY LIST (day);
+            CREATE TABLE day1 PARTITION OF sales FOR VALUES IN (1);
+            CREATE TABLE day2 PARTITION OF sales FOR VALUES IN (2) PARTITION BY HASH (id);
+            CREATE TABLE day2_all PARTITION OF day2 FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+            INSERT INTO sales VALUES (1, 1), (2, 2)
+            """);
+        await using var engine = stream.Start();
+        string operations = "";
+        await AfterAsync("SELECT", "rr");
+        await AfterAsync(
+            "CREATE TABLE day3 (v int, id int NOT NULL, day int NOT NULL); INSERT INTO day3 VALUES (0, 3, 3);"
+                + "ALTER TABLE sales ATTACH PARTITION day3 FOR VALUES IN (3)",
+            "r");
+        Assert.Equal("""{"day":3,"id":3}""", stream.Kafka.Committed("t.public.sales")[^1].Key);
+        await AfterAsync(
+            "UPDATE sales SET day = 3 WHERE id = 1; TRUNCATE sales; INSERT INTO sales VALUES (1, 1), (2, 2), (3, 3)", "dctccc");
+        await AfterAsync("TRUNCATE day1", "trr");
+        await AfterAsync("ALTER TABLE sales DETACH PARTITION day2; INSERT INTO day2 VALUES (2, 9)", "tr");
+        await AfterAsync("DROP TABLE day1, day3", "t");
+        Assert.Equal(["t.public.sales"], stream.Kafka.Topics.Where(topic => topic.StartsWith("t.", StringComparison.Ordinal)));
+        Assert.All(
+            stream.Kafka.Committed("t.public.sales").Select(record => record.Value).OfType<string>(),
+            value => Assert.Contains("\"table\":\"sales\"", value, StringComparison.Ordinal));
+
+        async Task AfterAsync(string sql, string more)
+        {
+            await stream.ExecuteAsync(sql);
+            operations += more;
+            await engine.UntilAsync(operations, _ => stream.Operations("sales").Length >= operations.Length);
+            await stream.CatchUpAsync(engine, "sales");
+            Assert.Equal(operations, stream.Operations("sales"));
+            await stream.CompareAsync("sales");
+        }
+    }
+
+    [Theory]
+    [InlineData(17)]
+    [InlineData(18)]
+    public async Task Large_transactions_with_subtransactions_give_what_is_committed(int major)
+    {
+        await using var own = new EngineCluster { Major = major };
+        await using var stream = await (major == cluster.Major ? cluster : own).StreamAsync("spilled", "kept");
+        await stream.Cluster.ExecuteAsync("CREATE DATABASE spilled");
+        await stream.ExecuteAsync($"""
+            ALTER DATABASE spilled SET logical_decoding_work_mem = '64kB'; {TestStream.Table("kept", 1)} {TestStream.Table("other", 0)}
+            SELECT pg_replication_origin_create('elsewhere')
+            """);
+        await using (var first = stream.Start())
+        {
+            await stream.CatchUpAsync(first, "kept");
+        }
+
+        const string Large = "INSERT INTO kept SELECT generate_series(1000, 1200); INSERT INTO other SELECT generate_series(1, 200)";
+        await stream.ExecuteAsync($"BEGIN; SAVEPOINT a; INSERT INTO other VALUES (0); RELEASE a; {Large}; ROLLBACK");
+        await stream.ExecuteAsync($"""
+            SELECT pg_replication_origin_session_setup('elsewhere');
+            BEGIN; INSERT INTO kept VALUES (2); SELECT pg_logical_emit_message(true, 'test', '');
+            SAVEPOINT a; {Large}; ROLLBACK TO a; SAVEPOINT b; {Large}; RELEASE b; COMMIT;
+            SELECT pg_replication_origin_session_reset()
+            """);
+        await using var engine = stream.Start();
+        await stream.VerifyAsync(engine, "kept");
+    }
+}
