@@ -104,6 +104,17 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 257
+                publishViaPartitionRoot:
+                  description: Publishes the partitions of a partitioned table to that table's topic, as Debezium's publish.via.partition.root does. A change starts the other topics with a snapshot.
+                  type: boolean
+                snapshotRequests:
+                  description: Requests new snapshots. A key is a table's name as in SQL, or an asterisk for all tables. Each new value gives those tables one truncate event and one snapshot. kubectl redoubt stream snapshot sets it.
+                  type: object
+                  maxProperties: 1000
+                  additionalProperties:
+                    type: string
+                    minLength: 1
+                    maxLength: 63
                 topicPrefix:
                   description: Topics are named PREFIX.SCHEMA.TABLE. Defaults to the stream's name. Immutable.
                   type: string

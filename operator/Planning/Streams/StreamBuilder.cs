@@ -72,6 +72,9 @@ internal sealed class StreamBuilder
         Id = Guid.Parse(_stream.Uid()),
         Database = _stream.Spec.Database ?? _cluster.Spec.Database.Name,
         Tables = Drops ? [] : [.. _stream.Spec.Tables ?? []],
+        PublishViaPartitionRoot = !Drops && _stream.Spec.PublishViaPartitionRoot == true,
+        SnapshotRequests = Drops || _stream.Spec.SnapshotRequests is not { Count: > 0 } requests ? null
+            : new SortedDictionary<string, string>(requests, StringComparer.Ordinal),
         TopicPrefix = _stream.TopicPrefix(),
         IncludeSchema = _stream.Spec.IncludeSchema,
         DecimalHandling = Drops ? null : DecimalHandlings.Stored(_stream.Spec.DecimalHandling),

@@ -221,6 +221,12 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
             await TableCheck.RequireAsync(primary, stream, _stop.Token);
         }
 
+        if (change.SnapshotRequests?.Keys.Where(key => key != StreamDefinition.AllTables).ToList() is [_, ..] requested)
+        {
+            await using var primary = await host.OpenPrimaryAsync(stream.Database, _stop.Token);
+            await TableCheck.RequirePublishedAsync(primary, stream, requested.Select(SqlTableName.Parse), _stop.Token);
+        }
+
         var record = before with { Definition = stream };
         host.Folder.Write(record, secrets);
         await running.ChangeAsync(record);

@@ -13,6 +13,11 @@ internal sealed record StreamChange
 
     public bool? SkipTruncates { get; init; }
 
+    public bool? PublishViaPartitionRoot { get; init; }
+
+    /// <summary>They are added to the stream's, which may not be served yet.</summary>
+    public IReadOnlyDictionary<string, string>? SnapshotRequests { get; init; }
+
     public IReadOnlyList<string>? Brokers { get; init; }
 
     public int? Partitions { get; init; }
@@ -30,20 +35,30 @@ internal sealed record StreamChange
     public IReadOnlyDictionary<string, string>? Secrets { get; init; }
 
     /// <summary>The format of <see cref="StreamFormats"/> that a supervisor must know, or it would ignore a member.</summary>
-    internal int Format => this is { SkipTruncates: null, ReplicationFactor: null } ? StreamFormats.First : 2;
+    internal int Format =>
+        this is { SkipTruncates: null, ReplicationFactor: null, PublishViaPartitionRoot: null, SnapshotRequests: null }
+            ? StreamFormats.First : 2;
 
     /// <summary>The definition and its credentials after the change. Credentials that it no longer uses are left out.</summary>
     /// <exception cref="CliException">The result is no valid stream.</exception>
     public (StreamDefinition Definition, Dictionary<string, string> Secrets) ApplyTo(
         StreamDefinition stream, IReadOnlyDictionary<string, string> stored)
     {
-        stream = stream with { Tables = Tables ?? stream.Tables, SkipTruncates = SkipTruncates ?? stream.SkipTruncates };
+        stream = stream with
+        {
+            Tables = Tables ?? stream.Tables,
+            SkipTruncates = SkipTruncates ?? stream.SkipTruncates,
+            PublishViaPartitionRoot = PublishViaPartitionRoot ?? stream.PublishViaPartitionRoot,
+            SnapshotRequests = SnapshotRequests?.UnionBy(stream.SnapshotRequests ?? SnapshotRequests, request => request.Key).ToDictionary()
+                ?? stream.SnapshotRequests,
+        };
         var secrets = new Dictionary<string, string>(stored);
         if (stream.Kafka is { } kafka)
         {
             stream = stream with { Kafka = ApplyTo(kafka, secrets) };
         }
-        else if (this with { Tables = null, SkipTruncates = null } != new StreamChange())
+        else if (this with { Tables = null, SkipTruncates = null, PublishViaPartitionRoot = null, SnapshotRequests = null }
+            != new StreamChange())
         {
             throw Wrong($"Stream {stream.Name} writes to a folder; leave out the options for brokers, topics, size, TLS and SASL.");
         }

@@ -38,6 +38,13 @@ internal static class TableCheck
         ORDER BY 1, 2
         """;
 
+    private const string IsPublished = """
+        SELECT EXISTS (
+            SELECT FROM pg_publication_rel r JOIN pg_publication p ON p.oid = r.prpubid
+            WHERE p.pubname::text = $1
+                AND (r.prrelid = to_regclass($2) OR r.prrelid IN (SELECT relid FROM pg_partition_tree(to_regclass($2)))))
+        """;
+
     /// <exception cref="CliException">A table is missing, cannot be published, or has no replica identity.</exception>
     public static async Task RequireAsync(NpgsqlConnection primary, StreamDefinition stream, CancellationToken cancellation)
     {
@@ -78,6 +85,23 @@ internal static class TableCheck
             string names = string.Join(", ", tables.Take(MostNames).Select(Shown)) + (tables.Count > MostNames ? ", …" : "");
             throw new CliException($"{(tables.Count == 1 ? $"The table {names} has" : $"The tables {names} have")} no replica identity; "
                 + $"add a primary key, run ALTER TABLE {Shown(first)} REPLICA IDENTITY FULL, or name the other tables with --tables.");
+        }
+    }
+
+    /// <exception cref="CliException">The stream publishes neither one of the tables nor a partition of it.</exception>
+    public static async Task RequirePublishedAsync(
+        NpgsqlConnection primary, StreamDefinition stream, IEnumerable<SqlTableName> tables, CancellationToken cancellation)
+    {
+        foreach (var table in tables)
+        {
+            await using var published = new NpgsqlCommand(IsPublished, primary);
+            published.Parameters.Add(new NpgsqlParameter<string> { TypedValue = stream.Slot });
+            published.Parameters.Add(new NpgsqlParameter<string> { TypedValue = table.Quoted });
+            if (await published.ExecuteScalarAsync(cancellation) is not true)
+            {
+                throw new CliException(
+                    $"Stream {stream.Name} does not publish {Shown(table)}; name one of its tables, or leave out --tables.");
+            }
         }
     }
 

@@ -65,9 +65,13 @@ internal sealed class ClusterApi(Kubernetes client, string ns, Deadline deadline
     }
 
     /// <summary>Applies a JSON merge patch, in which null removes a field.</summary>
-    public Task PatchBranchAsync(string name, JsonObject patch) => SendAsync(t => client.CustomObjects.PatchNamespacedCustomObjectAsync(
-        new V1Patch(patch.ToJsonString(), V1Patch.PatchType.MergePatch), Group, Version, ns, DatabaseBranch.Plural, name,
-        fieldManager: FieldManager, cancellationToken: t));
+    public Task PatchAsync(string plural, string name, JsonObject patch) =>
+        SendAsync(t => client.CustomObjects.PatchNamespacedCustomObjectAsync(
+            new V1Patch(patch.ToJsonString(), V1Patch.PatchType.MergePatch), Group, Version, ns, plural, name,
+            fieldManager: FieldManager, cancellationToken: t));
+
+    /// <inheritdoc cref="PatchAsync(string, string, JsonObject)"/>
+    public Task PatchBranchAsync(string name, JsonObject patch) => PatchAsync(DatabaseBranch.Plural, name, patch);
 
     /// <summary>Deletes this very branch, and no later one of its name.</summary>
     public Task DeleteBranchAsync(DatabaseBranch branch) => SendAsync(t => client.CustomObjects.DeleteNamespacedCustomObjectAsync(

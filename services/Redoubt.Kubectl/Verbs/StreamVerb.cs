@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
+using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 
 namespace Redoubt.Kubectl.Verbs;
@@ -12,18 +14,21 @@ namespace Redoubt.Kubectl.Verbs;
 internal sealed class StreamVerb : Verb
 {
     private static readonly Option<string> Cluster = Options.Value("--cluster", "NAME", "list: only the streams of this cluster.");
+    private static readonly Option<string> Tables = Options.Value(
+        "--tables", "A,B", "snapshot: only these tables, named as in SQL (default: all of the stream's).");
 
     public override string Name => "stream";
 
-    public override string Summary => "List change streams, or show one with its tables.";
+    public override string Summary => "List change streams, show one with its tables, or request a new snapshot.";
 
     public override string Details => "A stream is a ChangeStream object: create, change and delete it with kubectl.";
 
-    public override IReadOnlyList<string> Examples => ["stream list --cluster shop", "stream status orders"];
+    public override IReadOnlyList<string> Examples =>
+        ["stream list --cluster shop", "stream status orders", "stream snapshot orders --tables customers"];
 
-    public override IReadOnlyList<Option> OwnOptions => [Cluster];
+    public override IReadOnlyList<Option> OwnOptions => [Cluster, Tables];
 
-    public override IReadOnlyList<string> Actions => ["list", "status"];
+    public override IReadOnlyList<string> Actions => ["list", "status", "snapshot"];
 
     public override string ActionKind => ChangeStream.Plural;
 
@@ -44,12 +49,17 @@ internal sealed class StreamVerb : Verb
     {
         await ((invocation.Name, invocation.SecondWord) switch
         {
+            ("list" or "status", _) when invocation.Has(Tables) =>
+                throw PluginException.Usage($"There is no option --tables for stream {invocation.Name}."),
             ("list", null) => ListAsync(invocation),
             ("list", var word) => throw PluginException.Usage($"stream list takes no name; write kubectl redoubt stream status {word}."),
-            ("status", null) => throw PluginException.Usage("Which stream? Write kubectl redoubt stream status STREAM."),
-            ("status", _) when invocation.Has(Cluster) => throw PluginException.Usage("There is no option --cluster for stream status."),
+            ("status" or "snapshot", null) =>
+                throw PluginException.Usage($"Which stream? Write kubectl redoubt stream {invocation.Name} STREAM."),
+            ("status" or "snapshot", _) when invocation.Has(Cluster) =>
+                throw PluginException.Usage($"There is no option --cluster for stream {invocation.Name}."),
             ("status", var name) => ShowAsync(invocation, name),
-            _ => throw PluginException.Usage("Write list or status after stream; kubectl apply and kubectl delete do the rest."),
+            ("snapshot", var name) => RequestSnapshotAsync(invocation, name),
+            _ => throw PluginException.Usage("Write list, status or snapshot after stream; kubectl apply and kubectl delete do the rest."),
         });
         return 0;
     }
@@ -63,11 +73,56 @@ internal sealed class StreamVerb : Verb
         Console.WriteLine(Format((await api.StreamsAsync()).Where(s => cluster is null || s.Spec.Cluster == cluster)));
     }
 
+    private static async Task<ChangeStream> FindAsync(ClusterApi api, string name) =>
+        await api.FindAsync<ChangeStream>(ChangeStream.Plural, name) ?? throw new PluginException(
+            $"There is no ChangeStream {UserText.Quote(name)} in namespace {api.Namespace}; kubectl redoubt stream list shows all.");
+
+    private static async Task RequestSnapshotAsync(Invocation invocation, string name)
+    {
+        List<SqlTableName> tables;
+        try
+        {
+            tables = invocation.Has(Tables) ? [.. SqlTableName.ParseList(invocation.Value(Tables) ?? "").Distinct()] : [];
+        }
+        catch (FormatException e)
+        {
+            throw PluginException.Usage($"--tables {e.Message}.");
+        }
+
+        var api = await invocation.ApiAsync();
+        var stream = await FindAsync(api, name);
+        if (tables.Find(table => !MayHave(stream, table)) is { } other)
+        {
+            throw new PluginException(
+                $"Stream {name} has no table {UserText.Quote(other.ToString())}; kubectl redoubt stream status {name} lists its tables.");
+        }
+
+        var requests = new JsonObject();
+        foreach (var (key, value) in SnapshotRequest.For(tables.Select(table => table.ToString())))
+        {
+            requests[key] = value;
+        }
+
+        await api.PatchAsync(ChangeStream.Plural, name, new JsonObject { ["spec"] = new JsonObject { ["snapshotRequests"] = requests } });
+        if ((await FindAsync(api, name)).Spec.SnapshotRequests is null)
+        {
+            throw new PluginException("The CRD of ChangeStream has no spec.snapshotRequests; upgrade the operator first.");
+        }
+
+        Console.WriteLine($"Requested a new snapshot; see kubectl redoubt stream status {name}");
+    }
+
+    /// <summary>A status lists only so many tables. The stream itself reports a request for a table that it lacks.</summary>
+    private static bool MayHave(ChangeStream stream, SqlTableName table)
+    {
+        var listed = stream.Status?.Tables?.Where(known => known.Topic is not null).Select(known => known.Name).ToList() ?? [];
+        return stream.Status?.TableCount != listed.Count
+            || listed.Concat(stream.Spec.Tables ?? []).Any(known => SqlTableName.TryParse(known, out var parsed) && parsed == table);
+    }
+
     private static async Task ShowAsync(Invocation invocation, string name)
     {
-        var api = await invocation.ApiAsync();
-        var stream = await api.FindAsync<ChangeStream>(ChangeStream.Plural, name) ?? throw new PluginException(
-            $"There is no ChangeStream {UserText.Quote(name)} in namespace {api.Namespace}; kubectl redoubt stream list shows all.");
+        var stream = await FindAsync(await invocation.ApiAsync(), name);
         var status = stream.Status ?? new ChangeStreamStatus();
         Console.WriteLine($"{name}: {status.Phase ?? "Unknown"}\n{status.Message ?? "The operator has not reported on it yet"}");
         if (status.Conditions?.FirstOrDefault(c => c is { Type: ChangeStreamStatus.SlotAtRisk, Status: "True" }) is { } risk)

@@ -58,6 +58,8 @@ public sealed class StreamUsageTests : IDisposable
     [InlineData(Kafka + " --ca-file /dev/zero", "at most 1 MiB")]
     [InlineData(Kafka + " --cert-file /dev/null", "belong together")]
     [InlineData(Kafka + " --sasl PLAIN --user u --password-file /dev/null", "password is empty")]
+    [InlineData("snapshot s --tables a.b.c", "more than two parts")]
+    [InlineData("update s --publish-via-partition-root yes", "off")]
     [InlineData("update s", "Nothing is to be changed")]
     [InlineData("update s --tables a --all-tables", "contradict")]
     [InlineData("update s --brokers 127.0.0.1", "is not a broker's address")]

@@ -7,7 +7,7 @@ namespace Redoubt.Cluster.Tests.Streams;
 public sealed class StreamTableTests(StreamCluster cluster)
 {
     [Fact]
-    public async Task A_table_without_a_replica_identity_stops_the_stream_and_never_the_application()
+    public async Task A_table_without_a_replica_identity_is_refused_at_first_and_excluded_later_and_never_stops_the_application()
     {
         await using var stream = await cluster.PrepareAsync("keyless");
         await stream.SqlAsync("CREATE TABLE first (id int); INSERT INTO first VALUES (1)");
@@ -20,16 +20,37 @@ public sealed class StreamTableTests(StreamCluster cluster)
         await stream.CreateAsync();
         await stream.CatchUpAsync(tables: 1);
         await stream.SqlAsync("CREATE TABLE later (id int); INSERT INTO later VALUES (1), (2)");
-        Assert.Contains("public.later", await stream.StoppedAsync(StreamReasons.NoReplicaIdentity), StringComparison.Ordinal);
+        await stream.UntilAsync("the exclusion", s => s.Tables.Any(t => t is { Name: "public.later", State: StreamTableStates.Excluded }));
         await stream.SqlAsync("UPDATE later SET id = 3 WHERE id = 2; DELETE FROM later WHERE id = 1; INSERT INTO first VALUES (4)");
+        Assert.Contains("'public.later' has no replica identity", (await stream.CatchUpAsync(tables: 1)).Message, StringComparison.Ordinal);
 
         await stream.SqlAsync("ALTER TABLE later REPLICA IDENTITY FULL");
-        await stream.CatchUpAsync(tables: 2, mayStop: true);
+        await stream.CatchUpAsync(tables: 2);
         await stream.SqlAsync("DELETE FROM later");
         await stream.CatchUpAsync();
         Assert.Equal(("r2 c4", "r3 d3"), (stream.Outline(stream.TopicOf("first")), stream.Outline(stream.TopicOf("later"))));
         Assert.DoesNotContain(
             await stream.MetricsAsync(), m => m.Key.StartsWith("redoubt_stream_stopped", StringComparison.Ordinal) && m.Value > 0);
+    }
+
+    [Fact]
+    public async Task A_root_gets_its_topic_and_a_new_snapshot_on_request()
+    {
+        await using var stream = await cluster.PrepareAsync("again");
+        await stream.SqlAsync("""
+            CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF t DEFAULT; INSERT INTO t VALUES (1);
+            CREATE TABLE other (id int PRIMARY KEY)
+            """);
+        await stream.CreateAsync("--tables", "t", "--publish-via-partition-root");
+        var refusal = await cluster.TryAsync("stream", "snapshot", stream.Name, "--tables", "other");
+        Assert.Equal(1, refusal.ExitCode);
+        Assert.Contains("does not publish public.other", refusal.Error, StringComparison.Ordinal);
+
+        await stream.SqlAsync("INSERT INTO t VALUES (2)");
+        await cluster.OnAsync("stream", "snapshot", stream.Name, "--tables", "t");
+        await stream.SqlAsync("INSERT INTO t VALUES (3)");
+        await stream.CatchUpAsync(tables: 1);
+        Assert.Equal("r1 c2 t r1 r2 c3", stream.Outline(stream.TopicOf("t")));
     }
 
     [Fact]

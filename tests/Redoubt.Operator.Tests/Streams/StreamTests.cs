@@ -59,9 +59,11 @@ public sealed class StreamTests
         await using var harness = await OperatorHarness.StartAsync();
         await PodSecurity.EnforceAsync(harness, "restricted");
         var (answers, mayDrop) = (0, false);
+        string? requested = null;
         harness.Node.Streams = value =>
         {
             var pod = KubernetesJson.Deserialize<V1Pod>(value);
+            Volatile.Write(ref requested, StreamFormats.Read(pod.Variable(Variables.StreamDefinition)!)!.SnapshotRequests?.Keys.Single());
             var report = StreamCases.Streaming with { LagBytes = Interlocked.Increment(ref answers) };
             report = pod.Variable(Variables.StreamDrop) is null ? report
                 : report with { State = Volatile.Read(ref mayDrop) ? StreamStates.Dropped : StreamStates.Starting };
@@ -97,10 +99,15 @@ public sealed class StreamTests
             await plugin.RunAsync(0, "stream", "status", "orders"));
         Assert.Matches(@"\norders +demo +Streaming +1 +0/2000000 ", await plugin.RunAsync(0, "status", "demo"));
 
+        Assert.Contains("has no table 'public.typo'", await plugin.RunAsync(1, "stream", "snapshot", "orders", "--tables", "typo"));
+        await plugin.RunAsync(0, "stream", "snapshot", "orders", "--tables", "Orders");
+        await Wait.UntilAsync("a pod with the request", () => Volatile.Read(ref requested) == "public.orders");
+        await ReasonAsync(harness, StreamStates.Streaming);
+
         harness.Registry.Delete(BuiltInTypes.Secrets, "default", "login", new DeleteOptions());
         harness.Registry.Delete(ResourceType.ChangeStreams, "default", "orders", new DeleteOptions());
         await harness.UntilAsync(
-            () => Find(harness)!.Status is { Phase: ChangeStreamStatus.Deleting, Pod: "orders-stream-2" }, () => "a pod drops the slot");
+            () => Find(harness)!.Status is { Phase: ChangeStreamStatus.Deleting, Pod: "orders-stream-3" }, () => "a pod drops the slot");
         Volatile.Write(ref mayDrop, true);
         await harness.UntilAsync(
             () => Find(harness) is null && harness.Pods(Names.Stream).Count == 0 && harness.Events("Dropped").Count == 1

@@ -15,7 +15,7 @@ internal static class StreamCommand
         "Manage change streams: every committed change, once, to Kafka or a folder (change data capture).\n\n"
             + "Example: ./redoubt stream create orders --to kafka://localhost:9092/shop")
     {
-        Make(), List(), Status(), Update(), Delete(),
+        Make(), List(), Status(), Update(), Resnapshot(), Delete(),
     };
 
     private static Command Make()
@@ -36,13 +36,13 @@ internal static class StreamCommand
             Description = "How numeric and money values are written. It cannot change later (default: precise, which is base64).",
         };
         decimals.AcceptOnlyFromAmong([.. DecimalHandlings.All]);
-        var truncates = SkipTruncates();
+        var (truncates, viaRoot) = (SkipTruncates(), ViaRoot());
         var kafka = new KafkaOptions();
         return OnOne(
             "create",
             "Create a stream. It publishes the existing rows, then every change. The first one may restart PostgreSQL once.",
             "orders --to kafka://localhost:9092/shop --tables orders,order_items",
-            [to, database, tables, schema, decimals, truncates, .. kafka.All],
+            [to, database, tables, schema, decimals, truncates, viaRoot, .. kafka.All],
             async (parsed, paths, name, say, cancellation) =>
             {
                 var stream = new StreamDefinition
@@ -54,6 +54,7 @@ internal static class StreamCommand
                     IncludeSchema = parsed.GetValue(schema),
                     DecimalHandling = DecimalHandlings.Stored(parsed.GetValue(decimals)),
                     SkipTruncates = IsOn(parsed, truncates) == true,
+                    PublishViaPartitionRoot = IsOn(parsed, viaRoot) == true,
                 };
                 stream = parsed.GetValue(to) is { } url ? StreamDestination.Apply(url, stream)
                     : stream with { Folder = Path.Combine(paths.Events, name) };
@@ -75,8 +76,8 @@ internal static class StreamCommand
         var all = new Option<bool>("--all-tables") { Description = "Stream all tables, also those created later." };
         var brokers = new Option<string?>("--brokers") { Description = "Addresses of the same Kafka cluster: HOST:PORT[,HOST:PORT]." };
         var kafka = new KafkaOptions();
-        var truncates = SkipTruncates();
-        Option[] options = [tables, all, truncates, brokers, .. kafka.All];
+        var (truncates, viaRoot) = (SkipTruncates(), ViaRoot());
+        Option[] options = [tables, all, truncates, viaRoot, brokers, .. kafka.All];
         foreach (var option in options)
         {
             option.Description = option.Description!.Split(" (default: ")[0].TrimEnd('.') + ".";
@@ -99,10 +100,11 @@ internal static class StreamCommand
                     Tables = parsed.GetValue(all) ? [] : ReadTables(parsed, tables),
                     Brokers = parsed.GetValue(brokers)?.Split(','),
                     SkipTruncates = IsOn(parsed, truncates),
+                    PublishViaPartitionRoot = IsOn(parsed, viaRoot),
                 };
                 if (change == new StreamChange())
                 {
-                    throw Wrong("Nothing is to be changed; give --tables, --all-tables, --skip-truncates or an option for Kafka.");
+                    throw Wrong("Nothing is to be changed; give --tables, --all-tables, or another option that --help lists.");
                 }
 
                 if (change.Brokers?.Select(StreamRules.BrokerProblem).FirstOrDefault(p => p is not null) is { } problem)
@@ -112,6 +114,22 @@ internal static class StreamCommand
 
                 var changed = await StreamClient.UpdateAsync(paths, name, change, say, cancellation);
                 return (changed, $"Updated stream {name}: {Scope(changed)} to {changed.Destination}{Snapshot(changed, paths)}");
+            });
+    }
+
+    private static Command Resnapshot()
+    {
+        var tables = Tables(" (default: all of the stream's).");
+        return OnOne(
+            "snapshot",
+            "Publish the rows of a stream's tables again, after a truncate event, as for a consumer that has come late.",
+            "orders --tables customers",
+            [tables],
+            async (parsed, paths, name, say, cancellation) =>
+            {
+                var change = new StreamChange { SnapshotRequests = SnapshotRequest.For(ReadTables(parsed, tables) ?? []) };
+                var changed = await StreamClient.UpdateAsync(paths, name, change, say, cancellation);
+                return (changed, $"Stream {name} has begun a new snapshot to {changed.Destination}{Snapshot(changed, paths)}");
             });
     }
 
@@ -188,7 +206,7 @@ internal static class StreamCommand
             }
 
             bool json = parsed.GetValue(output) == "json";
-            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: verb is "update" or "delete");
+            var paths = ClusterOptions.Paths(parsed, name, dir, destructive: verb is "update" or "snapshot" or "delete");
             var (shown, text) = await run(parsed, paths, named, (json ? Console.Error : Console.Out).WriteLine, cancellation);
             Console.WriteLine(json ? JsonSerializer.Serialize(shown, ClusterSpec.Json) : text);
             if (verb == "create")
@@ -209,12 +227,17 @@ internal static class StreamCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    private static Option<string?> SkipTruncates()
+    private static Option<string?> SkipTruncates() => Switch(
+        "--skip-truncates", "Publish no truncate events. Consumers then keep the rows that a TRUNCATE or a new snapshot has removed.");
+
+    private static Option<string?> ViaRoot() => Switch(
+        "--publish-via-partition-root", "Publish the partitions of a partitioned table to that table's topic, not each to its own.");
+
+    private static Option<string?> Switch(string name, string does)
     {
-        var option = new Option<string?>("--skip-truncates")
+        var option = new Option<string?>(name)
         {
-            Description = "Publish no truncate events. Consumers then keep the rows that a TRUNCATE or a new snapshot has removed. "
-                + "Alone it means on (default: off).",
+            Description = $"{does} Alone it means on (default: off).",
             Arity = ArgumentArity.ZeroOrOne,
         };
         option.AcceptOnlyFromAmong("on", "off");

@@ -14,6 +14,12 @@ public sealed record ChangeStreamSpec
     /// <summary>Names as in SQL; null: all tables.</summary>
     [JsonPropertyName("tables")] public IList<string>? Tables { get; init; }
 
+    /// <inheritdoc cref="Streams.StreamDefinition.PublishViaPartitionRoot"/>
+    [JsonPropertyName("publishViaPartitionRoot")] public bool? PublishViaPartitionRoot { get; init; }
+
+    /// <inheritdoc cref="Streams.StreamDefinition.SnapshotRequests"/>
+    [JsonPropertyName("snapshotRequests")] public IDictionary<string, string>? SnapshotRequests { get; init; }
+
     /// <summary>Null: the stream's name.</summary>
     [JsonPropertyName("topicPrefix")] public string? TopicPrefix { get; init; }
 
