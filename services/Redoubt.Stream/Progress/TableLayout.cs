@@ -23,7 +23,7 @@ internal sealed record TableLayout
     public required IReadOnlyList<LayoutColumn> Columns { get; init; }
 
     /// <summary>
-    /// A key for each version of an enum's label, with that label, and for each version of a composite type, at any depth of the columns.
+    /// A key for each version of an enum's label, with that label, and for each version of a composite type or a nested enum.
     /// </summary>
     public required IReadOnlyDictionary<string, string?> Types { get; init; }
 

@@ -66,18 +66,24 @@ internal static class Layouts
          ORDER BY c.oid, a.attnum
         """;
 
-    /// <summary>A label's <c>xmin</c> also tells of one that was renamed and renamed back.</summary>
+    /// <summary>
+    /// A label's <c>xmin</c> also tells of one that was renamed and renamed back. A new label may have had another name already. The
+    /// changes show that for a column of the enum, but not within an array, a range or a composite, so there the number of labels counts.
+    /// </summary>
     private static string TypesSql(string tables) => $"""
-        WITH RECURSIVE used(relation, type) AS (
-            SELECT attrelid, atttypid FROM pg_attribute WHERE attrelid IN ({tables}) AND attnum > 0 AND atttypid >= 16384
+        WITH RECURSIVE used(relation, type, nested) AS (
+            SELECT attrelid, atttypid, false FROM pg_attribute WHERE attrelid IN ({tables}) AND attnum > 0 AND atttypid >= 16384
             UNION
-            SELECT relation, part.type FROM used JOIN pg_type t ON t.oid = used.type, LATERAL (
+            SELECT relation, part.type, nested OR t.typtype <> 'd' FROM used JOIN pg_type t ON t.oid = used.type, LATERAL (
                 SELECT t.typbasetype UNION ALL SELECT t.typelem
                 UNION ALL SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0
                 UNION ALL SELECT rngsubtype FROM pg_range WHERE t.oid IN (rngtypid, rngmultitypid)) part(type)
              WHERE part.type >= 16384)
         SELECT relation::int8, concat(e.oid, '.', e.xmin), e.enumlabel::text FROM used JOIN pg_enum e ON e.enumtypid = used.type
-        UNION ALL
+        UNION
+        SELECT relation::int8, concat(type, '#', count(*)), NULL FROM used JOIN pg_enum ON enumtypid = type AND nested
+         GROUP BY relation, type
+        UNION
         SELECT relation::int8, (
                    SELECT concat(t.typrelid, ':', count(*), '-', count(*) FILTER (WHERE attisdropped))
                      FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0), NULL
