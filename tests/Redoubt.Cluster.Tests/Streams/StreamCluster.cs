@@ -14,6 +14,9 @@ public sealed class StreamCluster : IAsyncLifetime
 
     internal CommandClusters Clusters { get; } = new();
 
+    /// <summary>Its number of protection groups.</summary>
+    public int Groups { get; init; } = 1;
+
     public ClusterPaths Paths => new(Clusters.Dir(Name));
 
     public async ValueTask InitializeAsync() => await UpAsync(version: 18, "wal_level: logical", copies: 1);
@@ -21,7 +24,7 @@ public sealed class StreamCluster : IAsyncLifetime
     /// <summary>Starts it with the parameters of a YAML flow mapping.</summary>
     public async Task UpAsync(int version, string parameters, int copies, params string[] options)
     {
-        await Clusters.PlaceAsync(Name, copies, version);
+        await ClusterTemplate.PlaceAsync(Paths.Folder, Name, copies, Groups, version);
         string manifest = Clusters.Dir("source.yaml");
         await File.WriteAllTextAsync(manifest, "{apiVersion: redoubt.dev/v1alpha1, kind: DatabaseCluster, metadata: {name: source}, "
             + $"spec: {{postgres: {{version: {version}, parameters: {{{parameters}}}}}}}}}");

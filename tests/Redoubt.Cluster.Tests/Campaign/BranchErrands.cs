@@ -1,0 +1,188 @@
+using Redoubt.Cli.Branches;
+
+namespace Redoubt.Cluster.Tests.Campaign;
+
+/// <summary>What users do with branches during a campaign. Each branch has a ledger of its own, forked from what it showed first.</summary>
+internal sealed class BranchErrands(Subject subject)
+{
+    private const int MostBranches = 3, CommitsOfAVisit = 20;
+    private readonly List<Branch> _branches = [];
+
+    /// <summary>Names whose creation or deletion failed: each may exist or not.</summary>
+    private readonly HashSet<string> _doubtful = [];
+    private int _made;
+
+    /// <summary>Branches the present of the cluster, or of a branch.</summary>
+    public async Task CreateAsync(Random random)
+    {
+        await MakeRoomAsync();
+        var parent = _branches.Count > 0 && random.Next(2) == 0 ? _branches[random.Next(_branches.Count)] : null;
+        var ledger = await LedgerOfAsync(parent);
+        long[] least = ledger.Acknowledged;
+        var (name, database) = await AskToCreateAsync(parent, at: null, random);
+        long[] most = ledger.Attempted;
+        await AdoptAsync(name, parent, database, seen => ledger.Judge(seen, least, most));
+    }
+
+    /// <summary>Branches the cluster's past.</summary>
+    public async Task CreateAtAsync(Mark mark, Random random)
+    {
+        await MakeRoomAsync();
+        var (name, database) = await AskToCreateAsync(parent: null, new BranchPoint(mark.Lsn.Value), random);
+        await AdoptAsync(name, parent: null, database, mark.Judge);
+    }
+
+    /// <summary>Takes a snapshot, branches it, and deletes the snapshot.</summary>
+    public async Task CreateAtSnapshotAsync(Random random)
+    {
+        await MakeRoomAsync();
+        string snapshot = $"s{_made++}";
+        long[] least = subject.Ledger.Acknowledged;
+        await subject.RunAsync("snapshot", "create", snapshot, "--dir", subject.Cluster.Paths.Folder);
+        long[] most = subject.Ledger.Attempted;
+        var (name, database) = await AskToCreateAsync(parent: null, new BranchPoint(Snapshot: snapshot), random);
+        await subject.TryAsync(() => subject.RunAsync("snapshot", "delete", snapshot, "--dir", subject.Cluster.Paths.Folder));
+        await AdoptAsync(name, parent: null, database, seen => subject.Ledger.Judge(seen, least, most));
+    }
+
+    /// <summary>Checks a branch and commits to it.</summary>
+    public async Task VisitAsync(Random random)
+    {
+        if (_branches.Count == 0)
+        {
+            await CreateAsync(random);
+        }
+
+        await VisitAsync(_branches[random.Next(_branches.Count)]);
+    }
+
+    /// <summary>Resets a branch. One whose last reset failed comes first: it must be the old branch or a new one.</summary>
+    public async Task ResetAsync(Random random)
+    {
+        if (!_branches.Exists(CanReset))
+        {
+            await CreateAtAsync(await Mark.TakeAsync(subject.Gateway, subject.Ledger), random);
+        }
+
+        var branch = _branches.Find(b => b.ResetFrom is not null) ?? random.GetItems(_branches.FindAll(CanReset).ToArray(), 1)[0];
+        var parent = await LedgerOfAsync(branch.Parent);
+        if (branch.ResetFrom is { } from)
+        {
+            var shown = await branch.Database.ObserveAsync();
+            long[] own = branch.Ledger.Acknowledged;
+            if (Record.Exception(() => branch.Ledger.Judge(shown, own, own)) is not null)
+            {
+                parent.Judge(shown, from, parent.Attempted);
+            }
+        }
+
+        long[] least = parent.Acknowledged;
+        branch.ResetFrom ??= least;
+        await AskAsync(new BranchRequest(BranchVerb.Reset, branch.Name));
+        long[] most = parent.Attempted;
+        var seen = await branch.Database.ObserveAsync();
+        parent.Judge(seen, least, most);
+        (branch.Ledger, branch.ResetFrom) = (new Ledger(seen), null);
+        await VisitAsync(branch);
+    }
+
+    /// <summary>Demands that the list has each branch once and no other, and deletes those that were in doubt.</summary>
+    public async Task CheckListAsync()
+    {
+        string[] names = [.. (await AskAsync(new BranchRequest(BranchVerb.List))).Branches.Select(b => b.Name)];
+        Assert.Equal(_branches.Select(b => b.Name).Order(), names.Where(name => !_doubtful.Contains(name)).Order());
+        foreach (string name in names.Where(_doubtful.Contains))
+        {
+            await AskAsync(new BranchRequest(BranchVerb.Delete, name));
+            _doubtful.Remove(name);
+        }
+    }
+
+    /// <summary>Checks every branch through a compute that has nothing cached.</summary>
+    public async Task CheckAllAsync()
+    {
+        foreach (var branch in _branches)
+        {
+            await subject.TryAsync(() => subject.AskAsync("wipe", BranchCompute.NameOf(branch.Name)));
+            await CheckAsync(branch);
+        }
+    }
+
+    private static async Task CheckAsync(Branch branch)
+    {
+        long[] counts = branch.Ledger.Acknowledged;
+        branch.Ledger.Judge(await branch.Database.ObserveAsync(), counts, counts);
+    }
+
+    private bool CanReset(Branch branch) => branch.Parent is null || _branches.Contains(branch.Parent);
+
+    /// <summary>A parent that is a branch gets new commits first.</summary>
+    private async Task<Ledger> LedgerOfAsync(Branch? parent)
+    {
+        await (parent is null ? Task.CompletedTask : VisitAsync(parent));
+        return parent?.Ledger ?? subject.Ledger;
+    }
+
+    private async Task VisitAsync(Branch branch)
+    {
+        subject.Note($"write to {branch.Name}");
+        await CheckAsync(branch);
+        await using var writer = new LedgerWriter(branch.Database, branch.Ledger, client: _made % LedgerDatabase.Clients);
+        for (int commit = 0; commit < CommitsOfAVisit; commit++)
+        {
+            await Wait.UntilAsync($"a commit on {branch.Name}", writer.TryCommitAsync, describe: () => Task.FromResult($"{writer.Outage}"));
+        }
+    }
+
+    /// <summary>Deletes the oldest branch, whose children stay.</summary>
+    private async Task MakeRoomAsync()
+    {
+        if (_branches.Count == MostBranches)
+        {
+            string name = _branches[0].Name;
+            _branches.RemoveAt(0);
+            _doubtful.Add(name);
+            await AskAsync(new BranchRequest(BranchVerb.Delete, name));
+            _doubtful.Remove(name);
+        }
+    }
+
+    private async Task<(string Name, LedgerDatabase Database)> AskToCreateAsync(Branch? parent, BranchPoint? at, Random random)
+    {
+        string name = $"b{_made++}";
+        _doubtful.Add(name);
+        var answer = await AskAsync(
+            new BranchRequest(BranchVerb.Create, name) { From = parent?.Name, At = at, SleepAfterMs = random.Next(2) == 0 ? 1000 : null });
+        return (name, new LedgerDatabase($"branch {name}", answer.Branches[0].Uri));
+    }
+
+    private async Task AdoptAsync(string name, Branch? parent, LedgerDatabase database, Action<Observation> judge)
+    {
+        var seen = await database.ObserveAsync();
+        judge(seen);
+        _doubtful.Remove(name);
+        _branches.Add(new Branch(name, parent, database) { Ledger = new Ledger(seen) });
+        await VisitAsync(_branches[^1]);
+    }
+
+    private Task<BranchAnswer> AskAsync(BranchRequest request)
+    {
+        subject.Note($"branch {request.Verb} {request.Name} {request.From} {request.At}".TrimEnd());
+        return BranchCalls.AskAsync(subject.Cluster.Paths, request, default);
+    }
+
+    private sealed class Branch(string name, Branch? parent, LedgerDatabase database)
+    {
+        public string Name => name;
+
+        /// <summary>Null: the cluster.</summary>
+        public Branch? Parent => parent;
+
+        public LedgerDatabase Database => database;
+
+        public required Ledger Ledger { get; set; }
+
+        /// <summary>While a reset is in doubt: what the parent had when it was asked for.</summary>
+        public long[]? ResetFrom { get; set; }
+    }
+}
