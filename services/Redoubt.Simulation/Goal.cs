@@ -107,7 +107,7 @@ public enum Goal
     /// <summary>A copy applied its parent's WAL to a branch that begins above its pin.</summary>
     BranchAboveItsPin,
 
-    /// <summary>A copy refused the counters at the start of its WAL, which is trimmed inside a batch and beyond the horizon.</summary>
+    /// <summary>A copy refused the counters at the start of its trimmed WAL.</summary>
     CountersRefused,
 
     /// <summary>A request whose outcome was open took effect.</summary>

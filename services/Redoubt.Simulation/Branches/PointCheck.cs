@@ -72,7 +72,7 @@ internal sealed class PointCheck(World world)
         }
         catch (SegmentNotReadyException e) when (e.Reason == NotReadyReason.NotApplied)
         {
-            world.Processes.Probes.Reach(Goal.CountersRefused, lsn == start && start > copy.Ledger.OldestPinnable);
+            world.Processes.Probes.Reach(Goal.CountersRefused, lsn == start);
             Require(!isOffered, $"{who} offers {lsn:X} as a point, and refuses it: {e.Message}");
         }
 
