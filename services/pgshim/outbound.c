@@ -172,6 +172,7 @@ static _Bool check_value(char **value, void **extra, int source)
 {
     char list[MAX_LIST], *rest, *bound;
     int length = length_of_list(*value), port;
+    (void)extra;
     const char *suffix = *value + length;
     _Bool is_own = *suffix && !strcmp(suffix + strlen(FOR), copy_id);
     if (!is_own && source < ABI_PGC_S_CLIENT) **value = 0; /* inherited */
@@ -191,6 +192,7 @@ static _Bool check_value(char **value, void **extra, int source)
 
 static void assign_value(const char *value, void *extra)
 {
+    (void)extra;
     snprintf(allowed, sizeof allowed, "%.*s", length_of_list(value), value);
     setenv("REDOUBT_SHIM_OUTBOUND", allowed, 1);
 }

@@ -4,6 +4,7 @@
  */
 #ifndef PGSHIM_POSTGRES_ABI_H
 #define PGSHIM_POSTGRES_ABI_H
+#include <stddef.h>
 #include <stdint.h>
 
 #define ABI_OLDEST_MAJOR 17

@@ -77,7 +77,7 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
             members.Count(m => m.Segment.Group == state.Segment.Group && m.Disk != state.Disk) >= shape.Copies - shape.WriteQuorum;
     }
 
-    /// <summary>Has some segments compare their disks with sightings. A process that does not answer counts as silent from then on.</summary>
+    /// <summary>Has some segments compare their disks with sightings. One that does not answer counts as silent from then on.</summary>
     private static Task<(StorageTarget Target, ProcessState? State)[]> CompareAsync(
         (StorageTarget Target, ProcessState? State)[] answers, Func<SegmentState, bool> isAsked, List<Sighting> sightings, bool vouches,
         CancellationToken cancellation) => Task.WhenAll(answers.Select(async answer =>
