@@ -148,9 +148,10 @@ public sealed class BranchScheduleTests
         node.BranchDisk.Lose(branch.Volume, group: 0);
         network.Split(writer.Number);
         node.Start();
-        script.Until(() => node.Branches!.TryOpen(branch.Volume), "the parent is applied up to the pin");
+        script.Until(() => node.Groups[0].Pages.Applied >= branch.Truth.Origin, "the parent is applied up to the pin");
+        Assert.True(node.Branches!.TryOpen(branch.Volume));
         script.Schedule.RunFor(3);
-        Assert.Equal(1, node.Branches!.Members.Incomplete);
+        Assert.Equal(1, node.Branches.Members.Incomplete);
 
         network.Split();
         script.Until(() => writer.IsIdle, "the last records are acknowledged");
