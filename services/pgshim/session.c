@@ -176,6 +176,7 @@ static void restore_default(char *line)
 /* No rollback undoes these, so no function may do them to its caller: only the client, by a FunctionCall. The parameter stays empty. */
 static _Bool check_restore(char **value, void **extra, int source)
 {
+    (void)extra;
     char *line = *value, *kind;
     if (!line || !*line) return 1;
     if (source != ABI_PGC_S_SESSION) return 0;
@@ -200,6 +201,8 @@ static const char branch_is_not_here[] =
 
 static _Bool check_branch(char **value, void **extra, int source)
 {
+    (void)value;
+    (void)extra;
     if (source >= ABI_PGC_S_CLIENT) raise_error(ABI_ERROR, "55P02", branch_is_not_here, NULL);
     return 1;
 }

@@ -68,6 +68,7 @@ struct page { uintptr_t start, size; int protection; };
 /* The first object is the program. The loader has made the whole pages of PT_GNU_RELRO read-only. */
 static int find_protection(struct dl_phdr_info *program, size_t size, void *argument)
 {
+    (void)size;
     struct page *page = argument;
     int is_relro = 0;
     for (const ElfW(Phdr) *segment = program->dlpi_phdr; segment < program->dlpi_phdr + program->dlpi_phnum; segment++)

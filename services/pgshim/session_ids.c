@@ -56,6 +56,7 @@ static int pid_of(int id)
 /* The slot may have its next owner already. */
 static void give_up(int code, uintptr_t number)
 {
+    (void)code;
     uint64_t slot = slot_at((int) number);
     if (PID_OF(slot) == *pg.MyProcPid)
         __atomic_compare_exchange_n(&shared->slots[number], &slot, slot | GONE, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
@@ -87,6 +88,7 @@ static int random_id(void)
 /* A parallel worker gets its leader's value. 57P03 makes the gateway try again: the session's last backend may not have exited yet. */
 static _Bool check_id(int *id, void **extra, int source)
 {
+    (void)extra;
     if (source == ABI_PGC_S_DEFAULT) return 1;
     if (source != ABI_PGC_S_CLIENT || (*id != NEW_ID && *id < FIRST_ID)) return 0;
     if (!*pg.MyProcPort) return 1;

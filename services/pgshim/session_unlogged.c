@@ -84,6 +84,7 @@ static void run_utility(void *statement, const char *text, _Bool read_only, int 
 /* For deferred triggers and FunctionCall. */
 static void at_transaction_end(int event, void *argument)
 {
+    (void)argument;
     if (event == ABI_XACT_EVENT_PRE_COMMIT || event == ABI_XACT_EVENT_PRE_PREPARE) end_if_used();
 }
 
