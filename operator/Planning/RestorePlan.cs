@@ -146,7 +146,8 @@ internal static class RestorePlan
                 snapshot is null ? $"There is no DatabaseSnapshot {name} in this namespace: create it, or set another name in spec.bootstrap.snapshot"
                 : source is null ? $"DatabaseSnapshot {name} cannot be used: there is no DatabaseCluster {snapshot.Spec.Cluster}, whose storage holds it"
                 : $"DatabaseSnapshot {name} cannot be used: {snapshot.Status?.Message ?? "it is not ready yet"}",
-                Blocks: true) { IsTransient = SnapshotPhases.IsAwaited(snapshot) });
+                Blocks: true)
+            { IsTransient = SnapshotPhases.IsAwaited(snapshot) });
         }
         else if (!Differs(draft, $"{source.Metadata.Name} is", source.Spec.Postgres.Version, null))
         {

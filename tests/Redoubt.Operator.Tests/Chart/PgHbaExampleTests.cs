@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Redoubt.Operator.Tests.Chart;
 
 /// <summary>The manual's examples restrict the clients that they say, and lock nobody else out.</summary>
-public sealed class AccessExampleTests
+public sealed class PgHbaExampleTests
 {
     private static readonly List<JsonObject> Manifests =
     [
