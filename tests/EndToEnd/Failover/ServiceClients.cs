@@ -12,8 +12,8 @@ internal sealed class ServiceClients(Target target, Database database) : IAsyncD
 {
     private const string Branch = "preview", Readers = "Service -r";
 
-    /// <summary>No connection that begins later than this after the loss of a node may fail.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
+    /// <summary>The time that a lost node may take to leave the Services, however fast its primary is replaced.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(12);
 
     /// <summary>If one endpoint in three were lost, so many connections would miss it once in 3,000 runs.</summary>
     private const int Sample = 20;
@@ -37,24 +37,28 @@ internal sealed class ServiceClients(Target target, Database database) : IAsyncD
         Assert.Superset(new HashSet<string> { "gateway", "branch" }, there.Select(p => p.GetLabel("redoubt.dev/role")).ToHashSet());
     }
 
-    /// <summary>Waits for enough connections after the limit, stops the clients, and reports the last failure of each.</summary>
+    /// <summary>
+    /// For the time when the lost node's primary has been replaced: no later connection may fail. Waits for enough of them, stops the
+    /// clients, and reports the last failure of each.
+    /// </summary>
     public async Task VerifyAsync(TimeSpan lost)
     {
+        var limit = ((TimeSpan[])[lost + Grace, RowWriter.Now]).Max();
         await database.UntilAsync(
-            "new connections", () => Task.FromResult(_clients.TrueForAll(client => client.SuccessesSince(lost + Limit) >= Sample)));
+            "new connections", () => Task.FromResult(_clients.TrueForAll(client => client.SuccessesSince(limit) >= Sample)));
         await Task.WhenAll(_clients.Select(client => client.StopAsync()));
         foreach (var client in _clients)
         {
             var attempts = client.Attempts.Where(a => a.Began > lost).ToList();
             var failed = attempts.FindAll(a => a.Error is not null).ConvertAll(a => (a.Began - lost).TotalSeconds);
-            double answered = (attempts.Where(a => a.Error is null && a.Began > lost + Limit).Min(a => a.Ended) - lost).TotalSeconds;
+            double answered = (attempts.Where(a => a.Error is null && a.Began > limit).Min(a => a.Ended) - lost).TotalSeconds;
             Console.WriteLine(
                 $"{client.Name}: {failed.Count} of {attempts.Count} new connections failed, the last begun after "
                 + $"{failed.DefaultIfEmpty().Max():0.0} s; the first begun after the limit was answered after {answered:0.0} s");
         }
 
         // No gateway holds the clients of -r while the only replica is promoted: they may be refused, but not led to the lost node.
-        Assert.All(_clients, client => Assert.DoesNotContain(client.Attempts, a => a.Began > lost + Limit
+        Assert.All(_clients, client => Assert.DoesNotContain(client.Attempts, a => a.Began > limit
             && (client.Name == Readers ? (a.Error?.InnerException ?? a.Error) is TimeoutException : a.Error is not null)));
     }
 
