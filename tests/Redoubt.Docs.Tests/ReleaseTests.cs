@@ -19,7 +19,8 @@ public sealed partial class ReleaseTests
     {
         var chart = Repository.ReadYaml("charts/redoubt/Chart.yaml");
         Assert.Equal((Version, Version), (chart["version"].ToString(), chart["appVersion"].ToString()));
-        Assert.Equal($"## {Version}", File.ReadLines(Repository.PathOf("CHANGELOG.md")).First(line => line is ['#', '#', ..]));
+        var releases = File.ReadLines(Repository.PathOf("CHANGELOG.md")).Where(line => line is ['#', '#', ..] and not "## Unreleased");
+        Assert.Equal($"## {Version}", releases.First());
     }
 
     [Fact]
