@@ -40,6 +40,9 @@ internal sealed record StreamPosition
     public StreamPosition WithOptionsOf(StreamDefinition stream) =>
         this with { DecimalHandling = stream.DecimalHandling, Format = stream.DecimalHandling is null ? 1 : 2 };
 
+    /// <summary>Of a state that gets entries with a <see cref="TableState.Root"/>. Release 0.2.0 has one entry for a topic.</summary>
+    public StreamPosition WithPartitions() => this with { Format = Math.Max(Format, 2) };
+
     /// <exception cref="StreamException">The stream began with other options, as under an operator that did not know them.</exception>
     public void RequireOptionsOf(StreamDefinition stream)
     {

@@ -142,7 +142,7 @@ internal sealed class SnapshotRun(StreamOptions options, ReaderClient reader, De
             }
         }
 
-        var position = destination.Position;
+        var position = planned.Exists(table => table.Root is not null) ? destination.Position.WithPartitions() : destination.Position;
         if (position.Fingerprint is null || position.Fingerprint.End < pin)
         {
             position = position with { Fingerprint = await reader.FingerprintAsync(pin, cancellation) };

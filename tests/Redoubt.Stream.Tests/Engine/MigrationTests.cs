@@ -52,6 +52,7 @@ public sealed class MigrationTests(EngineCluster cluster)
         await stream.CatchUpAsync(engine, tables);
         Assert.Equal(cases.Select(one => (one.Table, one.Operations)), tables.Select(table => (table, stream.Operations(table))));
         await stream.CompareAsync(tables);
+        Assert.Equal(1, engine.Position!.Format);
         Assert.Equal("""{"id":1}""", stream.Kafka.Committed("t.public.whole")[^1].Key);
         Assert.Contains("'public.backup' has no replica identity", engine.Report.Message, StringComparison.Ordinal);
         await stream.ExecuteAsync("UPDATE backup SET id = 0");
@@ -125,6 +126,7 @@ public sealed class MigrationTests(EngineCluster cluster)
         await using var engine = stream.Start();
         string operations = "";
         await AfterAsync("SELECT", "rr");
+        Assert.Equal(2, engine.Position!.Format);
         await AfterAsync(
             "CREATE TABLE day3 (v int, id int NOT NULL, day int NOT NULL); INSERT INTO day3 VALUES (0, 3, 3);"
                 + "ALTER TABLE sales ATTACH PARTITION day3 FOR VALUES IN (3)",

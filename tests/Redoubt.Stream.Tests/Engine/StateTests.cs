@@ -48,9 +48,9 @@ public sealed class StateTests
     [Fact]
     public void Layouts_partitions_and_requests_are_read_and_written_as_they_were()
     {
-        var state = StreamState.Read(Fixture(variant: "-layout"), Shop);
+        var state = StreamState.Read(Fixture(2, "-layout"), Shop);
         Assert.Equal(1L << 48, state.Tables["shop.public.sales/16500"].FirstIndex);
-        Assert.Equal(Text(Fixture(variant: "-layout")), Text(state.ChangesSince(StreamState.Empty)));
+        Assert.Equal(Text(Fixture(2, "-layout")), Text(state.ChangesSince(StreamState.Empty)));
     }
 
     [Fact]
