@@ -403,7 +403,7 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         await dropped.AdmitAsync(segment, state, timeout.Token).ConfigureAwait(false);
         segment.Run = state.Run;
         state = await Greeting.FinishAsync(segment, state, writer.Volume, timeout.Token).ConfigureAwait(false);
-        _delay = state.State == SegmentStates.Repairing ? RebuildDelay : _delay;
+        _delay = state.State == SegmentStates.Repairing || state.Unchecked ? RebuildDelay : _delay;
         if (state.Epoch > writer.Volume.Epoch)
         {
             writer.Fence(state.Epoch, segment.Name);
