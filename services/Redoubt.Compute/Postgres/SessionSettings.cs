@@ -15,6 +15,9 @@ internal static class SessionSettings
         ("session_preload_libraries", ""),
         ("local_preload_libraries", ""),
 
+        // Gateways name their backends by session ID. Under its PID each would pass for a direct session, and prevent sleep.
+        ("redoubt.show_os_pids", "off"),
+
         // A verifier is no password, but it is nobody's to read.
         ("track_activities", "off"),
         ("log_statement", "none"),
