@@ -40,7 +40,8 @@ internal sealed class DurabilityWatch(
     /// <summary>A disk that the schedule has lost or damaged is what the spare copies are for.</summary>
     private bool HoldsOrIsExcused(string disk, int group, ulong end, ulong epoch)
     {
-        for (int i = 0; i < processes.All.Count; i++)
+        // The newest process first: a snapshot of a retired process's disk may have been put back into its successor.
+        for (int i = processes.All.Count - 1; i >= 0; i--)
         {
             var node = processes.All[i];
             if (node.DiskIds[group] == disk)
