@@ -3,13 +3,13 @@ using Npgsql;
 
 namespace Redoubt.EndToEnd.Failover;
 
-/// <summary>Opens a connection to one address every half second, whether or not the earlier ones hang, and runs a query on it.</summary>
+/// <summary>Opens a connection to one address every second, whether or not the earlier ones hang, and runs a query on it.</summary>
 internal sealed class NewConnections : IAsyncDisposable
 {
     /// <summary>The gateway holds a client until its server is back. Only one that was led to the lost node waits this out.</summary>
     public const int TimeoutSeconds = 30;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly NpgsqlDataSource _source;
     private readonly CancellationTokenSource _stop = new();
