@@ -82,6 +82,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         catalog.Remove(branch.Volume);
         await computes.StopAsync(branch.Volume);
         host.Folder.Delete(branch.Volume);
+        host.Folder.DeleteNamed(branch.Name);
         BranchCompute.DeleteLog(host.Paths, branch.Name);
     }
 

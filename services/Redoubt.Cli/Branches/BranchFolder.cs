@@ -58,6 +58,9 @@ internal sealed class BranchFolder(ClusterPaths paths)
 
     public void Delete(string volume) => File.Delete(RecordFile(volume));
 
+    /// <summary>Deletes the records that failed resets of a deleted branch have left.</summary>
+    public void DeleteNamed(string name) => Volumes.Where(volume => TryRead(volume)?.Name == name).ToList().ForEach(Delete);
+
     /// <summary>Notes durably that a branch is closed for the cluster that copies it.</summary>
     public void MarkDetaching(string volume, string cluster)
     {
