@@ -64,7 +64,7 @@ public sealed class TopicTests(EngineCluster cluster)
     [Fact]
     public async Task A_compacted_topic_of_an_earlier_limit_gets_large_rows_and_no_truncates()
     {
-        await using var stream = await cluster.StreamAsync("postgres", "kept");
+        await using var stream = await cluster.StreamAsync("postgres", "bulk");
         var definition = stream.Definition;
         stream.Definition = definition with
         {
@@ -72,18 +72,18 @@ public sealed class TopicTests(EngineCluster cluster)
             DecimalHandling = DecimalHandlings.AsString,
             Kafka = definition.Kafka! with { MaxEventBytes = 4 << 20 },
         };
-        stream.Kafka.SetTopic("t.public.kept", 1, "compact");
-        await stream.ExecuteAsync("CREATE TABLE kept (id int PRIMARY KEY, n numeric(9,2), body text); INSERT INTO kept VALUES (1, 9.9)");
+        stream.Kafka.SetTopic("t.public.bulk", 1, "compact");
+        await stream.ExecuteAsync("CREATE TABLE bulk (id int PRIMARY KEY, n numeric(9,2), body text); INSERT INTO bulk VALUES (1, 9.9)");
         await using (var engine = stream.Start())
         {
-            await stream.CatchUpAsync(engine, "kept");
-            await stream.ExecuteAsync("TRUNCATE kept; INSERT INTO kept VALUES (2, 'NaN', repeat('x', 2000000))");
-            await stream.CatchUpAsync(engine, "kept");
+            await stream.CatchUpAsync(engine, "bulk");
+            await stream.ExecuteAsync("TRUNCATE bulk; INSERT INTO bulk VALUES (2, 'NaN', repeat('x', 2000000))");
+            await stream.CatchUpAsync(engine, "bulk");
         }
 
         Assert.Equal(
             ["9.90", "NAN"],
-            stream.Kafka.Committed("t.public.kept")
+            stream.Kafka.Committed("t.public.bulk")
                 .Select(record => JsonElement.Parse(record.Value!).GetProperty("after").GetProperty("n").GetString()));
 
         stream.Definition = definition;
