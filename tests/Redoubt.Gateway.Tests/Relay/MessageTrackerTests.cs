@@ -64,16 +64,20 @@ public sealed class MessageTrackerTests
         var (requests, answers) = Dialogues[2];
         byte[] sent = [.. requests.SelectMany(bytes => bytes)], received = Answers(answers);
         var tracker = new MessageTracker(MessageTracker.LargeMessageLimit);
-        long before = 0;
-        for (int round = -100; round < 10_000; round++)
+        var allocated = Enumerable.Range(0, 20).Select(_ =>
         {
-            before = round == 0 ? GC.GetAllocatedBytesForCurrentThread() : before;
-            tracker.FromClient(sent);
-            tracker.FromServer(received);
-        }
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            for (int round = 0; round < 500; round++)
+            {
+                tracker.FromClient(sent);
+                tracker.FromServer(received);
+            }
 
-        // The buffer pool may be trimmed meanwhile; an object for each round would be 240 kB.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 20_000);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }).Order().ToList();
+
+        // Now and then the runtime grows a cache of its own on this thread, or has trimmed the buffer pool.
+        Assert.Equal(0, allocated[allocated.Count * 3 / 4]);
     }
 
     [Fact]
