@@ -3,7 +3,7 @@ using Xunit.v3;
 
 namespace Redoubt.EndToEnd;
 
-/// <summary>Starts the longest collections first, so that none of them runs by itself at the end.</summary>
+/// <summary>Starts the longest collections first, so that none of them runs by itself at the end, and the serial phase last.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest = [Collections.Standard, Collections.Small, nameof(RestoreInPlaceTests)];
@@ -14,6 +14,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     [
         .. testCollections
             .OrderBy(c => Longest.TakeWhile(name => !c.TestCollectionDisplayName.Contains(name, StringComparison.Ordinal)).Count())
+            .ThenBy(c => c.TestCollectionDisplayName == Collections.Alone)
             .ThenBy(c => c.TestCollectionDisplayName, StringComparer.Ordinal),
     ];
 }

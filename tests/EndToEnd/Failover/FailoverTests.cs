@@ -6,16 +6,13 @@ using k8s.Models;
 namespace Redoubt.EndToEnd.Failover;
 
 /// <summary>
-/// Failures of nodes and of the control plane while a client writes through -rw. Each test ends by looking for every acknowledged row, and
+/// Failures of kubelets and the control plane while a client writes through -rw. Each test ends by looking for every acknowledged row, and
 /// for errors that a connection pool does not retry.
 /// </summary>
 [Collection(Collections.Alone)]
 public sealed class FailoverTests(InstalledFixture installed, FailoverFixture shared) : IClassFixture<FailoverFixture>, IAsyncDisposable
 {
     private const string Policy = "pods-name-their-team";
-
-    /// <summary>How long a primary answers without being confirmed by storage, and a margin.</summary>
-    private static readonly TimeSpan PrimaryLease = TimeSpan.FromSeconds(12);
 
     /// <summary>How long a fault is kept up to see that something does not happen.</summary>
     private static readonly TimeSpan Observation = TimeSpan.FromSeconds(Tier.IsSoak ? 60 : 10);
@@ -27,19 +24,6 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
     /// <summary>A test that passes has undone its faults; the fixture takes back the controller manager's flags, once for all.</summary>
     public ValueTask DisposeAsync() =>
         TestContext.Current.TestState?.Result == TestResult.Failed ? new(Cluster.RestoreAsync()) : ValueTask.CompletedTask;
-
-    [Fact]
-    public Task A_replica_is_promoted_while_the_cut_off_node_is_still_Ready_and_the_old_primary_never_serves_again() =>
-        LoseNodeAsync(Cluster.CutAsync, Cluster.MendAsync, withLeader: false);
-
-    [Fact]
-    public Task A_replica_is_promoted_while_the_powered_off_node_of_primary_and_leading_operator_is_still_Ready() =>
-        LoseNodeAsync(Cluster.PowerOffAsync, Cluster.PowerOnAsync, withLeader: true);
-
-    [Fact]
-    [Soak]
-    public Task A_replica_is_promoted_while_the_cut_off_node_of_primary_and_leading_operator_is_still_Ready() =>
-        LoseNodeAsync(Cluster.CutAsync, Cluster.MendAsync, withLeader: true);
 
     [Fact]
     public Task While_all_nodes_are_NotReady_no_pod_is_deleted_and_the_status_says_that_the_primary_serves() => AllNodesNotReadyAsync(
@@ -72,7 +56,7 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
         var database = await shared.DatabaseAsync();
         await using var bystander = await Ledger.StartAsync(await installed.StandardAsync());
         var (primary, replica) = await database.HealthyAsync();
-        await KeepNodesReadyAsync();
+        await Cluster.KeepNodesReadyAsync();
         await using var writer = await database.WriteAsync();
         var before = await database.NextCommitAsync(writer);
         var operators = new OperatorPlacement(Target);
@@ -123,7 +107,7 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
     {
         var database = await shared.DatabaseAsync();
         var (_, replica) = await database.HealthyAsync();
-        await KeepNodesReadyAsync();
+        await Cluster.KeepNodesReadyAsync();
         await using var writer = await database.WriteAsync();
         var before = await database.NextCommitAsync(writer);
 
@@ -257,44 +241,6 @@ public sealed class FailoverTests(InstalledFixture installed, FailoverFixture sh
             .ToList();
         Assert.NotEmpty(counters);
         return counters.Sum(line => long.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
-    }
-
-    /// <summary>Makes the order independent of the machine's speed: an operator that waits for NotReady misses every deadline.</summary>
-    private Task KeepNodesReadyAsync() =>
-        Cluster.StartAsync(Component.ControllerManager, "--leader-elect=false", "--node-monitor-grace-period=1h");
-
-    private async Task LoseNodeAsync(Func<string, Task> lose, Func<string, Task> bringBack, bool withLeader)
-    {
-        var database = await shared.DatabaseAsync();
-        var (primary, replica) = await database.SettledAsync();
-        string node = primary.Spec.NodeName;
-        await using var clients = new ServiceClients(Target, database.Database);
-        await clients.StartAsync(node);
-        await new OperatorPlacement(Target).ArrangeAsync(node, withLeader);
-        await KeepNodesReadyAsync();
-        await using var writer = await database.WriteAsync();
-        await using var stale = database.WriteTo(primary);
-        await database.NextCommitAsync(stale);
-        var before = await database.NextCommitAsync(writer);
-
-        await lose(node);
-        var lost = RowWriter.Now;
-        var first = await database.CommitOnNewPrimaryAsync(writer, before);
-        Assert.Contains(node, await Target.ReadyNodesAsync());
-        TestContext.Current.TestOutputHelper?.WriteLine($"next commit after {(first.Acknowledged - lost).TotalSeconds:0.0} s");
-        await database.UntilAsync("the status to name the new primary and the lost copy", async () =>
-            await database.StatusAsync() is var status
-            && (string?)status["primary"] == replica.Name() && (string?)status["segmentsReady"] == "2/3"
-            && (await database.Database.ConditionAsync("Ready")).Status == "True");
-        Assert.DoesNotContain("NodeStarved", (await database.StatusAsync()).ToJsonString(), StringComparison.Ordinal);
-        await clients.VerifyAsync(lost);
-
-        await bringBack(node);
-        Assert.Equal(replica.Uid(), (await database.HealthyAsync()).Primary.Uid());
-        Assert.Equal(first.Server, (await database.NextCommitAsync(writer)).Server);
-        await database.VerifyAsync(writer, stale);
-        Assert.DoesNotContain(writer.Commits.Concat(stale.Commits), c => c.Server == before.Server && c.Sent > lost);
-        Assert.DoesNotContain(writer.Reads.Concat(stale.Reads), read => read.Server == before.Server && read.Sent > lost + PrimaryLease);
     }
 
     /// <param name="fault">Makes Kubernetes mark every node NotReady.</param>

@@ -58,8 +58,14 @@ internal sealed class ServiceClients(Target target, Database database) : IAsyncD
         }
 
         // No gateway holds the clients of -r while the only replica is promoted: they may be refused, but not led to the lost node.
-        Assert.All(_clients, client => Assert.DoesNotContain(client.Attempts, a => a.Began > limit
-            && (client.Name == Readers ? (a.Error?.InnerException ?? a.Error) is TimeoutException : a.Error is not null)));
+        var late = _clients.SelectMany(client => client.Attempts
+            .Where(a => a.Began > limit && a.Error is { } e && (client.Name != Readers || (e.InnerException ?? e) is TimeoutException))
+            .Select(a => $"{client.Name}, {(a.Began - lost).TotalSeconds:0} to {(a.Ended - lost).TotalSeconds:0} s: {a.Error!.Message}"))
+            .ToList();
+        if (late.Count > 0)
+        {
+            Assert.Fail($"Connections failed after the loss of the node:\n{string.Join('\n', late)}\n{await database.StoryAsync()}");
+        }
     }
 
     /// <summary>Leaves the database as it was.</summary>

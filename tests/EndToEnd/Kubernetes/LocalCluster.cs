@@ -10,7 +10,7 @@ namespace Redoubt.EndToEnd;
 
 /// <summary>
 /// The three-node Kubernetes of tests/kubernetes, in whose network this process runs, and the faults that it can be given. A test that
-/// injects one belongs to <see cref="Collections.Alone"/> and ends with <see cref="RestoreAsync"/>.
+/// injects one belongs to a serial collection (<see cref="Collections"/>) and ends with <see cref="RestoreAsync"/>.
 /// </summary>
 public sealed class LocalCluster : Target
 {
@@ -79,6 +79,9 @@ public sealed class LocalCluster : Target
             // Something else ended it first.
         }
     }
+
+    /// <summary>Makes an order independent of the machine's speed: an operator that waits for NotReady misses every deadline.</summary>
+    public Task KeepNodesReadyAsync() => StartAsync(Component.ControllerManager, "--leader-elect=false", "--node-monitor-grace-period=1h");
 
     /// <summary>Pulls a node's cable: its processes go on, and packets vanish without an answer.</summary>
     public Task CutAsync(string node) => InjectAsync(("mend", node), "cut", node);
