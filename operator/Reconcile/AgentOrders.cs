@@ -9,9 +9,7 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.Tls;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Reconcile;
-#pragma warning restore CA1716
 
 /// <summary>Signs orders with the cluster's CA and sends them to agents. The monitor gets the answer, or hears of the failure.</summary>
 public sealed class AgentOrders(HttpClient http, ObjectCaches caches, DataPlaneMonitor monitor, Repeats repeats, ILogger log)

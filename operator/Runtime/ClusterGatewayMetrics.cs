@@ -1,9 +1,7 @@
 using Prometheus;
 using Redoubt.Control.Resources;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Runtime;
-#pragma warning restore CA1716
 
 /// <summary>The gateways and the sleep of each cluster. A cluster without gateways has no series.</summary>
 public sealed class ClusterGatewayMetrics(IMetricFactory factory)

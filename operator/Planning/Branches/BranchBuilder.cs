@@ -10,9 +10,7 @@ using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Protocol.Tls;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Planning.Branches;
-#pragma warning restore CA1716
 
 /// <summary>
 /// The Secrets and the pod of a branch. Whoever uses a branch may be its superuser and read the pod's files, so the pod mounts one Secret,

@@ -6,9 +6,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Protocol.Tls;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Planning.Gateways;
-#pragma warning restore CA1716
 
 /// <summary>A gateway's pod, and the objects around the gateways.</summary>
 public static class GatewayBuilder

@@ -2,9 +2,7 @@ using k8s.Models;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Planning.Retention;
-#pragma warning restore CA1716
 
 /// <summary>
 /// Keeps what may outlive a cluster in line with <c>spec.deletionPolicy</c>. The builders cover the objects that are still applied.

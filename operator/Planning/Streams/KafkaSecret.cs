@@ -1,9 +1,7 @@
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Planning.Streams;
-#pragma warning restore CA1716
 
 /// <summary>A user's Secret that a stream's pod mounts.</summary>
 /// <param name="Field">The field that names it.</param>

@@ -2,9 +2,7 @@ using System.Collections.Concurrent;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol.V1;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Reconcile.Branches;
-#pragma warning restore CA1716
 
 /// <summary>
 /// What each cluster's storage last said of its branches. The answer to a call wins over a list that was asked for before it came, so a

@@ -6,9 +6,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Runtime;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Reconcile.Streams;
-#pragma warning restore CA1716
 
 /// <summary>
 /// Brings each change stream a step further: observe, plan, do, tell. It runs apart from the loop of the clusters, which are looked after

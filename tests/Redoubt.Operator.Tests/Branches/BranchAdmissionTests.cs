@@ -1,8 +1,6 @@
 using Redoubt.Operator.Tests.Runtime;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Branches;
-#pragma warning restore CA1716
 
 /// <summary>What the API server says about a DatabaseBranch.</summary>
 [Full]

@@ -7,9 +7,7 @@ using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Tests.Plans;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Gateways;
-#pragma warning restore CA1716
 
 /// <summary>The golden cases' inputs with two gateways that are ready, and ways to vary them.</summary>
 internal static class GatewayCases

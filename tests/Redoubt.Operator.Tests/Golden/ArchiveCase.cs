@@ -1,9 +1,7 @@
 using System.Text.Json.Serialization;
 using Redoubt.Control.Status;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Golden;
-#pragma warning restore CA1716
 
 /// <summary>What a copy says of an archive to which it has uploaded everything.</summary>
 internal sealed class ArchiveCase

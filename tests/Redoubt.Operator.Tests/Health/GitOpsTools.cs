@@ -4,9 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Tests.Chart;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Health;
-#pragma warning restore CA1716
 
 /// <summary>How Flux and Argo CD judge an object.</summary>
 internal static class GitOpsTools

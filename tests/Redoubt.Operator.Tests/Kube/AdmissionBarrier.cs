@@ -1,9 +1,7 @@
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Runtime;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Kube;
-#pragma warning restore CA1716
 
 /// <summary>
 /// Admission reads quotas and LimitRanges from caches that lag behind. A cache takes changes in order, so it has a test's change once it

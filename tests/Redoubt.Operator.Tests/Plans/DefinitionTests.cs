@@ -5,9 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Redoubt.Operator.Reconcile;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Plans;
-#pragma warning restore CA1716
 
 /// <summary>Which definitions on the server an operator replaces with its own.</summary>
 public sealed class DefinitionTests

@@ -8,9 +8,7 @@ using Redoubt.Operator.Planning.Streams;
 using Redoubt.Operator.Tests.Gateways;
 using Redoubt.Operator.Tests.Plans;
 
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only; the finding goes to the first file of the namespace.
 namespace Redoubt.Operator.Tests.Streams;
-#pragma warning restore CA1716
 
 /// <summary>The stream <c>orders</c> of the golden cases' cluster, and ways to vary it.</summary>
 internal static class StreamCases

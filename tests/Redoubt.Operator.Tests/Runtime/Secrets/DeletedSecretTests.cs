@@ -1,6 +1,4 @@
-#pragma warning disable CA1716 // Operator is a keyword of Visual Basic only.
 namespace Redoubt.Operator.Tests.Runtime.Secrets;
-#pragma warning restore CA1716
 
 /// <summary>A Secret is deleted to get new keys, also while the operator carries out a plan that has read the old ones.</summary>
 public sealed class DeletedSecretTests
