@@ -37,7 +37,7 @@ internal sealed class LocalIssuer(
     private TlsIdentity? _identity;
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
 
-    /// <summary>A process has been started or stopped. Once all are members, the issuer only polls until then.</summary>
+    /// <summary>A process has been started, stopped or cut off. Once all are members, the issuer only polls until then.</summary>
     public void Resume() => _changes.Writer.TryWrite(true);
 
     /// <summary>Runs a round, and tells whether the process is a member then. Other disks of its copy may be erased if so.</summary>
@@ -107,11 +107,8 @@ internal sealed class LocalIssuer(
                 using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 timeout.CancelAfter(poll);
                 await ((Task)_changes.Reader.ReadAsync(timeout.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (timeout.IsCancellationRequested)
-                {
-                    isSettled = false;
-                }
-                else
+                isSettled = false;
+                if (!timeout.IsCancellationRequested)
                 {
                     _sinceChange.Restart();
                 }

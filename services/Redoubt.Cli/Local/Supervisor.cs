@@ -254,6 +254,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 // Storage keeps the switch: compute is cut off when no copy hears it.
                 var switches = targets.SelectMany(t => t.Is.Role == ProcessRoles.Storage ? [t] : _processes.Where(p => p.Is.Role == ProcessRoles.Storage)).Distinct();
                 await Task.WhenAll(switches.Where(t => t.Pid is not null).Select(t => PostAsync(t, kind)));
+                _issuer.Resume();
                 return $"{kind}ed {Names(targets)}";
             case "slow":
                 await PostAsync(Only(targets, ProcessRoles.Storage, kind), $"slow?ms={amount}");

@@ -71,7 +71,11 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     private List<Sighting> SightingsOf(VolumeConfiguration record, List<Sighting> seen, List<SegmentState> states)
     {
         var members = states.FindAll(s => new Quorum(record, shape, (int)s.Segment.Group).SeatOf(s.Disk).InMembers);
-        return Sightings.After(seen, states.Where(s => seen.Exists(known => known.IsOf(s)) || HasWitnesses(s)), record);
+        return Sightings.After(seen.Select(Latest), states.Where(s => seen.Exists(known => known.IsOf(s)) || HasWitnesses(s)), record);
+
+        // Members may have seen a silent disk further. Only the same run counts: another one may be that of a disk that was put back.
+        Sighting Latest(Sighting known) => states.Exists(known.IsOf) ? known : members.SelectMany(member => member.Seen)
+            .Where(s => (s.Group, s.Disk, s.Run) == (known.Group, known.Disk, known.Run)).Prepend(known).MaxBy(s => s.Version)!;
 
         bool HasWitnesses(SegmentState state) =>
             members.Count(m => m.Segment.Group == state.Segment.Group && m.Disk != state.Disk) >= shape.Copies - shape.WriteQuorum;

@@ -23,7 +23,7 @@ internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarge
         copies.Sort((a, b) => a.Index.CompareTo(b.Index));
         int blocking = new Quorum(null, shape, 0).Needed(QuorumKind.Blocking);
         var groups = Enumerable.Range(0, shape.Groups).Select(g => copies.ConvertAll(c => c.Segments[g])).ToList();
-        var chosen = groups.ConvertAll(group => Choose(record, group));
+        var chosen = groups.ConvertAll(group => Choose(record, group, blocking));
         bool isNeeded = groups.Exists(group => group.Count(s => IsMember(record, s)) < blocking);
         if (!isNeeded || chosen.Exists(group => group.Count < blocking) || groups.Zip(chosen).Any(g => HasLearnerAhead(g.First, g.Second)))
         {
@@ -51,8 +51,10 @@ internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarge
     private static (ulong Epoch, ulong Scl) PositionOf(SegmentState state) => (state.Truncations.LastOrDefault()?.Epoch ?? 0, state.Scl);
 
     /// <summary>Disks from before an earlier restore never mix with disks from after it: the same epoch may have other WAL there.</summary>
-    private static List<SegmentState> Choose(VolumeConfiguration record, List<SegmentState> group) =>
-        group.TrueForAll(s => s.Abandoned || s.Epoch == 0) && group.Exists(s => s.Abandoned)
-            ? group.FindAll(s => s.Abandoned)
-            : group.FindAll(s => !s.Abandoned && (s.FormerMember || IsMember(record, s)));
+    private static List<SegmentState> Choose(VolumeConfiguration record, List<SegmentState> group, int blocking)
+    {
+        var later = group.FindAll(s => !s.Abandoned && (s.FormerMember || IsMember(record, s)));
+        bool areAllOlder = group.TrueForAll(s => s.Abandoned || s.Epoch == 0 || (s.FormerMember && !IsMember(record, s)));
+        return areAllOlder && later.Count < blocking ? group.FindAll(s => s.Abandoned) : later;
+    }
 }

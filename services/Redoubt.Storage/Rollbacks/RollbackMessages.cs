@@ -5,7 +5,8 @@ internal static partial class RollbackMessages
 {
     public const string Unchecked = "just started: does not vote until other copies or the issuer have confirmed that its disk is current";
 
-    public const string Abandoned = "this disk is from before the volume was restored from other disks; empty it";
+    public const string Abandoned = "this disk is from before the volume was restored from other disks; to go back to it, "
+        + "put back or empty all the others; if the volume is open, empty it";
 
     public const string Waiting = "this disk was put back or replaced, and does not vote; the operator or the supervisor makes it "
         + "a member again when the other copies answer: start them, or give a lost one an empty disk";
