@@ -4,13 +4,17 @@ using Redoubt.Simulation.Volume;
 
 namespace Redoubt.Simulation;
 
-/// <summary>Takes a snapshot of all disks among the faults of a schedule, and puts them all back when the schedule has ended.</summary>
+/// <summary>
+/// Takes a snapshot of all disks among the faults of a schedule, and puts them all back when the schedule has ended. A replica runs from
+/// the snapshot on.
+/// </summary>
 internal sealed class Disaster
 {
     private const int PatienceSeconds = 90;
     private readonly Schedule _schedule;
     private readonly Random _random;
     private Backup? _backup;
+    private Replica? _replica;
 
     public Disaster(Schedule schedule, SimulatedTime time, Random random, TimeSpan faults)
     {
@@ -21,12 +25,12 @@ internal sealed class Disaster
             if (schedule.IsStill && schedule.AcknowledgedEnd >= VdlRecovery.FirstRecord
                 && schedule.Nodes.All(n => !(n.IsDamaged && n.WasPutBack)))
             {
-                _backup = schedule.BackUp();
+                (_backup, _replica) = (schedule.BackUp(), schedule.StartReplica());
             }
         });
     }
 
-    /// <summary>The volume must open with all that was acknowledged before the snapshot, commit, and become whole.</summary>
+    /// <summary>The volume must open with all commits from before the snapshot, commit, and become whole, as must the replica.</summary>
     /// <returns>What it has failed to do; null: nothing.</returns>
     public string? Strike()
     {
@@ -35,6 +39,8 @@ internal sealed class Disaster
             return null;
         }
 
+        // A replica that is cut off sees neither the epoch nor the WAL's end go back.
+        _schedule.Network.CutOff(Replica.Number, _random.Next(2) == 0);
         _schedule.Restore(_backup);
         if (_random.Next(3) == 0)
         {
@@ -54,12 +60,14 @@ internal sealed class Disaster
             return _schedule.Violation ?? "nothing commits after all disks were put back";
         }
 
+        _schedule.RunFor(_random.NextDouble());
         writer.FallSilent();
+        _schedule.Network.CutOff(Replica.Number, false);
         string? wrong = "the writer is not idle";
         for (int second = 0; second < PatienceSeconds && wrong is not null && _schedule.Violation is null; second++)
         {
             _schedule.RunFor(1);
-            wrong = writer.IsIdle ? _schedule.WhatCopyIsNotWhole() : wrong;
+            wrong = writer.IsIdle ? _schedule.WhatCopyIsNotWhole() ?? _replica!.WhatDiffers : wrong;
         }
 
         return _schedule.Violation ?? (wrong is null ? null : $"after all disks were put back, {wrong}");

@@ -37,6 +37,13 @@ public sealed partial class Schedule
         return _writers[^1];
     }
 
+    internal Replica StartReplica()
+    {
+        var replica = new Replica(_shape, _time, _network, _random, _processes, _truth);
+        _ = replica.RunAsync();
+        return replica;
+    }
+
     /// <summary>Starts a process with an empty disk for a copy, at another address, and has the issuer make it the member.</summary>
     internal StorageNode StartSuccessor(int copy)
     {

@@ -44,12 +44,18 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
                 bool wasDamaged = before.IsDamaged || node.MayLack(volume);
                 if (before.Disks == disks)
                 {
-                    string who = $"storage-{node.Index} {volume} group {group.Group}";
-                    Require(wasDamaged || scl >= before.Scl || before.Scl < FirstRecord || scl >= LowestCut(group, before.CutEpoch), $"{who} went back from {before.Scl:X} to {scl:X}, and no truncation says so");
-                    Require(epoch >= before.Epoch, $"{who} obeyed epoch {before.Epoch} and obeys {epoch}");
-                    Require(before.Life != group || vdl >= before.Vdl || before.Vdl < FirstRecord, $"{who} knew the VDL {before.Vdl:X} and says {vdl:X}");
-                    Require(vdl <= truth.End || vdl < FirstRecord || truth.Pinned.Contains(vdl), $"{who} says the VDL is {vdl:X}; up to {truth.End:X} it is");
-                    Require(applied <= truth.End || applied < FirstRecord || applied <= truth.Pinned.Max, $"{who} has applied {applied:X}; durable is {truth.End:X}");
+                    string? wrong =
+                        !wasDamaged && scl < before.Scl && before.Scl >= FirstRecord && scl < LowestCut(group, before.CutEpoch)
+                            ? $"went back from {before.Scl:X} to {scl:X}, and no truncation says so"
+                        : epoch < before.Epoch ? $"obeyed epoch {before.Epoch} and obeys {epoch}"
+                        : before.Life == group && vdl < before.Vdl && before.Vdl >= FirstRecord ? $"knew the VDL {before.Vdl:X} and says {vdl:X}"
+                        : vdl > truth.End && vdl >= FirstRecord && !truth.Pinned.Contains(vdl) ? $"says the VDL is {vdl:X}; up to {truth.End:X} it is"
+                        : applied > truth.End && applied >= FirstRecord && applied > truth.Pinned.Max ? $"has applied {applied:X}; durable is {truth.End:X}"
+                        : null;
+                    if (wrong is not null)
+                    {
+                        throw new SimulationException($"storage-{node.Index} {volume} group {group.Group} {wrong}");
+                    }
                 }
 
                 _seen[(node.Number, group.Group)] = new Seen(group, disks, epoch, cut, scl, applied, vdl, highest, node.MayLack(volume));
@@ -106,14 +112,6 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         }
 
         return null;
-    }
-
-    private static void Require(bool condition, string message)
-    {
-        if (!condition)
-        {
-            throw new SimulationException(message);
-        }
     }
 
     private static ulong LowestCut(GroupCopy group, ulong knownEpoch) =>

@@ -39,6 +39,51 @@ public sealed class OlderDiskScheduleTests
             RequireWaitForSecondZone(schedule);
         });
 
+    [Fact]
+    public void The_issuer_records_what_members_know_of_a_silent_disk() => Run(copies: 3, groups: 2, seeds: 2, (schedule, writer) =>
+    {
+        var (older, witness, late) = (schedule.Nodes[0], schedule.Nodes[1], schedule.Nodes[2]);
+        schedule.Network.CutOff(late.Number, true);
+        var disk = older.SnapshotDisk();
+        schedule.RunFor(10);
+        writer.Die();
+        older.Crash(power: false);
+        schedule.Issuer.Resume();
+        schedule.RunFor(5);
+        witness.Crash(power: false);
+        late.Crash(power: false);
+        schedule.Network.CutOff(late.Number, false);
+        older.PutBack(disk);
+        older.Start();
+        late.Start();
+        RequireWaitForSecondZone(schedule);
+    });
+
+    [Theory]
+    [InlineData(1, 1, false)]
+    [InlineData(3, 3, false)]
+    [InlineData(3, 1, true)]
+    [InlineData(6, 2, true)]
+    public void A_replica_drops_undone_records_when_all_disks_are_put_back(int copies, int groups, bool isCutOff) =>
+        Run(copies, groups, seeds: 2, (schedule, writer) =>
+        {
+            var (backup, replica) = (schedule.BackUp(), schedule.StartReplica());
+            schedule.RunFor(1);
+            writer.FallSilent();
+            Until(schedule, () => writer.IsIdle && replica.WhatDiffers is null, "the replica has all commits");
+            ulong undone = schedule.AcknowledgedEnd;
+            schedule.Network.CutOff(Replica.Number, isCutOff);
+            schedule.Restore(backup);
+            Assert.Contains("undone", replica.WhatDiffers, StringComparison.Ordinal);
+
+            StartAll(schedule);
+            writer = Open(schedule);
+            Until(schedule, () => !isCutOff || schedule.AcknowledgedEnd > undone, "other WAL grows past the replica's");
+            schedule.Network.CutOff(Replica.Number, false);
+            RequireWhole(schedule, writer);
+            Until(schedule, () => replica.WhatDiffers is null, "the replica shows the history that is left");
+        });
+
     [Theory]
     [InlineData(1, 2, 0, false)]
     [InlineData(1, 1, 0, true)]
@@ -112,6 +157,30 @@ public sealed class OlderDiskScheduleTests
         schedule.Nodes.Take(2).ToList().ForEach(node => node.PutBack(disks[node.Index]));
         StartAll(schedule);
         RequireWhole(schedule, Open(schedule));
+    });
+
+    [Fact]
+    public void All_disks_can_be_put_back_after_most_were() => Run(copies: 3, groups: 1, seeds: 6, (schedule, writer) =>
+    {
+        writer.FallSilent();
+        Until(schedule, () => writer.IsIdle && schedule.WhatIsNotWhole() is null, "all copies have all commits");
+        writer.Die();
+        var backup = schedule.BackUp();
+        RestartAll(schedule);
+        schedule.Nodes.Take(2).ToList().ForEach(node => node.PutBack(backup.Disks[node.Index]));
+        StartAll(schedule);
+        RequireWhole(schedule, Open(schedule));
+
+        // The third disk has kept its id, and hears from its peers that it is still a member before the issuer can contradict it.
+        schedule.Restore(backup);
+        schedule.Issuer.IsPaused = true;
+        StartAll(schedule);
+        schedule.Nodes[2].Configure(schedule.Issuer.Newest!, StorageNodes.Root);
+        schedule.Issuer.IsPaused = false;
+        writer = Open(schedule);
+        schedule.Nodes[2].Wipe();
+        schedule.Nodes[2].Start();
+        RequireWhole(schedule, writer);
     });
 
     [Fact]

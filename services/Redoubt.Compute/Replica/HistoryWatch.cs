@@ -1,6 +1,6 @@
+using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
-using Redoubt.Protocol.Recovery;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Compute.Replica;
@@ -11,8 +11,9 @@ namespace Redoubt.Compute.Replica;
 /// </summary>
 /// <param name="shape">Of the volume.</param>
 /// <param name="copies">By group and copy.</param>
+/// <param name="time">The clock of its timeouts.</param>
 /// <param name="stop">Ends all calls.</param>
-internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, CancellationToken stop)
+internal sealed class HistoryWatch(VolumeShape shape, ILogSource[][] copies, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private readonly Lock _gate = new();
@@ -73,7 +74,7 @@ internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, Ca
 
             // The landmarks stay as they are now: under load, a copy that catches up would always lack the newest.
             var doubt = _doubts[copy] = _doubts[copy] is { } known && known.Run == run ? known : new Doubt(run) { Landmarks = Current };
-            return doubt.Check = doubt.Check is { IsCompleted: false } running ? running : Task.Run(() => CheckAsync(copy, doubt));
+            return doubt.Check = doubt.Check is { IsCompleted: false } running ? running : CheckAsync(copy, doubt);
         }
     }
 
@@ -106,18 +107,19 @@ internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, Ca
     }
 
     /// <summary>Reads landmarks in the background where no tail brings them: at the start, and when the old ones are trimmed.</summary>
-    public void KeepLandmarks()
+    /// <param name="answers">The last ones of the copies that are admitted.</param>
+    public void KeepLandmarks(IEnumerable<(ILogSource Copy, SegmentState State)> answers)
     {
-        var heard = copies.SelectMany(group => group).Where(copy => copy.IsHeard).Select(c => (Copy: c, State: c.State!)).ToList();
+        var heard = answers.ToList();
         lock (_gate)
         {
             bool isDue = Current?.Newest is not { } newest
-                || heard.Exists(h => h.Copy.Segment.Group == newest.Group && h.State.LogStart > newest.Entry.PrevEnd.Value);
+                || heard.Exists(h => h.Copy.Group == newest.Group && h.State.LogStart > newest.Entry.PrevEnd.Value);
             heard.RemoveAll(h => h.State.RecordEnd < h.State.GroupVdl || h.State.GroupVdl <= Math.Max(h.State.LogStart, _newest?.End ?? 0));
             if (isDue && heard.Count > 0 && _renewing.IsCompleted)
             {
                 var (copy, state) = heard.MaxBy(h => h.State.GroupVdl);
-                _renewing = Task.Run(() => TryAsync(token => RenewAsync(copy, state, token)), CancellationToken.None);
+                _renewing = TryAsync(token => RenewAsync(copy, state, token));
             }
         }
     }
@@ -129,10 +131,10 @@ internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, Ca
     private void Fork(Landmark lost) => _forked.TrySetResult(
         $"storage no longer has the WAL that this replica has read up to {lost.Entry.End}, as after its disks were put back");
 
-    private async Task<bool> RenewAsync(WatchedCopy copy, SegmentState state, CancellationToken token)
+    private async Task<bool> RenewAsync(ILogSource copy, SegmentState state, CancellationToken token)
     {
-        var read = await Landmark.ReadAsync(copy.Segment, state.LogStart, state.GroupVdl, token).ConfigureAwait(false);
-        bool isSameRun = (await copy.Segment.GetStateAsync(token).ConfigureAwait(false)).Run == state.Run;
+        var read = await Landmark.ReadAsync(copy, state.LogStart, state.GroupVdl, token).ConfigureAwait(false);
+        bool isSameRun = (await copy.GetStateAsync(token).ConfigureAwait(false)).Run == state.Run;
         if (isSameRun)
         {
             read.ForEach(Note);
@@ -172,7 +174,7 @@ internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, Ca
 
     private async Task<LandmarkMatch> CompareAsync(int copy, Landmark landmark, CancellationToken token)
     {
-        var segment = copies[landmark.Group][copy].Segment;
+        var segment = copies[landmark.Group][copy];
         var state = await segment.GetStateAsync(token).ConfigureAwait(false);
         var match = await landmark.CompareAsync(segment, state, token).ConfigureAwait(false);
         if (match == LandmarkMatch.Other)
@@ -192,11 +194,11 @@ internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, Ca
             trusted = [.. _trusted];
         }
 
-        var calls = copies[0].Select(c => c.Segment).Where(s => trusted[s.Copy] is not null)
+        var calls = copies[0].Where(s => trusted[s.Copy] is not null)
             .Select(s => TryAsync(async _ => (await s.GetStateAsync(token).ConfigureAwait(false)).Run == trusted[s.Copy]));
-        await foreach (var call in Task.WhenEach(calls).ConfigureAwait(false))
+        await foreach (bool isSameRun in TimedCalls.AsTheyArrive(calls).ConfigureAwait(false))
         {
-            if (await call.ConfigureAwait(false))
+            if (isSameRun)
             {
                 return true;
             }
@@ -221,19 +223,7 @@ internal sealed class HistoryWatch(VolumeShape shape, WatchedCopy[][] copies, Ca
     }
 
     /// <summary>False also when a copy does not answer in time.</summary>
-    private async Task<bool> TryAsync(Func<CancellationToken, Task<bool>> work)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(CallTimeout);
-        try
-        {
-            return await work(timeout.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException or ObjectDisposedException)
-        {
-            return false;
-        }
-    }
+    private Task<bool> TryAsync(Func<CancellationToken, Task<bool>> work) => TimedCalls.TryAsync(work, CallTimeout, time, stop);
 
     private sealed record Landmarks(Landmark Newest, Landmark? Commit);
 

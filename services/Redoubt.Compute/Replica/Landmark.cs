@@ -17,7 +17,7 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
 
     /// <summary>Reads the last entries of a copy's WAL up to the end of one.</summary>
     /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
-    public static async Task<List<Landmark>> ReadAsync(GrpcSegment segment, ulong logStart, ulong end, CancellationToken cancellationToken)
+    public static async Task<List<Landmark>> ReadAsync(ILogSource segment, ulong logStart, ulong end, CancellationToken cancellationToken)
     {
         ulong from = end - Math.Min(end, CommitWithin);
         await foreach (var last in segment.FetchPositionsAsync(epoch: 0, end, end, cancellationToken).ConfigureAwait(false))
@@ -43,7 +43,7 @@ internal sealed record Landmark(int Group, ulong Epoch, TailEntry Entry)
     /// <param name="state">As it has just answered.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="Protocol.Recovery.SegmentUnavailableException">It does not answer.</exception>
-    public async Task<LandmarkMatch> CompareAsync(GrpcSegment segment, SegmentState state, CancellationToken cancellationToken)
+    public async Task<LandmarkMatch> CompareAsync(ILogSource segment, SegmentState state, CancellationToken cancellationToken)
     {
         if (state.LogStart > Entry.PrevEnd.Value || state.RecordEnd < End)
         {

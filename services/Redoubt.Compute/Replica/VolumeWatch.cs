@@ -128,7 +128,8 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     internal bool Keeps(GrpcSegment segment, ulong end) => _copies[segment.Group][segment.Copy].State?.LogStart < end;
 
     /// <summary>Call it before the first look. A copy then counts as heard only while it has the history that was read so far.</summary>
-    internal HistoryWatch KeepToOneHistory() => History = new HistoryWatch(_options.Shape, _copies, _stop.Token);
+    internal HistoryWatch KeepToOneHistory() => History = new HistoryWatch(
+        _options.Shape, [.. _copies.Select(g => g.Select(c => (ILogSource)c.Segment).ToArray())], TimeProvider.System, _stop.Token);
 
     /// <summary>Reads begin at an LSN: the bootstrap's.</summary>
     public void Begin(IReadOnlyList<GroupPosition> points)
@@ -375,7 +376,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
                 _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
                 await LookAsync(_stop.Token).ConfigureAwait(false);
                 MoveOn();
-                History?.KeepLandmarks();
+                History?.KeepLandmarks(_copies.SelectMany(g => g).Where(c => c.IsHeard).Select(c => ((ILogSource)c.Segment, c.State!)));
                 await Task.Delay(LookEvery, _stop.Token).ConfigureAwait(false);
                 if (IsIdle)
                 {

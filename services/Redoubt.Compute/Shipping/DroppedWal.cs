@@ -10,7 +10,7 @@ namespace Redoubt.Compute.Shipping;
 /// The WAL of one group that a writer no longer has in memory, as of this object's creation. A write quorum has acknowledged it, so a
 /// blocking set lacks it only if disks were put back (docs/decisions/0157).
 /// </summary>
-internal sealed class DroppedWal(VolumeWriter writer, GroupLog log, int group)
+internal sealed class DroppedWal(IVolumeOwner writer, GroupLog log, int group)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(500);
@@ -19,14 +19,14 @@ internal sealed class DroppedWal(VolumeWriter writer, GroupLog log, int group)
     /// <summary>What has happened if it is lost, for people.</summary>
     public string Problem => $"storage lacks acknowledged WAL up to {new Lsn(_end)}, as after its disks were put back from an older copy";
 
-    private IEnumerable<GrpcSegment> Copies => writer.Streams[group].Select(stream => stream.Segment);
+    private IEnumerable<ISegment> Copies => writer.CopiesOf(group);
 
     /// <summary>
     /// Lets a greeting go on only if the copy has this WAL or can get it. A copy that was told a VDL or a truncation above WAL that nobody
     /// has would refuse every later recovery.
     /// </summary>
     /// <exception cref="SegmentUnavailableException">It must not go on. If the WAL is lost, the writer has been told.</exception>
-    public async Task AdmitAsync(GrpcSegment segment, SegmentState state, CancellationToken cancellationToken)
+    public async Task AdmitAsync(ISegment segment, SegmentState state, CancellationToken cancellationToken)
     {
         if (!state.Joined || state.Epoch > writer.Volume.Epoch || IsOn(state))
         {
@@ -34,11 +34,11 @@ internal sealed class DroppedWal(VolumeWriter writer, GroupLog log, int group)
         }
 
         writer.Learn(state.Configuration);
-        var calls = Copies.Where(other => other != segment).Select(other => AskAsync(other, cancellationToken)).ToList();
+        var calls = Copies.Where(other => other != segment).Select(other => AskAsync(other, cancellationToken));
         List<Vote> lacking = [state.Vote];
-        await foreach (var call in Task.WhenEach(calls).ConfigureAwait(false))
+        await foreach (var answer in TimedCalls.AsTheyArrive(calls).ConfigureAwait(false))
         {
-            if (await call.ConfigureAwait(false) is not { } answer || answer.Epoch > writer.Volume.Epoch)
+            if (answer is null || answer.Epoch > writer.Volume.Epoch)
             {
                 continue;
             }
@@ -89,21 +89,10 @@ internal sealed class DroppedWal(VolumeWriter writer, GroupLog log, int group)
         }
     }
 
-    private static SegmentUnavailableException Refusal(GrpcSegment segment, string why) => new(segment.Name, why);
+    private static SegmentUnavailableException Refusal(ISegment segment, string why) => new(segment.Name, why);
 
-    private static async Task<SegmentState?> AskAsync(GrpcSegment segment, CancellationToken cancellationToken)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(CallTimeout);
-        try
-        {
-            return await segment.GetStateAsync(timeout.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is SegmentUnavailableException or OperationCanceledException)
-        {
-            return null;
-        }
-    }
+    private Task<SegmentState?> AskAsync(ISegment segment, CancellationToken cancellationToken) =>
+        TimedCalls.TryAsync(segment.GetStateAsync, CallTimeout, writer.Time, cancellationToken);
 
     private bool IsOn(SegmentState state) => !IsForeign(state) && GroupView.Cut(state.Scl, state, writer.Volume.Histories[group]) >= _end;
 

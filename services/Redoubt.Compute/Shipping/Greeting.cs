@@ -10,12 +10,13 @@ public static class Greeting
     /// <summary>How often <see cref="LocateAsync"/> is called for a copy that cannot be greeted, at most.</summary>
     public static readonly TimeSpan LocateEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>Greets one copy.</summary>
+    /// <summary>Greets one copy without checking that storage still has the writer's WAL.</summary>
     /// <param name="segment">The copy.</param>
     /// <param name="volume">As the writer has opened it.</param>
     /// <param name="configuration">The newest that the writer knows.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Its state. It may obey a newer writer, have a newer configuration, or not vote: then no stream is opened.</returns>
+    [Obsolete("VolumeWriter greets its copies itself, and notices disks that were put back.")]
     public static async Task<SegmentState> RunAsync(
         ISegment segment, OpenedVolume volume, VolumeConfiguration? configuration, CancellationToken cancellationToken)
     {
@@ -23,8 +24,22 @@ public static class Greeting
         return await FinishAsync(segment, state, volume, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The part of <see cref="RunAsync"/> that follows the copy's first answer.</summary>
-    internal static async Task<SegmentState> FinishAsync(
+    /// <summary>Greets one copy.</summary>
+    /// <returns>
+    /// Its state, and the run of its process that was checked. It may obey a newer writer, have a newer configuration, or not vote: then no
+    /// stream is opened.
+    /// </returns>
+    /// <exception cref="SegmentUnavailableException">It does not answer, or <see cref="DroppedWal"/> does not admit it.</exception>
+    internal static async Task<(SegmentState State, ulong Run)> GreetAsync(
+        ISegment segment, IVolumeOwner writer, GroupLog log, CancellationToken cancellationToken)
+    {
+        var dropped = new DroppedWal(writer, log, segment.Group);
+        var state = await segment.GetStateAsync(writer.Configuration, cancellationToken).ConfigureAwait(false);
+        await dropped.AdmitAsync(segment, state, cancellationToken).ConfigureAwait(false);
+        return (await FinishAsync(segment, state, writer.Volume, cancellationToken).ConfigureAwait(false), state.Run);
+    }
+
+    private static async Task<SegmentState> FinishAsync(
         ISegment segment, SegmentState state, OpenedVolume volume, CancellationToken cancellationToken)
     {
         if (state is not { Joined: true, Vote.Generation: var generation })

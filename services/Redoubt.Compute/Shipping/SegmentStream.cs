@@ -398,11 +398,8 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(CallTimeout);
         ulong asked = BootClock.NowMs;
-        var dropped = new DroppedWal(writer, log, segment.Group);
-        var state = await segment.GetStateAsync(writer.Configuration, timeout.Token).ConfigureAwait(false);
-        await dropped.AdmitAsync(segment, state, timeout.Token).ConfigureAwait(false);
-        segment.Run = state.Run;
-        state = await Greeting.FinishAsync(segment, state, writer.Volume, timeout.Token).ConfigureAwait(false);
+        var (state, run) = await Greeting.GreetAsync(segment, writer, log, timeout.Token).ConfigureAwait(false);
+        segment.Run = run;
         _delay = state.State == SegmentStates.Repairing || state.Unchecked ? RebuildDelay : _delay;
         if (state.Epoch > writer.Volume.Epoch)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Recovery;
@@ -8,10 +9,9 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Shipping;
 
 /// <content>What the copies say: moves the quorum and the VDL, reports it, drops what nobody needs any more, sends what was gathered meanwhile.</content>
-public sealed partial class VolumeWriter
+public sealed partial class VolumeWriter : IVolumeOwner
 {
-    /// <summary>The newest configuration that a copy has told.</summary>
-    internal VolumeConfiguration? Configuration
+    VolumeConfiguration? IVolumeOwner.Configuration
     {
         get
         {
@@ -25,10 +25,16 @@ public sealed partial class VolumeWriter
     /// <summary>Acknowledged WAL that storage no longer has; null while there is none. <see cref="Broken"/> is told too.</summary>
     internal DroppedWal? LostWal { get; private set; }
 
-    internal VolumeShape Shape => _shape;
+    VolumeShape IVolumeOwner.Shape => _shape;
+
+    TimeProvider IVolumeOwner.Time => TimeProvider.System;
+
+    IEnumerable<ISegment> IVolumeOwner.CopiesOf(int group) => Streams[group].Select(stream => stream.Segment);
+
+    void IVolumeOwner.Learn(VolumeConfiguration? configuration) => Learn(configuration);
 
     /// <summary>Sets <see cref="LostWal"/>, and fails all waits for durability with an <see cref="IOException"/>.</summary>
-    internal void Lose(DroppedWal wal)
+    void IVolumeOwner.Lose(DroppedWal wal)
     {
         var error = new IOException(wal.Problem);
         lock (_gate)

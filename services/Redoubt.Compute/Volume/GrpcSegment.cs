@@ -10,7 +10,7 @@ using Redoubt.Wal;
 namespace Redoubt.Compute.Volume;
 
 /// <summary>A segment over gRPC.</summary>
-public sealed class GrpcSegment(StorageProcess process, string volume, int group, VolumeShape shape, PgVersion version, string writer) : ISegment
+public sealed class GrpcSegment(StorageProcess process, string volume, int group, VolumeShape shape, PgVersion version, string writer) : ISegment, ILogSource
 {
     public string Name => process.Name;
 
@@ -180,6 +180,9 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
             throw Translate(e, epoch, cancellationToken);
         }
     }
+
+    Task ILogSource.FetchAsync(ulong epoch, ulong from, ulong to, EntryAction each, CancellationToken cancellationToken) =>
+        FetchAsync(epoch, from, to, each, cancellationToken);
 
     /// <summary>Takes the frames that a copy sent apart.</summary>
     /// <returns>The newest epoch among them.</returns>

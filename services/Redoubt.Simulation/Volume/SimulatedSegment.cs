@@ -11,7 +11,7 @@ namespace Redoubt.Simulation.Volume;
 /// <summary>A copy as the production's recovery sees it; what <c>GrpcSegment</c> does, over the simulated network.</summary>
 internal sealed class SimulatedSegment(
     int writer, FollowedProcess process, string volume, int group, VolumeShape shape, SimulatedNetwork network, StorageNodes processes,
-    Action<string> broken) : ISegment
+    Action<string> broken) : ILogSource
 {
     /// <summary>The process that holds the copy, as the writer knows.</summary>
     public StorageNode Node => process.Node;
@@ -30,8 +30,44 @@ internal sealed class SimulatedSegment(
         return CallAsync(0, (_, _) => Task.FromResult(node.Configure(configuration, volume).Segments[group]), cancellationToken);
     }
 
-    public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken) =>
-        CallAsync(0, (g, _) => Task.FromResult(Watched(g.Ledger.State())), cancellationToken);
+    public Task<SegmentState> GetStateAsync(CancellationToken cancellationToken)
+    {
+        var node = Node;
+        return CallAsync(
+            0,
+            (g, _) =>
+            {
+                var state = Watched(g.Ledger.State());
+                state.Run = RunOf(node);
+                return Task.FromResult(state);
+            },
+            cancellationToken);
+    }
+
+    public Task FetchAsync(ulong epoch, ulong from, ulong to, GrpcSegment.EntryAction each, CancellationToken cancellationToken) =>
+        FetchAsync(new FetchLogRequest { Epoch = epoch, From = from, To = to }, run: null, each, cancellationToken);
+
+    /// <summary>With a run, as a raw stream: any other run of the process sends nothing.</summary>
+    public async Task FetchAsync(FetchLogRequest request, ulong? run, GrpcSegment.EntryAction each, CancellationToken cancellationToken)
+    {
+        var node = Node;
+        var chunks = await CallAsync(
+            request.Epoch, (g, _) => Task.FromResult((run ?? RunOf(node)) == RunOf(node) ? g.FetchLog(request) : []), cancellationToken)
+            .ConfigureAwait(false);
+        foreach (var chunk in chunks)
+        {
+            for (var rest = chunk.Frame.Span; rest.Length > 0;)
+            {
+                var frame = LogFrame.Parse(rest);
+                foreach (var entry in frame.Entries)
+                {
+                    each(entry);
+                }
+
+                rest = rest[frame.Bytes.Length..];
+            }
+        }
+    }
 
     public Task<SegmentState> OpenEpochAsync(ulong epoch, ulong generation, CancellationToken cancellationToken) => CallAsync(
         epoch,
@@ -78,6 +114,8 @@ internal sealed class SimulatedSegment(
             yield return position;
         }
     }
+
+    private static ulong RunOf(StorageNode node) => ((ulong)node.Number << 32) | (uint)node.Life;
 
     private SegmentState Watched(SegmentState state)
     {

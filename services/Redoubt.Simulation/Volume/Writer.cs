@@ -12,7 +12,7 @@ namespace Redoubt.Simulation.Volume;
 
 /// <summary>A compute: opens the volume with the production's opener, gathers with its <see cref="GroupLog"/>, greets with its
 /// <see cref="Greeting"/>, and counts with its <see cref="QuorumTracker"/> and <see cref="Lease"/>. Only sockets and threads are modelled.</summary>
-internal sealed class Writer : IVolumeOpenerEvents
+internal sealed class Writer : IVolumeOpenerEvents, IVolumeOwner
 {
     public const int Pages = 8;
     private const int ImportEntries = 5;
@@ -109,6 +109,28 @@ internal sealed class Writer : IVolumeOpenerEvents
     public int Reads { get; private set; }
 
     private ulong Epoch => _volume!.Epoch;
+
+    VolumeShape IVolumeOwner.Shape => _shape;
+
+    OpenedVolume IVolumeOwner.Volume => _volume!;
+
+    VolumeConfiguration? IVolumeOwner.Configuration => _quorum!.Configuration;
+
+    TimeProvider IVolumeOwner.Time => _time;
+
+    IEnumerable<ISegment> IVolumeOwner.CopiesOf(int group) => _segments.Where(segment => segment.Group == group);
+
+    /// <summary>No writer outlives a restore of all disks.</summary>
+    void IVolumeOwner.Lose(DroppedWal wal) => _violated($"compute-{_number} takes for true that {wal.Problem}");
+
+    public void Learn(VolumeConfiguration? configuration)
+    {
+        Array.ForEach(_segments, segment => segment.Follow(configuration));
+        if (_quorum!.Learn(configuration))
+        {
+            _streams.SelectMany(s => s).ToList().ForEach(s => s.Connection?.Break());
+        }
+    }
 
     public async Task RunAsync()
     {
@@ -364,7 +386,7 @@ internal sealed class Writer : IVolumeOpenerEvents
             try
             {
                 ulong asked = ClockMs;
-                var state = await Greeting.RunAsync(Segment(g, c), _volume!, _quorum!.Configuration, _stop.Token).ConfigureAwait(false);
+                var (state, _) = await Greeting.GreetAsync(Segment(g, c), this, _logs[g], _stop.Token).ConfigureAwait(false);
                 if (state.Epoch > Epoch)
                 {
                     Die();
@@ -376,7 +398,7 @@ internal sealed class Writer : IVolumeOpenerEvents
                 var node = Segment(g, c).Node;
                 var connection = await _network.Call(
                     _number, node.Number, () => node.ComputeHandler(_volumeId, g, (copy, _) => Connect(node, copy, state.Vote)), null, _stop.Token).ConfigureAwait(false);
-                if (!_quorum.IsCurrent(seat))
+                if (!_quorum!.IsCurrent(seat))
                 {
                     connection.Break();
                     continue;
@@ -443,14 +465,9 @@ internal sealed class Writer : IVolumeOpenerEvents
     /// <summary>As <c>VolumeWriter.Resume</c>.</summary>
     private Seat Resume(int g, int c, SegmentState state)
     {
-        Array.ForEach(_segments, segment => segment.Follow(state.Configuration));
-        if (_quorum!.Learn(state.Configuration))
-        {
-            _streams.SelectMany(s => s).ToList().ForEach(s => s.Connection?.Break());
-        }
-
+        Learn(state.Configuration);
         _streams[g][c].Next = _logs[g].SequenceAfter(state.Scl);
-        return _quorum.SeatOf(g, c, state) is { Counts: true } seat ? seat : throw new SegmentUnavailableException($"storage-{c}", "it does not count");
+        return _quorum!.SeatOf(g, c, state) is { Counts: true } seat ? seat : throw new SegmentUnavailableException($"storage-{c}", "it does not count");
     }
 
     private void Acknowledge(int g, Seat seat, ulong scl, ulong confirmedMs)
