@@ -106,7 +106,7 @@ internal sealed class BranchPoints(SegmentContext context, SegmentLedger ledger,
     }
 
     /// <summary>The past WAL of the root or of a branch.</summary>
-    public ParentLog LogOf(string volume) => new(SnapshotsOf(volume).Poll, ArchiveOf(volume));
+    public ParentLog LogOf(string volume) => new(SnapshotsOf(volume).Poll, ArchiveOf(volume), context.Time);
 
     /// <summary>Deletes the pins of branches in their parent, but not their entries.</summary>
     /// <exception cref="SnapshotException">Too few copies answer.</exception>

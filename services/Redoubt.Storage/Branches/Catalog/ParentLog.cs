@@ -14,8 +14,11 @@ namespace Redoubt.Storage.Branches.Catalog;
 /// <summary>A volume's durable WAL of the past, from the log files of its copies and from its archive.</summary>
 /// <param name="poll">Asks its copies.</param>
 /// <param name="archive">Its own; null: it has none.</param>
-internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive)
+/// <param name="time">The clock.</param>
+internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive, TimeProvider time)
 {
+    /// <summary>Copies that have just started need some turns of their archivers for the proof.</summary>
+    private static readonly TimeSpan ProofTimeout = TimeSpan.FromSeconds(8), ProofPoll = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LogTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Frames with all entries of a group that end in a range. They may overlap, and reach beyond it at both ends.</summary>
@@ -81,6 +84,27 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive)
         return last > after ? last : 0;
     }
 
+    /// <summary>
+    /// Returns when a copy has proved that a group's archived WAL is of this history (<see cref="Archiving.ArchiveOwnership"/>). After the
+    /// disks were put back, the archive has other records at the same LSNs.
+    /// </summary>
+    /// <exception cref="ArchiveException">None has.</exception>
+    public async Task RequireOwnArchiveAsync(int group, CancellationToken cancellation)
+    {
+        for (long begun = time.GetTimestamp(); time.GetElapsedTime(begun) < ProofTimeout;)
+        {
+            var states = await poll.StatesAsync(QuorumKind.Read, cancellation).ConfigureAwait(false);
+            if (states.Values.Any(v => v.Group == group && v.Value.Archived > 0))
+            {
+                return;
+            }
+
+            await Pause.ForAsync(ProofPoll, time, cancellation).ConfigureAwait(false);
+        }
+
+        throw new ArchiveException("storage has not verified that the archive has this volume's WAL; the cluster's status says why");
+    }
+
     private static ulong LastRecordEnd(ReadOnlySpan<byte> frame, ulong upTo)
     {
         ulong last = 0;
@@ -104,11 +128,12 @@ internal sealed class ParentLog(CopyPoll poll, VolumeArchive? archive)
         }
     }
 
-    private static async IAsyncEnumerable<ReadOnlyMemory<byte>> FromArchiveAsync(
-        VolumeArchive archive, int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<ReadOnlyMemory<byte>> FromArchiveAsync(
+        VolumeArchive source, int group, ulong after, ulong upTo, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        await RequireOwnArchiveAsync(group, cancellation).ConfigureAwait(false);
         bool isWhole = false;
-        var pieces = LogReader.ReadAsync(archive, group, after, upTo, ReadAhead.Default, cancellation);
+        var pieces = LogReader.ReadAsync(source, group, after, upTo, ReadAhead.Default, cancellation);
         await foreach (var (piece, frames) in pieces.ConfigureAwait(false))
         {
             isWhole = piece.At >= upTo;

@@ -106,6 +106,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
             if (archive is not null
                 && await new RestorePlanner(archive).AtTimeAsync(moment, cancellation).ConfigureAwait(false) is { IsEnd: false } point)
             {
+                await new ParentLog(snapshots.Poll, archive, time).RequireOwnArchiveAsync(0, cancellation).ConfigureAwait(false);
                 return point.At;
             }
         }
@@ -146,7 +147,7 @@ internal sealed class PastPoints(string volume, VolumeShape shape, SnapshotMaker
 
         try
         {
-            var log = new ParentLog(snapshots.Poll, archive);
+            var log = new ParentLog(snapshots.Poll, archive, time);
             ulong[] ends = await Task.WhenAll(pins.Select((pin, group) => log.LastRecordEndAsync(group, pin.GroupEnd, lsn, cancellation)))
                 .ConfigureAwait(false);
             return new BranchPoint(Math.Max(below.At, ends.Max()), epoch, pins);

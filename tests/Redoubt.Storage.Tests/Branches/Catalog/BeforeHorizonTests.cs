@@ -51,7 +51,7 @@ public sealed class BeforeHorizonTests
     }
 
     [Fact]
-    public async Task The_wal_behind_a_snapshot_comes_from_the_archive()
+    public async Task The_wal_behind_a_snapshot_comes_from_the_archive_unless_that_has_an_undone_history()
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-archive-").FullName;
         try
@@ -73,6 +73,26 @@ public sealed class BeforeHorizonTests
             var byTime = await cluster.CreateAsync("time", BranchPointTests.At(now.AddSeconds(1)));
             Assert.Equal((three, (byte)3), (byLsn.Lsn, await cluster.ReadAsync(byLsn)));
             Assert.Equal((commit, (byte)2), (byTime.Lsn, await cluster.ReadAsync(byTime)));
+
+            string disk = cluster.Volume.DataDir(0), saved = disk + "-saved";
+            await cluster.RestartAsync(() => SharedFolders.Copy(disk, saved));
+            await cluster.WriteAsync(4);
+            Assert.Equal(three, (await cluster.CreateAsync("restarted", r => r.Lsn = three)).Lsn);
+            await TestVolume.Until(async () => (await cluster.Volume.StateAsync(0)).Archived == cluster.End, "all is archived");
+            await cluster.RestartAsync(() =>
+            {
+                cluster.Volume.Wipe(0);
+                Directory.Move(saved, disk);
+            });
+            var refused = RefusedAsync(Refusal.Horizon, "has not verified", () => cluster.CreateAsync("undone", r => r.Lsn = three));
+            await Until(
+                () =>
+                {
+                    cluster.Clocks[0].Skip(TimeSpan.FromSeconds(0.2));
+                    return refused.IsCompleted;
+                },
+                "the wait for a proof ends");
+            await refused;
         }
         finally
         {

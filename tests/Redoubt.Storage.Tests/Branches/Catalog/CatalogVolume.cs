@@ -203,6 +203,16 @@ internal sealed class CatalogVolume : IAsyncDisposable
         return Volume.StartAsync(copy);
     }
 
+    /// <summary>Stops the only copy, and starts it again with its writer.</summary>
+    public async Task RestartAsync(Action meanwhile)
+    {
+        await Volume.StopAsync(0);
+        meanwhile();
+        await StartAsync(0);
+        await Volume.UntilSettledAsync();
+        await Task.WhenAll(_writers.Select(writer => writer.ConnectAsync(0)));
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (var writer in _writers)
