@@ -37,12 +37,12 @@ internal sealed class TableSelection
         }
 
         var byOid = catalog.DistinctBy(table => table.Oid).ToDictionary(table => table.Oid);
-        var published = state.Live.Select(table => (table.Oid, table.Table)).ToHashSet();
+        var published = state.Live.Select(table => table.Table).ToHashSet();
         List<List<WantedTable>> topics =
         [
             .. catalog.DistinctBy(table => table.Oid).Select(table => Named(table, byOid)).OfType<WantedTable>()
                 .GroupBy(wanted => wanted.Root ?? wanted.Table.Oid, (_, members) => members.OrderBy(member => member.Root).ToList())
-                .Where(members => Accept(members, published.Contains((members[0].Table.Oid, members[0].Table.Name)))),
+                .Where(members => Accept(members, published.Contains(members[0].Table.Name))),
         ];
         var chosen = TopicChoice.For(stream, state, topics.ConvertAll(members => members[0].Table.Name));
         _wanted = [.. topics.SelectMany(members => members.Select(member => member with { Topic = chosen[members[0].Table.Name] }))];
@@ -167,14 +167,14 @@ internal sealed class TableSelection
     /// A flaw stops the stream if the table is named or has consumers. Otherwise any scratch table would stop a stream of all tables.
     /// </summary>
     /// <param name="members">The tables of one topic, its owner first.</param>
-    /// <param name="isPublished">Whether the topic gets the owner's changes.</param>
+    /// <param name="isPublished">Whether the topic gets the changes of the owner, or of a table whose name it has just taken.</param>
     /// <returns>False when they are excluded.</returns>
     private bool Accept(List<WantedTable> members, bool isPublished)
     {
         var owner = members[0].Table;
         var flaw = members.Select(member => TableFlaw.Of(member.Table, owner)).FirstOrDefault(found => found is not null);
         bool isNeverLogged = flaw is { Remedy: null } && owner.Kind != 'p';
-        if (_names.Count == 0 && (isNeverLogged || owner.IsOfExtension))
+        if (_names.Count == 0 && ((isNeverLogged && !(isPublished && owner.Kind == 'r')) || owner.IsOfExtension))
         {
             if (owner.Kind is not ('v' or 'm'))
             {

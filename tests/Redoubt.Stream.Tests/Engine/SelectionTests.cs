@@ -86,6 +86,18 @@ public sealed class SelectionTests(EventServers servers)
         Assert.Equal((null, 1), (putAside.ProblemIn(state), putAside.SurplusIn(state).Count));
     }
 
+    [Fact]
+    public void A_table_that_cannot_be_published_stops_a_stream_of_all_tables_if_it_replaces_a_published_one()
+    {
+        var state = Planned(new TableSelection(All, [Table(1, "orders") with { Membership = 9 }]));
+        string? ReasonFor(CatalogTable successor) => new TableSelection(All, [successor], state).ProblemIn(state)?.Reason;
+
+        Assert.Equal(StreamReasons.NoReplicaIdentity, ReasonFor(Table(2, "orders") with { HasIdentity = false }));
+        Assert.Equal(StreamReasons.TableUnsupported, ReasonFor(Table(2, "orders") with { IsUnlogged = true }));
+        Assert.Null(ReasonFor(Table(2, "orders") with { Kind = 'v' }));
+        Assert.Null(ReasonFor(Table(2, "orders")));
+    }
+
     [Theory]
     [InlineData(false, "sales two")]
     [InlineData(true, "")]
