@@ -2,6 +2,7 @@ using k8s;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Sleep;
 
 namespace Redoubt.Operator.Planning;
@@ -19,6 +20,7 @@ internal static class PausePlan
         running.Spec.Paused = false;
         var resumed = ClusterPlanner.Plan(draft.Snapshot with { Cluster = running });
         draft.HeldByPause = ShortfallPlan.HeldByPause(resumed);
+        draft.Steps.AddRange(ReachabilityPlan.Returns(draft, resumed));
         if (ReleasePlan.IsReleased(draft))
         {
             Wake(draft, resumed);

@@ -85,8 +85,10 @@ internal static class StatusPlan
             conditions.Set(shortfall.Type, true, shortfall.Reason, shortfall.Message);
         }
 
-        // A compute that starts knows no epoch yet; what was last seen stays.
-        var epoch = Math.Max(draft.OldStatus.Epoch ?? 0, report?.Epoch ?? 0);
+        // A compute that starts knows no epoch yet; what was last seen stays. Epochs go back with disks that are put back.
+        var epoch = report is { State: ProcessStates.Ready, Epoch: > 0 } && conditions.All.Any(c => c.Type == ConditionTypes.StorageRolledBack)
+            ? report.Epoch
+            : Math.Max(draft.OldStatus.Epoch ?? 0, report?.Epoch ?? 0);
         var status = new DatabaseClusterStatus
         {
             Phase = Phase(draft, ready, bad.Count > 0),

@@ -38,6 +38,11 @@ internal static class ReachabilityPlan
         }
     }
 
+    /// <summary>The steps of a plan that let pods back into their Service. A pause takes them too, or it could stay empty.</summary>
+    public static IEnumerable<PlanStep> Returns(PlanDraft draft, ClusterPlan plan) => plan.Steps.OfType<PlanStep.MarkPod>().Where(step =>
+        step.Labels.GetValueOrDefault(Names.ReachableLabel) == "yes"
+        && draft.Snapshot.Pods.Any(pod => ObjectKey.Of(pod) == step.Key && pod.IsWithdrawn()));
+
     /// <summary>Whether its label keeps it out of its Service.</summary>
     public static bool IsWithdrawn(this V1Pod pod) => pod.Metadata.Label(Names.ReachableLabel) == "no";
 

@@ -58,6 +58,18 @@ public sealed class LostGatewayTests
     }
 
     [Fact]
+    public void A_pause_withdraws_no_gateway_and_lets_one_return()
+    {
+        var well = Answering();
+        var seen = Losing(well, "w3");
+        well.Cluster.Spec.Paused = true;
+        Assert.Empty(ClusterPlanner.Plan(seen).Steps.OfType<PlanStep.MarkPod>());
+        well.Pod(OnW3).Metadata.Labels[Names.ReachableLabel] = "no";
+        var mark = Assert.Single(ClusterPlanner.Plan(well).Steps.OfType<PlanStep.MarkPod>());
+        Assert.Equal((OnW3, "yes"), (mark.Key.Name, mark.Labels[Names.ReachableLabel]));
+    }
+
+    [Fact]
     public void The_only_gateway_gets_a_stand_in_on_another_node_and_leaves_when_that_answers()
     {
         var seen = Losing(Answering(), "w3").Without(OnW2);

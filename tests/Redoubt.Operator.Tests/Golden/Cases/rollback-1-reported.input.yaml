@@ -1,10 +1,10 @@
-# What the copies say of disks that were put back becomes one condition and one event.
+# What the copies say of disks that were put back becomes one condition and one event, and the epoch goes back.
 cluster:
   metadata: {name: demo, finalizers: [redoubt.dev/cluster]}
   spec: {storage: {copies: 3}}
   status:
     observedGeneration: 1
-    epoch: 1
+    epoch: 7
     primary: demo-compute-1
     computeGeneration: 1
     volumeId: 11111111-2222-3333-4444-555555555555
