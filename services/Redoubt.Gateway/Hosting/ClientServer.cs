@@ -24,6 +24,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
     private readonly ConnectionPlaces _authenticating = new(options.MaxLogins);
     private readonly CancelRouter _cancels = new(options, sessions, metrics);
     private readonly LogLimit _logLimit = new();
+    private readonly PlaintextRetries _retries = new();
     private int _admitted;
     private int _logins;
 
@@ -38,9 +39,10 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         Connections.KeepAlive(socket);
         var client = new Connection(new WireStream(socket), null);
         bool isLogin = false, adopted = false;
+        Opening? opening = null;
         try
         {
-            if (await OpenAsync(client) is { } opening)
+            if ((opening = await OpenAsync(client)) is not null)
             {
                 isLogin = true;
                 Interlocked.Increment(ref _logins);
@@ -49,6 +51,11 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
         catch (RefusedException e)
         {
+            if (opening is not null && BranchOption.NamedBy(opening.ServerName, options.Domains) is not null && !e.IsFinal)
+            {
+                _retries.Expect(address, opening.Body.Span, e);
+            }
+
             await RefuseAsync(client, address, e);
         }
         catch (Exception e) when (Connections.IsBroken(e) || e is OperationCanceledException)
@@ -171,13 +178,36 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
             await client.WriteAsync(negotiation, cancellation);
         }
 
-        string name = BranchOption.SelectRoute(opening.ServerName, options.Domains, startup.Branch);
-        var route = await routes.FindAsync(name, options.WaitTimeout, cancellation) ?? throw new RefusedException(
-            SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host name and {BranchOption.Name}");
-        route.ThrowIfRefused();
+        if (client.Tls is null && _retries.Take(address, opening.Body.Span) is { } earlier)
+        {
+            throw new RefusedException(earlier.SqlState, earlier.Message);
+        }
+
+        var route = await FindRouteAsync(opening.ServerName, startup.Branch, cancellation);
         var request = new HbaRequest(
             address, client.Tls is not null, startup.Replication == ReplicationMode.Physical ? null : startup.Database);
         return new BackendConnector(route, startup, request, sessions, options);
+    }
+
+    private async Task<Route> FindRouteAsync(string serverName, string? branch, CancellationToken cancellation)
+    {
+        try
+        {
+            string name = BranchOption.SelectRoute(serverName, options.Domains, branch);
+            var route = await routes.FindAsync(name, options.WaitTimeout, cancellation) ?? throw new RefusedException(
+                SqlStates.ConnectionRejected, $"branch {UserText.Quote(name)} does not exist; check the host name and {BranchOption.Name}");
+            route.ThrowIfRefused();
+            return route;
+        }
+        catch (RefusedException e) when (BranchOption.NamedBy(serverName, options.Domains) is not null)
+        {
+            // After AuthenticationOk no driver retries without TLS, so not at another gateway either, where nothing is remembered.
+            throw new RefusedException(e.SqlState, e.Message)
+            {
+                Response = [.. ClientPrompt.Request(AuthenticationCodes.Ok, []), .. e.Response],
+                IsFinal = true,
+            };
+        }
     }
 
     private async Task<CancelKey> GreetAsync(

@@ -24,14 +24,20 @@ internal static class BranchOption
     /// <exception cref="RefusedException">The server name and the parameter disagree.</exception>
     public static string SelectRoute(string serverName, IReadOnlyList<string> domains, string? branch)
     {
-        string host = serverName.TrimEnd('.').ToLowerInvariant();
-        string? domain = domains.Where(d => ('.' + host).EndsWith('.' + d, StringComparison.OrdinalIgnoreCase)).MaxBy(d => d.Length);
-        string? named = domain is null || host.Length <= domain.Length + 1 ? null : host[..^(domain.Length + 1)];
+        string? named = NamedBy(serverName, domains);
         return named is null || branch is null || named == branch
             ? named ?? branch ?? ""
             : throw new RefusedException(
                 SqlStates.InvalidParameterValue,
                 $"the server name selects branch {UserText.Quote(named)} and {Name} selects {UserText.Quote(branch)}; use one of them");
+    }
+
+    /// <summary>The branch that a server name selects; null: none.</summary>
+    public static string? NamedBy(string serverName, IReadOnlyList<string> domains)
+    {
+        string host = serverName.TrimEnd('.').ToLowerInvariant();
+        string? domain = domains.Where(d => ('.' + host).EndsWith('.' + d, StringComparison.OrdinalIgnoreCase)).MaxBy(d => d.Length);
+        return domain is null || host.Length <= domain.Length + 1 ? null : host[..^(domain.Length + 1)];
     }
 
     /// <summary>PostgreSQL accepts any name with a dot, so a typo in the option would silently lead a client to the cluster.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Redoubt.Cli.Toolchain;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Wire;
 
@@ -142,6 +143,26 @@ public sealed class NegotiationTests(LoginDatabase shared) : LinkedGatewayTest(s
             Assert.Equal("7MB", await client.ScalarAsync(
                 "select concat(current_setting('work_mem'), current_setting('redoubt.branch', true))"));
         }
+    }
+
+    [Theory]
+    [InlineData("dve", "does not exist")]
+    [InlineData("dev", "password authentication failed")]
+    public async Task A_client_that_a_branch_refuses_does_not_get_to_the_cluster_without_TLS(string name, string error)
+    {
+        await RestartAsync(options => options with { Domains = ["db.test"] });
+        await using var other = await TestDatabase.CreateAsync(17);
+        await other.ExecuteAsync("alter role app password 'another'");
+        var dev = new Control.Gateway.BranchRoute("dev", Guid.NewGuid().ToString());
+        Gateway.List(dev);
+        using var branch = await TestAgent.LinkAsync(Gateway, other, route: dev);
+
+        string target = $"host={name}.db.test hostaddr=127.0.0.1 port={Gateway.Port} user=app password={TestDatabase.Password} "
+            + "dbname=postgres sslmode=prefer gssencmode=disable";
+        var result = await Tool.RunAsync(PostgresBinaries.RequireClient("psql"), ["-XAtc", "select 1", target]);
+        Assert.Equal("", result.Output);
+        Assert.Contains(error, result.Error, StringComparison.Ordinal);
+        Assert.Null(await TryLogInAsync("app"));
     }
 
     /// <summary>
