@@ -2,7 +2,8 @@
  * A branch or a restored copy connects to no other server until a superuser allows it (docs/decisions/0162). connect() is the one place
  * that subscriptions, foreign data wrappers, extensions and child programs have in common.
  *
- * Refused with ENONET: TCP, and Unix sockets of PostgreSQL. Always allowed: the server itself, and whatever authenticates a client.
+ * Refused with ENONET: TCP and Unix stream sockets. Always allowed: the server itself, name services, and whatever authenticates a client.
+ * Refused with EPERM: overwriting a file outside the data directory, and COPY TO PROGRAM, whose program may get around connect().
  *
  * The parameter redoubt.outbound lists the exceptions, followed by " for COPY-ID". SET appends that. A stored value is inherited with the
  * data, and counts only in the copy that it names.
@@ -15,6 +16,8 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stddef.h>
@@ -22,6 +25,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -39,13 +43,17 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 #define FOR " for "
 #define SEPARATORS ", "
 #define MAX_LIST 4096
-#define RELEASE "SET redoubt.outbound = 'HOST:PORT'; ALTER ROLE ALL SET redoubt.outbound FROM CURRENT"
+#define PROGRAMS "programs"
+#define ALLOW(entry) "SET redoubt.outbound = '" entry "'; ALTER ROLE ALL SET redoubt.outbound FROM CURRENT"
+#define RELEASE ALLOW("HOST:PORT")
+#define REFUSAL(what, entry) "a branch or a restored copy " what " until a superuser allows it (" ALLOW(entry) ")"
 
 /* PostgreSQL's variables and functions, by their own names. */
 static struct
 {
     void (**shmem_request_hook)(void);
     _Bool *ClientAuthInProgress;
+    uint32_t *MyDatabaseId;
     const char **GUC_check_errhint_string;
     void *(*guc_malloc)(int level, size_t size);
     void (*guc_free)(void *);
@@ -57,6 +65,7 @@ static struct
 static void (*next_request_hook)(void);
 static char copy_id[40], allowed[MAX_LIST], own_folder[sizeof (struct sockaddr_un)], *parameter;
 static int own_port;
+static char *last_refusal; /* of the EPERM that PostgreSQL is about to report */
 
 /* A name service may itself connect. */
 static __thread __attribute__((tls_model("initial-exec"))) int is_resolving;
@@ -100,7 +109,7 @@ static int resolves_to(const char *host, const struct in6_addr *wanted)
     return found;
 }
 
-/* Whether the exceptions have a socket's folder or, without one, an address and its port. */
+/* Whether the exceptions have a folder or, without one, an address and its port. */
 static int is_listed(const char *folder, const struct in6_addr *address, int port)
 {
     char list[MAX_LIST], *rest, *host;
@@ -122,14 +131,29 @@ static int allows_tcp(const struct sockaddr *to)
     return (is_loopback && port == own_port) || is_listed(NULL, &address, port);
 }
 
+static int is_within(const char *path, const char *folder)
+{
+    size_t length = strlen(folder);
+    return length && !strncmp(path, folder, length) && (!path[length] || path[length] == '/');
+}
+
+/* Of the C library's name services and of syslog. */
+static int is_of_system(const char *path)
+{
+    static const char *const folders[] = { "/dev", "/run/dbus", "/run/nscd", "/run/nslcd", "/run/systemd", "/lib/sss" };
+    if (is_within(path, "/var")) path += strlen("/var");
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
+        if (is_within(path, folders[i]) && !is_within(path, "/dev/shm")) return 1;
+    return 0;
+}
+
 static int allows_unix(const struct sockaddr_un *to, socklen_t length)
 {
     char path[sizeof to->sun_path + 1] = "", *name;
     memcpy(path, to->sun_path, (length < sizeof *to ? length : sizeof *to) - offsetof(struct sockaddr_un, sun_path));
     if (!*path) *path = '@'; /* abstract */
-    if (!(name = strstr(path, "/.s.PGSQL."))) return 1;
-    *name = 0;
-    return !strcmp(path, own_folder) || is_listed(path, NULL, 0);
+    if ((name = strrchr(path, '/'))) *name = 0;
+    return !strcmp(path, own_folder) || is_of_system(path) || is_listed(path, NULL, 0);
 }
 
 static int allows(int fd, const struct sockaddr *to, socklen_t length)
@@ -137,9 +161,9 @@ static int allows(int fd, const struct sockaddr *to, socklen_t length)
     int type;
     socklen_t size = sizeof type;
     if (!to || length <= sizeof to->sa_family || is_resolving || (pg.ClientAuthInProgress && *pg.ClientAuthInProgress)) return 1;
+    if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) || type != SOCK_STREAM) return 1;
     if (to->sa_family == AF_UNIX) return allows_unix((const void *) to, length);
-    if (to->sa_family != AF_INET && to->sa_family != AF_INET6) return 1;
-    return getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) || type != SOCK_STREAM || allows_tcp(to);
+    return (to->sa_family != AF_INET && to->sa_family != AF_INET6) || allows_tcp(to);
 }
 
 __attribute__((visibility("default"))) int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t length)
@@ -148,10 +172,50 @@ __attribute__((visibility("default"))) int connect(int fd, __CONST_SOCKADDR_ARG 
     return (int) syscall(SYS_connect, fd, to.__sockaddr__, length);
 }
 
+/* ---- files and programs ---- */
+
+static int runs_sql(void) { return *copy_id && pg.MyDatabaseId && *pg.MyDatabaseId; }
+
+static int is_in_listed_folder(const char *path)
+{
+    char folder[PATH_MAX];
+    const char *name = strrchr(path, '/');
+    snprintf(folder, sizeof folder, "%.*s", name ? (int) (name - path) : 0, path);
+    return is_listed(folder, NULL, 0);
+}
+
+int outbound_refuses_overwrite(const char *path)
+{
+    char real[PATH_MAX], data_folder[PATH_MAX];
+    struct stat file;
+    if (!runs_sql() || (*path != '/' && !strstr(path, "..")) || !realpath(path, real)) return 0;
+    if (syscall(SYS_newfstatat, AT_FDCWD, real, &file, 0) || !S_ISREG(file.st_mode) || is_within(real, "/proc")) return 0;
+    if (getcwd(data_folder, sizeof data_folder) && is_within(real, data_folder)) return 0;
+    if (is_in_listed_folder(path) || is_in_listed_folder(real)) return 0;
+    last_refusal = REFUSAL("overwrites no file", "/FOLDER");
+    errno = EPERM;
+    return 1;
+}
+
+__attribute__((visibility("default"))) FILE *popen(const char *command, const char *mode)
+{
+    FILE *(*real)(const char *, const char *);
+    if (*mode == 'w' && runs_sql() && !is_listed(PROGRAMS, NULL, 0))
+    {
+        last_refusal = REFUSAL("sends rows to no program", PROGRAMS);
+        errno = EPERM;
+        return NULL;
+    }
+    *(void **) &real = dlsym(RTLD_NEXT, "popen");
+    if (!real) { errno = ENOSYS; return NULL; }
+    return real(command, mode);
+}
+
 char *outbound_error_text(int error)
 {
-    if (error != ENONET || !*copy_id) return NULL;
-    return "a branch or a restored copy connects to no other server until a superuser allows it (" RELEASE ")";
+    char *text = error == EPERM ? last_refusal : NULL;
+    last_refusal = NULL;
+    return error == ENONET && *copy_id ? REFUSAL("connects to no other server", "HOST:PORT") : text;
 }
 
 /* ---- the parameter ---- */
@@ -180,8 +244,8 @@ static _Bool check_value(char **value, void **extra, int source)
     if (!is_own && (*suffix || source == ABI_PGC_S_TEST)) return refuse("A stored value must name this copy. Run: " RELEASE);
     if (snprintf(list, sizeof list, "%.*s", length, *value) >= MAX_LIST) return refuse("The list is too long. Write * for all servers.");
     for (char *entry = strtok_r(list, SEPARATORS, &rest); entry; entry = strtok_r(NULL, SEPARATORS, &rest))
-        if (strcmp(entry, "*") && *entry != '/' && !split_entry(entry, &port))
-            return refuse("Write HOST:PORT or the folder of a Unix socket for each server, or * for all.");
+        if (strcmp(entry, "*") && strcmp(entry, PROGRAMS) && *entry != '/' && !split_entry(entry, &port))
+            return refuse("Write HOST:PORT, the folder of a Unix socket or of files, \"" PROGRAMS "\", or * for all.");
     if (is_own) return 1;
     if (!(bound = pg.guc_malloc(ABI_LOG, (size_t) length + sizeof FOR + sizeof copy_id))) return 0;
     stpcpy(stpcpy(stpcpy(bound, *value), FOR), copy_id);
@@ -216,7 +280,7 @@ __attribute__((constructor)) static void start(void)
     if (list) snprintf(allowed, sizeof allowed, "%s", list);
     if (slash) snprintf(own_folder, sizeof own_folder, "%.*s", (int) (slash - agent), agent);
     if (!(FIND(ClientAuthInProgress) && FIND(shmem_request_hook) && FIND(GUC_check_errhint_string) && FIND(guc_malloc) && FIND(guc_free)
-          && FIND(DefineCustomStringVariable))) return;
+          && FIND(DefineCustomStringVariable) && FIND(MyDatabaseId))) return;
     next_request_hook = *pg.shmem_request_hook;
     *pg.shmem_request_hook = define_parameter;
 }

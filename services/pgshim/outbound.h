@@ -2,7 +2,10 @@
 #ifndef PGSHIM_OUTBOUND_H
 #define PGSHIM_OUTBOUND_H
 
-/* What an error message says for this errno if it is that of a refused connection; otherwise NULL. */
+/* Whether a copy must not truncate this file. It then sets errno. */
+__attribute__((visibility("hidden"))) int outbound_refuses_overwrite(const char *path);
+
+/* What an error message says for this errno if it is that of a refusal; otherwise NULL. It tells of a file or a program only once. */
 __attribute__((visibility("hidden"))) char *outbound_error_text(int error);
 
 #endif

@@ -1697,6 +1697,7 @@ static int sync_file(int fd)
 /* A log file from before this life is there soon, if a slot needs it: without it PostgreSQL would tell the consumer that it is gone for good. */
 static int open_file(const char *path, int flags, mode_t mode)
 {
+    if ((flags & O_TRUNC) && outbound_refuses_overwrite(path)) return -1;
     int fd = sys_openat(AT_FDCWD, path, flags, mode), comes;
     uint64_t start;
     if (fd < 0 && errno == ENOENT && active && log_page && (start = log_file_start(path)) != 0 && start < __atomic_load_n(&log_page->first, __ATOMIC_RELAXED))
@@ -1846,6 +1847,7 @@ static FILE *shim_fopen(const char *name, const char *path, const char *mode)
     int reads = active && mode[0] == 'r' && !strchr(mode, '+');
     const char *rel = active ? relative_path(path) : NULL;
     if (rel && mode[0] == 'w' && !strcmp(rel, "promote")) { errno = EPERM; return NULL; }
+    if (mode[0] == 'w' && outbound_refuses_overwrite(path)) return NULL;
     if (active && ends_with(path, "/pg_stat_tmp/redoubt.conf")) path = "/dev/null"; /* keeps away servers that have no pgshim */
     if ((reads && rel && (tracked_path(rel) || is_scratch_path(rel))) || (reads && !postmaster_pid && *data_folder))
     {
@@ -1960,7 +1962,8 @@ EXPORT char *strerror_r(int error, char *buffer, size_t room)
 {
     static char *(*real)(int, char *, size_t);
     if (error == ENOSPC && *no_room_text && log_page && __atomic_load_n(&log_page->no_room, __ATOMIC_RELAXED)) return no_room_text;
-    if (outbound_error_text(error)) return outbound_error_text(error);
+    char *refusal = outbound_error_text(error);
+    if (refusal) return refusal;
     if (!real) *(void **) &real = dlsym(RTLD_NEXT, "strerror_r");
     return real ? real(error, buffer, room) : "unknown error";
 }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Npgsql;
 using static Redoubt.Cluster.Tests.Branches.BranchCluster;
 
@@ -114,8 +115,53 @@ public sealed class BranchOutboundTests(BranchCluster cluster)
         }
     }
 
+    [Fact]
+    public async Task A_branch_leaves_its_parents_files_programs_and_sockets_alone()
+    {
+        var folder = Directory.CreateTempSubdirectory("redoubt-export-");
+        try
+        {
+            folder.UnixFileMode |= UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+            string file = Path.Combine(folder.FullName, "orders.csv");
+            await cluster.ParentAsync($"COPY (SELECT 'parent') TO '{file}'");
+            string uri = await cluster.CreateAsync("exporter");
+            (string Sql, string Entry)[] writes =
+            [
+                ($"COPY (SELECT 'branch') TO '{file}'", folder.FullName),
+                ($"SELECT lo_export(lo_from_bytea(0, 'branch\n'), '{file}')", folder.FullName),
+                ($"COPY (SELECT 'branch') TO PROGRAM 'cat >{file}'", "programs"),
+            ];
+            foreach (var (sql, entry) in writes)
+            {
+                var refusal = await Assert.ThrowsAsync<PostgresException>(() => SqlAsync(uri, sql));
+                Assert.Contains("until a superuser allows it", refusal.MessageText, StringComparison.Ordinal);
+                Assert.Equal("parent\n", await File.ReadAllTextAsync(file));
+                await SqlAsync(uri, $"SET redoubt.outbound = '{entry}'; {sql}");
+                Assert.Equal("branch\n", await File.ReadAllTextAsync(file));
+                await cluster.ParentAsync($"COPY (SELECT 'parent') TO '{file}'");
+            }
+
+            await SqlAsync(uri, $"COPY (SELECT 'branch') TO '{file}.new'");
+            using var service = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            string socket = Path.Combine(folder.FullName, "service.sock");
+            service.Bind(new UnixDomainSocketEndPoint(socket));
+            File.SetUnixFileMode(socket, folder.UnixFileMode);
+            service.Listen();
+            string connect = "CREATE TEMP TABLE IF NOT EXISTS unused (i int); COPY unused FROM PROGRAM "
+                + $"$$perl -MSocket -e 'socket(S, AF_UNIX, SOCK_STREAM, 0); connect(S, sockaddr_un(\"{socket}\")) or exit 1'$$";
+            await Assert.ThrowsAsync<PostgresException>(() => SqlAsync(uri, connect));
+            await SqlAsync(uri, $"SET redoubt.outbound = '{folder.FullName}'; {connect}");
+            await cluster.DeleteAsync("exporter");
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
     /// <summary>A child process of the backend that connects to a port of this machine.</summary>
-    private static string Program(string? port) => $"COPY (SELECT WHERE false) TO PROGRAM 'bash -c \": <> /dev/tcp/127.0.0.1/{port}\"'";
+    private static string Program(string? port) =>
+        $"CREATE TEMP TABLE IF NOT EXISTS unused (i int); COPY unused FROM PROGRAM 'bash -c \": <> /dev/tcp/127.0.0.1/{port}\"'";
 
     private static Task<string?> AllowAsync(string uri, string servers) =>
         SqlAsync(uri, $"SET redoubt.outbound = '{servers}'; ALTER ROLE ALL SET redoubt.outbound FROM CURRENT");
