@@ -210,7 +210,7 @@ struct abi_node { struct abi_node *prev, *next; };
 #define ABI_MAX_TUPLE_ATTRIBUTES 1664
 
 /* fmgr.h, utils/fmgrtab.h, funcapi.h, nodes/execnodes.h: a call, and how it returns a set. */
-struct abi_function_info { uint64_t before[3]; void *fn_extra; };
+struct abi_function_info { void *fn_addr; uint32_t fn_oid, between[3]; void *fn_extra; };
 struct abi_call_context { uint64_t before[5]; void *tuple_desc; };
 struct abi_set_result { uint64_t before[5]; void *setResult, *setDesc; };
 struct abi_call
@@ -238,8 +238,11 @@ struct abi_comm_methods { void *before[4]; int (*putmessage)(char type, const ch
 #define ABI_PROCOID(major) ((major) == 17 ? 45 : 47)
 #define ABI_Anum_pg_proc_prolang 5
 #define ABI_Anum_pg_proc_provolatile 15
+#define ABI_Anum_pg_proc_proparallel 16
 #define ABI_Anum_pg_proc_prorettype 19
 #define ABI_Anum_pg_proc_probin 27
+#define ABI_FHET_START 0
+#define ABI_PROGRESS_WAITFOR_CURRENT_PID 5
 #define ABI_INTERNALlanguageId 12
 #define ABI_ClanguageId 13
 #define ABI_SQLlanguageId 14

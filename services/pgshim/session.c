@@ -143,6 +143,9 @@ static const char *show_state(void)
     int count;
     uint32_t schema, toast_schema;
     struct abi_setting **settings = pg.get_guc_variables(&count);
+
+    /* A saved session outlives a crash, so its asynchronous commits must too. */
+    if (*pg.XactLastCommitEnd) pg.XLogFlush(*pg.XactLastCommitEnd);
     pg.initStringInfo(&out);
     pg.appendStringInfo(&out, "%d\ni %u %u %u %u", session_id ? 2 : 1, *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
                         pg.GetOuterUserId());

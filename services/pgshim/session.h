@@ -21,6 +21,7 @@ extern struct session_api
     run_hook *ExecutorRun_hook, standard_ExecutorRun;
     utility_hook *ProcessUtility_hook, standard_ProcessUtility;
     _Bool (**needs_fmgr_hook)(uint32_t function);
+    void (**fmgr_hook)(int event, struct abi_function_info *, uintptr_t *argument);
     void **CurrentMemoryContext, **MessageContext, **ActivePortal, **MyProcPort, *TTSOpsMinimalTuple;
     const char **debug_query_string;
     uint32_t *MyDatabaseId;
@@ -52,6 +53,8 @@ extern struct session_api
     _Bool (*InLocalUserIdChange)(void), (*InSecurityRestrictedOperation)(void), (*IsTransactionState)(void);
     void (*GetTempNamespaceState)(uint32_t *schema, uint32_t *toast_schema), (*ResetSequenceCaches)(void);
     int (*get_backup_status)(void);
+    uint64_t *XactLastCommitEnd;
+    void (*XLogFlush)(uint64_t end);
     _Bool (*CheckRelationOidLockedByMe)(uint32_t relation, int mode, _Bool or_stronger);
     void (*RegisterXactCallback)(void (*callback)(int event, void *argument), void *argument);
     void (*on_proc_exit)(void (*callback)(int code, uintptr_t argument), uintptr_t argument);

@@ -49,7 +49,8 @@ int find_session_api(void)
         && FIND(tuplestore_end) && FIND(SearchSysCache1) && FIND(ReleaseSysCache) && FIND(SysCacheGetAttrNotNull) && FIND(get_language_name)
         && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
-        && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(errstart) && FIND(errcode) && FIND(errmsg) && FIND(errfinish);
+        && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(errstart) && FIND(errcode) && FIND(errmsg) && FIND(errfinish)
+        && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(XLogFlush);
 }
 
 void raise_error(int level, const char *sqlstate, const char *format, const char *argument)

@@ -5,6 +5,7 @@
  * Linux, so it never names another process. SQL and notifications show it instead of the backend's PID, and functions take either.
  */
 #include <string.h>
+#include <strings.h>
 
 #include "session.h"
 
@@ -123,14 +124,14 @@ static uintptr_t takes_pid_returns_array(abi_function original, struct abi_call 
     return (uintptr_t) pids;
 }
 
-/* Copies the rows that a function has stored. */
-static uintptr_t with_ids(struct abi_call *call, uintptr_t result)
+/* Copies the rows that a function has stored. "other" is the number of a further column with PIDs, or 0. */
+static uintptr_t with_ids(struct abi_call *call, uintptr_t result, int other)
 {
     struct abi_set_result *set = call->resultinfo;
     void *rows = set->setResult, *description = set->setDesc;
     if (!used_slots()) return result;
     int columns[] = {
-        pg.SPI_fnumber(description, "pid"), pg.SPI_fnumber(description, "leader_pid"), pg.SPI_fnumber(description, "active_pid"),
+        pg.SPI_fnumber(description, "pid"), pg.SPI_fnumber(description, "leader_pid"), pg.SPI_fnumber(description, "active_pid"), other,
     };
     struct abi_slot *row = pg.MakeSingleTupleTableSlot(description, pg.TTSOpsMinimalTuple);
     pg.InitMaterializedSRF(call, 0);
@@ -149,9 +150,19 @@ static uintptr_t with_ids(struct abi_call *call, uintptr_t result)
     return result;
 }
 
-static uintptr_t stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, original(call)); }
+static uintptr_t stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, original(call), 0); }
 
-static uintptr_t takes_pid_stores_rows(abi_function original, struct abi_call *call) { return with_ids(call, takes_pid(original, call)); }
+static uintptr_t takes_pid_stores_rows(abi_function original, struct abi_call *call)
+{
+    return with_ids(call, takes_pid(original, call), 0);
+}
+
+/* The parameters follow pid, datid and relid. One of CREATE INDEX is current_locker_pid. */
+static uintptr_t stores_progress(abi_function original, struct abi_call *call)
+{
+    int is_of_index = !strcasecmp(pg.text_to_cstring((void *) call->args[0].value), "CREATE INDEX");
+    return with_ids(call, original(call), is_of_index ? 4 + ABI_PROGRESS_WAITFOR_CURRENT_PID : 0);
+}
 
 /* One row at each call, and null at the end. A row begins with its length, times four (varatt.h, little-endian). */
 static uintptr_t returns_row(abi_function original, struct abi_call *call)
@@ -171,8 +182,8 @@ static uintptr_t returns_row(abi_function original, struct abi_call *call)
     F(pg_backend_pid, returns_pid) F(pg_stat_get_backend_pid, returns_pid) \
     F(pg_cancel_backend, takes_pid) F(pg_terminate_backend, takes_pid) F(pg_log_backend_memory_contexts, takes_pid) \
     F(pg_blocking_pids, takes_pid_returns_array) F(pg_safe_snapshot_blocking_pids, takes_pid_returns_array) \
-    F(pg_stat_get_activity, takes_pid_stores_rows) F(pg_stat_get_progress_info, stores_rows) F(pg_get_replication_slots, stores_rows) \
-    F(pg_lock_status, returns_row) \
+    F(pg_stat_get_activity, takes_pid_stores_rows) F(pg_stat_get_progress_info, stores_progress) \
+    F(pg_get_replication_slots, stores_rows) F(pg_lock_status, returns_row) \
     F(pg_stat_get_backend_io, takes_pid) F(pg_stat_get_backend_wal, takes_pid) F(pg_stat_reset_backend_stats, takes_pid) \
     F(pg_get_aios, stores_rows)
 

@@ -28,6 +28,7 @@ static _Bool is_seeded, has_dblink, has_too_many;
 static abi_function original_setseed;
 static _Bool (*next_check_seed)(double *value, void **extra, int source);
 static _Bool (*next_needs_hook)(uint32_t function);
+static void (*next_call_hook)(int event, struct abi_function_info *function, uintptr_t *argument);
 
 static uintptr_t replaced_setseed(struct abi_call *call)
 {
@@ -61,7 +62,14 @@ static void note_use(char *path)
     pg.pfree(path);
 }
 
-/* A C function that is not volatile has promised to change nothing. Support functions are volatile only for want of a label. */
+/* Other C functions have promised to keep nothing in their backend. */
+static int may_keep_state(void *row)
+{
+    return (char) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_provolatile) == 'v'
+        || (char) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_proparallel) == 'r';
+}
+
+/* Support functions are volatile only for want of a label. */
 static void note_function(uint32_t function)
 {
     void *row = pg.SearchSysCache1(ABI_PROCOID(pg_major), function);
@@ -72,7 +80,7 @@ static void note_function(uint32_t function)
     {
         if (language != ABI_INTERNALlanguageId && language != ABI_SQLlanguageId) note_use(pg.get_language_name(language, 0));
     }
-    else if ((char) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_provolatile) == 'v' && result != ABI_INTERNALOID
+    else if (may_keep_state(row) && result != ABI_INTERNALOID
              && result != ABI_INDEX_AM_HANDLEROID && result != ABI_TABLE_AM_HANDLEROID && result != ABI_TSM_HANDLEROID)
         note_use(pg.text_to_cstring((void *) pg.SysCacheGetAttrNotNull(ABI_PROCOID(pg_major), row, ABI_Anum_pg_proc_probin)));
     pg.ReleaseSysCache(row);
@@ -87,6 +95,13 @@ static _Bool before_function(uint32_t function)
     if (is_replaced_builtin(function)) return 1;
     if (session_id) note_function(function);
     return next_needs_hook && next_needs_hook(function);
+}
+
+/* PostgreSQL does not ask about a function that is SECURITY DEFINER or has a SET clause. It tells of each call instead. */
+static void around_call(int event, struct abi_function_info *function, uintptr_t *argument)
+{
+    if (session_id && event == ABI_FHET_START) note_function(function->fn_oid);
+    if (next_call_hook) next_call_hook(event, function, argument);
 }
 
 /* dblink does not list its unnamed connection, so this looks for a socket to another server. The socket is the first member of Port. */
@@ -125,6 +140,8 @@ void start_memory(void)
     original_setseed = replace_builtin("setseed", replaced_setseed);
     next_needs_hook = *pg.needs_fmgr_hook;
     *pg.needs_fmgr_hook = before_function;
+    next_call_hook = *pg.fmgr_hook;
+    *pg.fmgr_hook = around_call;
     pg.DefineCustomStringVariable("redoubt.stateless_libraries", "Lists libraries and languages whose use lets a session move.", NULL,
                                   &stateless, "", ABI_PGC_USERSET, ABI_GUC_NO_SHOW_ALL | ABI_GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "access/nbtxlog.h"
 #include "access/visibilitymap.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "access/xlogutils.h"
@@ -21,6 +22,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "commands/prepare.h"
+#include "commands/progress.h"
 #include "commands/sequence.h"
 #include "executor/executor.h"
 #include "executor/spi.h"
@@ -182,6 +184,7 @@ FIELD(abi_setting, struct config_generic, reset_source); FIELD(abi_real_setting,
 VALUE(PGC_BACKEND); VALUE(GUC_NO_RESET_ALL); VALUE(GUC_REPORT); VALUE(GUC_ACTION_SET); VALUE(SESSION_BACKUP_NONE);
 IS(GetConfigOptionResetString, const char *(const char *)); IS(ResetSequenceCaches, void (void));
 IS(set_config_option_ext, int (const char *, const char *, GucContext, GucSource, uint32, GucAction, bool, int, bool));
+IS(XactLastCommitEnd, uint64); IS(XLogFlush, void (uint64));
 IS(InLocalUserIdChange, bool (void)); IS(InSecurityRestrictedOperation, bool (void)); IS(get_backup_status, SessionBackupState (void));
 
 /* session_api.c */
@@ -216,6 +219,7 @@ FIELD(abi_set_result, ReturnSetInfo, setDesc); SIZE(abi_heap_tuple, HeapTupleDat
 FIELD(abi_slot, TupleTableSlot, tts_values); FIELD(abi_slot, TupleTableSlot, tts_isnull); FIELD(abi_int_array, ArrayType, ndim);
 CHECK(offsetof(struct abi_int_array, length) == sizeof (ArrayType) && offsetof(struct abi_int_array, values) == ARR_OVERHEAD_NONULLS(1));
 SIZE(abi_comm_methods, PQcommMethods); FIELD(abi_comm_methods, PQcommMethods, putmessage);
+VALUE(PROGRESS_WAITFOR_CURRENT_PID);
 IS(MyProcPid, int); IS(MyProcNumber, int); IS(MaxBackends, int); IS(shmem_startup_hook, void (*)(void));
 IS(DefineCustomIntVariable, void (const char *, const char *, const char *, int *, int, int, int, GucContext, int, GucIntCheckHook,
                                   GucIntAssignHook, GucShowHook));
@@ -247,6 +251,8 @@ VALUE(Anum_pg_proc_prolang); VALUE(Anum_pg_proc_provolatile); VALUE(Anum_pg_proc
 VALUE(INTERNALlanguageId); VALUE(ClanguageId); VALUE(SQLlanguageId); VALUE(INTERNALOID); VALUE(TABLE_AM_HANDLEROID);
 VALUE(INDEX_AM_HANDLEROID); VALUE(TSM_HANDLEROID); IS(needs_fmgr_hook, bool (*)(uint32)); IS(SearchSysCache1, HeapTuple (int, Datum));
 IS(SysCacheGetAttrNotNull, Datum (int, HeapTuple, int16)); IS(get_language_name, char *(uint32, bool));
+VALUE(Anum_pg_proc_proparallel); VALUE(FHET_START); FIELD(abi_function_info, FmgrInfo, fn_oid);
+IS(fmgr_hook, void (*)(FmgrHookEventType, FmgrInfo *, Datum *));
 
 /* Bit fields have no offset that a constant expression could name, and neither have the columns of a TupleDesc. */
 int main(void)

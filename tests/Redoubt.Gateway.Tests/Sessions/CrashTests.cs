@@ -8,6 +8,8 @@ namespace Redoubt.Gateway.Tests.Sessions;
 /// <summary>Backends that end without a drain.</summary>
 public abstract class CrashTests(ShimDatabases databases, int major) : SessionTestBase(databases, major)
 {
+    private const int SigCont = 18, SigStop = 19;
+
     [Theory]
     [InlineData("backend")]
     [InlineData("server")]
@@ -41,6 +43,28 @@ public abstract class CrashTests(ShimDatabases databases, int major) : SessionTe
         Assert.Equal("TDCZ", (await fresh.AskAsync(Query("select 1"))).Types());
         Assert.Equal("a", await idle.ScalarAsync("execute p"));
         await Database.ExecuteAsync("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
+    }
+
+    [Fact]
+    public async Task A_session_that_outlives_a_crash_has_its_asynchronous_commits()
+    {
+        await Database.ExecuteAsync("create table unflushed (i int); grant all on unflushed to app");
+        var client = await LogInAsync();
+        await SavedAsync(1);
+        string? writer = await Database.ScalarAsync("select pid from pg_stat_activity where backend_type = 'walwriter'");
+        int pid = int.Parse(writer!, CultureInfo.InvariantCulture);
+        await Wait.UntilAsync("the WAL writer to be stopped while it holds no lock", async () =>
+        {
+            ProcessTree.Signal(pid, SigStop);
+            return await Database.ScalarAsync($"select wait_event from pg_stat_activity where pid = {pid}") == "WalWriterMain"
+                || !ProcessTree.Signal(pid, SigCont);
+        });
+        await client.ScalarAsync("set synchronous_commit = off; insert into unflushed values (1)");
+        await SavedAsync(2);
+
+        ProcessTree.Signal(pid, ProcessTree.SigKill);
+        await Eventually.TrueAsync(async () => (await Agent.GetActivityAsync()).Backends.Count == 0);
+        Assert.Equal("1", await client.ScalarAsync("select count(*) from unflushed"));
     }
 
     [Theory]

@@ -38,6 +38,21 @@ public abstract class ProcessIdTests(ShimDatabases databases, int major) : Sessi
     }
 
     [Fact]
+    public async Task An_index_build_names_the_session_that_it_waits_for()
+    {
+        var (locker, builder, admin) = (await LogInAsync(), await LogInAsync(), await LogInDirectlyAsync());
+        await locker.ScalarAsync("create table awaited (i int)");
+        await locker.ScalarAsync("begin; insert into awaited values (1)");
+        await builder.SendAsync(Query("create index concurrently on awaited (i)"));
+        Assert.Equal($"{IdOf(locker)}", await Wait.ForAsync(
+            "the build to wait",
+            () => admin.ScalarAsync("select current_locker_pid from pg_stat_progress_create_index"),
+            pid => pid is not (null or "0")));
+        await locker.ScalarAsync("commit");
+        await builder.ReadUntilReadyAsync();
+    }
+
+    [Fact]
     public async Task A_direct_session_has_its_pid_and_can_see_those_of_the_others()
     {
         var (client, admin) = (await LogInAsync(parameters: ["application_name", "seen"]), await LogInDirectlyAsync());

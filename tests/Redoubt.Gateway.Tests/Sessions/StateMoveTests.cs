@@ -170,6 +170,16 @@ public abstract class StateMoveTests(ShimDatabases databases, int major) : Sessi
         + "select f(); drop language pl cascade",
         null,
         "\"pl\"")]
+    [InlineData(
+        "create language pl handler plpgsql_call_handler;"
+        + "create function f() returns int language pl security definer as 'begin return 1; end'; select f(); drop language pl cascade",
+        null,
+        "\"pl\"")]
+    [InlineData(
+        "create function c() returns bool as '$libdir/isn', 'weak_input_status' language c immutable parallel restricted;"
+        + "select c(); drop function c",
+        null,
+        "\"isn\"")]
     [InlineData("load 'auto_explain'", null, "LOAD")]
     [InlineData("set dynamic_library_path = '$libdir'; set role app", "reset role", "may not read or set")]
     public async Task What_cannot_move_keeps_its_backend_until_a_forced_drain(string make, string? undo, string reason)
