@@ -13,6 +13,12 @@ public sealed class StartProgressTests
             (4, "waiting for storage: 3 of 6"), (5, "opening the volume"), (6, "starting postgres"), (7, "starting postgres")));
 
     [Fact]
+    public void What_storage_says_is_not_repeated_with_each_copy_that_comes_up() => Assert.Equal(
+        ["storage-0: restoring"],
+        Lines(
+            isSeeding: false, (2, "storage-0: restoring; waiting for storage: 0"), (3, "storage-0: restoring; waiting for storage: 3")));
+
+    [Fact]
     public void A_long_wait_for_storage_says_once_what_is_missing() => Assert.Equal(
         ["waiting for storage", "  after 20 s: group 0: 3 of 6"],
         Lines(

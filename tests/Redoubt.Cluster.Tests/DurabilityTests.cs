@@ -96,9 +96,10 @@ public sealed class DurabilityTests
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 6);
         await cluster.ExecuteAsync("CREATE TABLE t AS SELECT generate_series(1, 1000) i");
+        var began = FairClock.Now;
         var took = await cluster.DownAndUpAsync();
         TestContext.Current.SendDiagnosticMessage($"up after down: {took.TotalMilliseconds:0} ms");
         Assert.Equal(1000L, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
-        Assert.InRange(took, TimeSpan.Zero, TimeSpan.FromSeconds(60));
+        Assert.InRange(FairClock.Now - began, TimeSpan.Zero, TimeSpan.FromSeconds(60));
     }
 }

@@ -24,6 +24,8 @@ internal sealed class StartProgress
             return null;
         }
 
+        // What storage itself says comes first, and is the step then.
+        message = message.Split($"; {WaitingForStorage}")[0];
         var (step, detail) = message.Split(": ", 2) is [WaitingForStorage, var missing] ? (WaitingForStorage, missing) : (message, null);
         if (_said.TryAdd(step, now))
         {

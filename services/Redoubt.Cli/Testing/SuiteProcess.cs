@@ -39,6 +39,7 @@ internal sealed class SuiteProcess(string files, TestTier tier, string serialPha
     public async Task<IReadOnlyList<TestCaseResult>> RunAsync(
         IReadOnlyList<TestMethod> tests, CancellationToken cut, CancellationToken cancellation)
     {
+        var started = DateTime.UtcNow;
         using var process = Process.Start(StartInfo(tests))!;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cut, cancellation);
         stop.CancelAfter(Timeout);
@@ -46,9 +47,14 @@ internal sealed class SuiteProcess(string files, TestTier tier, string serialPha
         var journal = CostJournal.Read(Journal);
         if (!process.HasExited)
         {
+            string[] logged = await File.ReadAllLinesAsync(Log, CancellationToken.None);
+            var silence = DateTime.UtcNow - (File.Exists(Journal) ? File.GetLastWriteTimeUtc(Journal) : started);
             await StopAsync(process, journal, cancellation);
-            var before = BeforeCut(journal, ReadResults(), DateTimeOffset.UtcNow, Log);
-            return cut.IsCancellationRequested ? before : [.. before, Crash($"was stopped after {Timeout.TotalMinutes} minutes")];
+            List<TestCaseResult> before = [.. BeforeCut(journal, ReadResults(), DateTimeOffset.UtcNow, Log)];
+            before.AddRange(FixtureFailures(logged, journal, Log));
+            return !cut.IsCancellationRequested ? [.. before, Crash($"was stopped after {Timeout.TotalMinutes} minutes")]
+                : silence > Hung && journal.Running.Count == 0 ? [.. before, Crash("hung outside its tests")]
+                : before;
         }
 
         var results = journal.AddCosts(ReadResults()).ToList();
@@ -78,6 +84,17 @@ internal sealed class SuiteProcess(string files, TestTier tier, string serialPha
             .. journal.Running.Where(test => now - test.Since > Hung)
                 .Select(test => new TestCaseResult(test.Name, TestOutcome.Failed, (now - test.Since).TotalSeconds, $"It hung; see {log}.")),
         ];
+    }
+
+    /// <summary>The tests that xUnit's log shows as failed, and that never began because their fixture failed.</summary>
+    public static IEnumerable<TestCaseResult> FixtureFailures(IEnumerable<string> logged, CostJournal journal, string log)
+    {
+        const string Mark = " [FAIL]";
+        var begun = journal.Ended.Select(test => test.Name).Concat(journal.Running.Select(test => test.Name))
+            .Select(name => name.Split('(')[0]).ToHashSet();
+        return logged.Where(line => line.EndsWith(Mark, StringComparison.Ordinal)).Select(line => line[..^Mark.Length].Trim())
+            .Where(name => !begun.Contains(name.Split('(')[0]))
+            .Select(name => new TestCaseResult(name, TestOutcome.Failed, 0, $"See {log}."));
     }
 
     private ProcessStartInfo StartInfo(IReadOnlyList<TestMethod> tests)

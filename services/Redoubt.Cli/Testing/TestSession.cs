@@ -60,7 +60,12 @@ internal sealed class TestSession(TestTier tier, string? filter, DateTimeOffset?
     private static async Task BuildAsync(CancellationToken cancellation)
     {
         Console.WriteLine("building the tests");
-        string[] arguments = ["msbuild", "Cluster.sln", "-restore", "-p:Configuration=Release", "-nologo", "-v:q", "-clp:NoSummary"];
+
+        // .ci/lint runs the analyzers.
+        string[] arguments =
+        [
+            "msbuild", "Cluster.sln", "-restore", "-p:Configuration=Release", "-p:RunAnalyzers=false", "-nologo", "-v:q", "-clp:NoSummary",
+        ];
         using var build = Process.Start(new ProcessStartInfo(RepositoryLayout.DotnetHost, arguments)
         {
             WorkingDirectory = RepositoryLayout.Root,

@@ -46,6 +46,14 @@ public sealed class TimeBudgetTests
     }
 
     [Fact]
+    public void A_failed_fixture_counts_although_its_suite_was_cut_off()
+    {
+        var journal = new CostJournal(["started\tA.Own(n: 1)\t1", "ended\tA.Own(n: 1)\tFailed\t0\t0\t1"]);
+        string[] logged = ["    A.Own(n: 1) [FAIL]", "    B.OfFixture [FAIL]", "      Class fixture type 'F' threw in its constructor"];
+        Assert.Equal("B.OfFixture", Assert.Single(SuiteProcess.FixtureFailures(logged, journal, "log")).Name);
+    }
+
+    [Fact]
     public void Commits_start_the_rotation_at_every_class() => Assert.Equal(
         Tests.Length,
         Enumerable.Range(0, 100).Select(i => new TestQueue(Tests, _ => Relevance.Untouched, _ => Minute, $"{i:x40}").Tests[0])

@@ -23,9 +23,8 @@ internal sealed class BudgetedRun(DateTimeOffset end, Change change)
     /// <returns>The others.</returns>
     public async Task<IReadOnlyList<TestMethod>> RunAsync(TestRun run, IReadOnlyList<TestMethod> tests, CancellationToken cancellation)
     {
-        var queue = new TestQueue(
-            tests.Where(test => test.Tier != TestTier.Quick), RelevanceOf, _costs.Expected,
-            File.Exists(RotationFile) ? await File.ReadAllTextAsync(RotationFile, cancellation) : change.Head);
+        string first = File.Exists(RotationFile) ? await File.ReadAllTextAsync(RotationFile, cancellation) : change.Head;
+        var queue = new TestQueue(tests.Where(test => test.Tier != TestTier.Quick), RelevanceOf, _costs.Expected, first);
         var order = tests.Where(test => test.Tier == TestTier.Quick).Concat(queue.Tests).ToList();
         string[] touched = [.. (change.Files ?? []).SelectMany(_areas.OfPath).Distinct().Order(StringComparer.Ordinal)];
         Console.WriteLine($"{change.Description}{(touched.Length == 0 ? "" : $", in the areas {string.Join(", ", touched)}")}");
@@ -43,8 +42,9 @@ internal sealed class BudgetedRun(DateTimeOffset end, Change change)
             slowness = Math.Clamp((before - Left) / expected, 0.25, 4);
         }
 
+        // A class that did not fit although the rotation began with it must not hold the rotation there.
         var leftOut = order.FindAll(test => !run.HasFinished(test));
-        if (leftOut.Find(test => test.Tier != TestTier.Quick) is { } next)
+        if (leftOut.Find(test => test.Tier != TestTier.Quick && test.Class != first) is { } next)
         {
             await File.WriteAllTextAsync(RotationFile, next.Class, cancellation);
         }

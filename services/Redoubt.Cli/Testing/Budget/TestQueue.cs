@@ -10,7 +10,7 @@ internal sealed class TestQueue
     private const double Reserve = 0.15;
 
     /// <summary>Starting Kubernetes and installing the operator, which no class is billed for.</summary>
-    private static readonly TimeSpan EndToEndStart = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan EndToEndStart = TimeSpan.FromSeconds(150);
 
     private readonly List<IReadOnlyList<TestMethod>> _classes;
     private readonly Func<IReadOnlyList<TestMethod>, TimeSpan> _expected;
