@@ -257,6 +257,7 @@ struct abi_control_file { uint64_t before[2]; int state; };
 /* utils/elog.h, access/xact.h, access/xlog.h, storage/lockdefs.h. */
 #define ABI_ERROR 21
 #define ABI_FATAL 22
+#define ABI_XACT_EVENT_COMMIT 0
 #define ABI_XACT_EVENT_PRE_COMMIT 5
 #define ABI_XACT_EVENT_PRE_PREPARE 7
 #define ABI_SESSION_BACKUP_NONE 0

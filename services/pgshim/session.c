@@ -34,6 +34,14 @@ static void (*next_request_hook)(void);
 static analyze_hook next_analyze_hook;
 static char *state_value, *restore_value, *branch_value;
 static _Bool moves = 1, has_loaded;
+static uint64_t last_commit_end;
+
+/* A reader that prunes a page writes WAL too, and must not wait for it. It has no transaction ID. */
+static void after_transaction(int event, void *argument)
+{
+    (void)argument;
+    if (event == ABI_XACT_EVENT_COMMIT && pg.GetTopTransactionIdIfAny()) last_commit_end = *pg.XactLastCommitEnd;
+}
 
 static void after_analysis(void *parse_state, void *query, void *jumble)
 {
@@ -145,7 +153,7 @@ static const char *show_state(void)
     struct abi_setting **settings = pg.get_guc_variables(&count);
 
     /* A saved session outlives a crash, so its asynchronous commits must too. */
-    if (*pg.XactLastCommitEnd) pg.XLogFlush(*pg.XactLastCommitEnd);
+    if (last_commit_end) pg.XLogFlush(last_commit_end);
     pg.initStringInfo(&out);
     pg.appendStringInfo(&out, "%d\ni %u %u %u %u", session_id ? 2 : 1, *pg.MyDatabaseId, pg.GetAuthenticatedUserId(), pg.GetSessionUserId(),
                         pg.GetOuterUserId());
@@ -224,6 +232,7 @@ static void define_parameters(void)
     if (pg_major < ABI_OLDEST_MAJOR || pg_major > ABI_NEWEST_MAJOR || !start_statements()) return;
     next_analyze_hook = *pg.post_parse_analyze_hook;
     *pg.post_parse_analyze_hook = after_analysis;
+    pg.RegisterXactCallback(after_transaction, NULL);
     start_session_ids();
     start_unlogged();
     start_memory();

@@ -54,6 +54,7 @@ extern struct session_api
     void (*GetTempNamespaceState)(uint32_t *schema, uint32_t *toast_schema), (*ResetSequenceCaches)(void);
     int (*get_backup_status)(void);
     uint64_t *XactLastCommitEnd;
+    uint32_t (*GetTopTransactionIdIfAny)(void);
     void (*XLogFlush)(uint64_t end);
     _Bool (*CheckRelationOidLockedByMe)(uint32_t relation, int mode, _Bool or_stronger);
     void (*RegisterXactCallback)(void (*callback)(int event, void *argument), void *argument);

@@ -50,7 +50,7 @@ int find_session_api(void)
         && FIND(get_rel_name) && FIND(text_to_cstring) && FIND(get_typisdefined) && FIND(RequestAddinShmemSpace) && FIND(ShmemInitStruct)
         && FIND(palloc) && FIND(pfree) && FIND(pg_strong_random) && FIND(initStringInfo) && FIND(appendStringInfoChar)
         && FIND(appendStringInfoString) && FIND(appendStringInfo) && FIND(errstart) && FIND(errcode) && FIND(errmsg) && FIND(errfinish)
-        && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(XLogFlush);
+        && FIND(fmgr_hook) && FIND(XactLastCommitEnd) && FIND(GetTopTransactionIdIfAny) && FIND(XLogFlush);
 }
 
 void raise_error(int level, const char *sqlstate, const char *format, const char *argument)

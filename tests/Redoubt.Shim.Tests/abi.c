@@ -184,7 +184,7 @@ FIELD(abi_setting, struct config_generic, reset_source); FIELD(abi_real_setting,
 VALUE(PGC_BACKEND); VALUE(GUC_NO_RESET_ALL); VALUE(GUC_REPORT); VALUE(GUC_ACTION_SET); VALUE(SESSION_BACKUP_NONE);
 IS(GetConfigOptionResetString, const char *(const char *)); IS(ResetSequenceCaches, void (void));
 IS(set_config_option_ext, int (const char *, const char *, GucContext, GucSource, uint32, GucAction, bool, int, bool));
-IS(XactLastCommitEnd, uint64); IS(XLogFlush, void (uint64));
+IS(XactLastCommitEnd, uint64); IS(XLogFlush, void (uint64)); IS(GetTopTransactionIdIfAny, uint32 (void)); VALUE(XACT_EVENT_COMMIT);
 IS(InLocalUserIdChange, bool (void)); IS(InSecurityRestrictedOperation, bool (void)); IS(get_backup_status, SessionBackupState (void));
 
 /* session_api.c */
