@@ -51,7 +51,7 @@ public sealed class ArchiveSoakTests : IDisposable
     [Fact, Soak]
     public Task Every_point_that_an_archive_offers_equals_the_model_whatever_it_lived_through() => LiveAsync(3, async () =>
     {
-        var end = DateTime.UtcNow.AddMinutes(Setting("REDOUBT_SOAK_MINUTES") ?? 20);
+        var end = DateTime.UtcNow + Tier.SoakLength(minutes: 20);
         Func<Task>[] mishaps = [ChangeKeyAsync, LoseObjectsAsync, OutageAsync, TrimAsync, RestoreInPlaceAsync];
         do
         {
@@ -65,8 +65,6 @@ public sealed class ArchiveSoakTests : IDisposable
         }
         while (DateTime.UtcNow < end);
     });
-
-    private static int? Setting(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out int value) ? value : null;
 
     private static string? Text(JsonElement status, string name) => status.TryGetProperty(name, out var value) ? value.GetString() : null;
 

@@ -16,7 +16,7 @@ public sealed class EnduranceTests
     [Fact, Soak]
     public async Task An_hour_of_faults_every_few_seconds_loses_nothing_and_leaves_memory_and_disk_flat()
     {
-        var quarter = TimeSpan.FromMinutes(Setting("REDOUBT_SOAK_MINUTES") ?? 60) / 4;
+        var quarter = Tier.SoakLength(minutes: 60) / 4;
         int faults = 0;
         var random = new Random(Seeds.Choose(1));
         await using var cluster = await TestCluster.StartAsync(copies: 6);
@@ -53,8 +53,6 @@ public sealed class EnduranceTests
         // Caches and the log's files fill in the first quarter. What grows steadily is twice as much in the last one as in the second.
         Assert.All(peaks[3], last => Assert.True(last.Value <= (peaks[1][last.Key] * 1.25) + 16, $"{last.Key}: {string.Join(", ", peaks.Select(p => $"{p[last.Key]:0}"))}"));
     }
-
-    private static int? Setting(string name) => int.TryParse(Environment.GetEnvironmentVariable(name), out int value) ? value : null;
 
     /// <summary>One fault, which lasts some seconds.</summary>
     /// <returns>What it was, for people.</returns>

@@ -13,4 +13,8 @@ internal static class Seeds
         TestContext.Current.SendDiagnosticMessage($"REDOUBT_SEED={seed}");
         return seed;
     }
+
+    /// <summary>All of them in a random order, again and again.</summary>
+    public static T[] Deal<T>(this Random random, T[] deck, int count) =>
+        [.. Enumerable.Range(0, count).SelectMany(_ => deck.OrderBy(_ => random.Next())).Take(count)];
 }

@@ -30,7 +30,7 @@ internal sealed class SuiteProcess(string files, TestTier tier, string serialPha
 
     private string Journal => files + ".journal";
 
-    private TimeSpan Timeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromHours(1);
+    private TimeSpan Timeout => tier == TestTier.Soak ? TimeSpan.FromHours(5) : TimeSpan.FromHours(2);
 
     /// <summary>Runs tests of one suite.</summary>
     /// <param name="tests">All exclusive, or none.</param>

@@ -2,7 +2,7 @@ using Redoubt.Protocol.Recovery;
 
 namespace Redoubt.Compute.Volume;
 
-/// <summary>Calls to copies that may not answer. Everything continues on the thread that completes a call, as the simulator needs.</summary>
+/// <summary>Calls to copies that may not answer. They continue on the thread that completes them, as the simulator needs.</summary>
 internal static class TimedCalls
 {
     /// <returns>The default value when the copy is unavailable or the time is over.</returns>

@@ -4,7 +4,7 @@ using Redoubt.Storage;
 
 namespace Redoubt.Simulation.Volume;
 
-/// <summary>A replica's agent: it looks at storage a few times a second, and restarts when its <see cref="ReplicaRun"/> has ended.</summary>
+/// <summary>A replica's agent: it keeps looking at storage, and restarts when its <see cref="ReplicaRun"/> has ended.</summary>
 internal sealed class Replica(
     VolumeShape shape, SimulatedTime time, SimulatedNetwork network, Random random, StorageNodes processes, Truth truth)
 {

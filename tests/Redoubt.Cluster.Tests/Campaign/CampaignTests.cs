@@ -14,13 +14,12 @@ public sealed class CampaignTests
     [Fact, Soak]
     public async Task An_hour_of_random_drills_gives_no_wrong_answer()
     {
-        int minutes = int.TryParse(Environment.GetEnvironmentVariable("REDOUBT_SOAK_MINUTES"), out int asked) ? asked : 60;
         var clock = Stopwatch.StartNew();
         int seed = Seeds.Choose(ShortSeed);
         do
         {
             TestContext.Current.SendDiagnosticMessage(await Episode.RunAsync(seed++, rounds: 28, LongestFaultMs));
         }
-        while (clock.Elapsed.TotalMinutes < minutes);
+        while (clock.Elapsed < Tier.SoakLength(minutes: 60));
     }
 }

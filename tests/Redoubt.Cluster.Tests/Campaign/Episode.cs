@@ -77,14 +77,10 @@ internal sealed class Episode
         }
     }
 
-    /// <summary>All of them in a random order, again and again.</summary>
-    private static T[] Deal<T>(T[] deck, int count, Random random) =>
-        [.. Enumerable.Range(0, count).SelectMany(_ => deck.OrderBy(_ => random.Next())).Take(count)];
-
     private async Task PlayAsync(Random random, int rounds, int longestFaultMs)
     {
-        var errands = Deal(Errands, rounds, random);
-        var (ofStorage, ofProcesses) = (Deal(_faults.OfStorage, rounds, random), Deal(_faults.OfProcesses, rounds, random));
+        var errands = random.Deal(Errands, rounds);
+        var (ofStorage, ofProcesses) = (random.Deal(_faults.OfStorage, rounds), random.Deal(_faults.OfProcesses, rounds));
         await _faults.KeepDiskAsync();
         await RecoverAsync();
         for (int round = 0; round < rounds; round++)

@@ -75,16 +75,12 @@ public sealed class StreamKillTests
         }
     }
 
-    /// <summary>All of them in a random order, again and again.</summary>
-    private static T[] Shuffled<T>(T[] items, int count, Random random) => [.. Enumerable.Range(0, count)
-        .SelectMany(_ => items.OrderBy(_ => random.Next())).Take(count)];
-
     private async Task KillAsync(TestStream stream, Workload workload, EventFolder consumer, Task clients)
     {
         var random = new Random(_seed);
         var faults = new StreamFaults(stream, random);
-        var chores = Shuffled(Enum.GetValues<Chore>(), _kills, random);
-        var schedule = Shuffled(Tier.IsSoak ? faults.All : faults.Basic, _kills, random);
+        var chores = random.Deal(Enum.GetValues<Chore>(), _kills);
+        var schedule = random.Deal(Tier.IsSoak ? faults.All : faults.Basic, _kills);
         for (int round = 0; round < _kills; round++)
         {
             // The first kills come without a pause, so that they hit the first snapshot.

@@ -8,4 +8,8 @@ internal static class Tier
 
     /// <summary><c>./redoubt test --soak</c>.</summary>
     public static bool IsSoak { get; } = Environment.GetEnvironmentVariable("REDOUBT_SOAK") is { Length: > 0 };
+
+    /// <summary>How long a soak lasts: <c>REDOUBT_SOAK_MINUTES</c>, or else its usual minutes.</summary>
+    public static TimeSpan SoakLength(int minutes) =>
+        TimeSpan.FromMinutes(int.TryParse(Environment.GetEnvironmentVariable("REDOUBT_SOAK_MINUTES"), out int asked) ? asked : minutes);
 }
