@@ -27,6 +27,9 @@ public sealed class SkippingTests
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups, postgres, parameters: Parameters(delayMs: 0));
         await cluster.ExecuteAsync(Schema);
         await cluster.ExecuteAsync("VACUUM (FREEZE) unread, partly, paused, held, pruned, emptied, shown");
+
+        // A replica whose primary is slow to log a snapshot replays from the last checkpoint, and would create the tables' pages.
+        await cluster.ExecuteAsync("CHECKPOINT");
         var replica = await ReplicaProbe.AddAsync(cluster, "replica-0");
 
         await UnreadPagesAreNotFetchedAsync(cluster, replica);
