@@ -46,7 +46,7 @@ internal sealed class ReplicaRun
     public string? WhatDiffers(Truth truth) => Enumerable.Range(0, _rows.Length).Select(group =>
         _rows[group].Except(truth.Records(group).Select(record => record.Row)).Select(row => $"shows {row}, which was undone")
             .FirstOrDefault()
-        ?? (_ends[group] is null || _ends[group] < truth.GroupEnd(group) ? $"has group {group} only up to {_ends[group]:X}" : null))
+        ?? ((_ends[group] ?? 0) < truth.GroupEnd(group) ? $"has group {group} only up to {_ends[group]:X}" : null))
         .FirstOrDefault(difference => difference is not null);
 
     /// <summary>Asks all copies once, and lets the idle tails read on.</summary>
