@@ -1,9 +1,13 @@
+using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Volume;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.LogFiles;
+using Redoubt.Storage.Segments;
+using Redoubt.Wal;
 using static Redoubt.Simulation.Tests.BranchScript;
 
 namespace Redoubt.Simulation.Tests;
@@ -27,6 +31,26 @@ public sealed class BranchScheduleTests
             node.Crash(power: true);
         }
 
+        script.RequireAllWhole();
+    });
+
+    [Fact]
+    public void A_branch_closes_although_a_copy_has_WAL_behind_a_gap_that_nobody_can_fill() => Run(copies: 3, groups: 1, seeds: 1, script =>
+    {
+        var branch = script.Create();
+        var writer = script.Commit(branch);
+        writer.FallSilent();
+        script.Schedule.RunFor(1);
+        writer.Die();
+
+        // As after a power loss that keeps the later of two unsynced frames.
+        var ledger = script.Nodes[0].CopiesOf(branch.Volume)[0].Ledger;
+        var (frame, start) = (new LogFrameWriter(), new Lsn(branch.Truth.End + 800));
+        frame.Begin(ledger.Epoch, start);
+        frame.Add(LogEntryKind.WalRecord, start, new Lsn(start.Value + 40), 1, new byte[40]);
+        ledger.Log.Append([PendingAppend.Parse(frame.Finish(), writer: null)]);
+        Assert.Equal(PeerNeed.Log, ledger.Need());
+        script.UntilClosed();
         script.RequireAllWhole();
     });
 

@@ -278,6 +278,11 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
                 await CatchUpFromAsync(peer, cancellation).ConfigureAwait(false);
             }
         }
+
+        if (states.Count == peers.All.Count && ledger.Scl is var scl && states.TrueForAll(s => s.State.Scl <= scl))
+        {
+            ledger.HearEndOfPeers(scl);
+        }
     }
 
     private async Task CatchUpFromAsync(Peer peer, CancellationToken cancellation)

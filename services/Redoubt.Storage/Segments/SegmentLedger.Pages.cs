@@ -18,6 +18,12 @@ internal sealed partial class SegmentLedger
     /// <summary>What peers are needed for.</summary>
     public PeerNeed Need() => Locked(NeedLocked);
 
+    /// <summary>
+    /// No copy's WAL goes beyond this position. What waits here behind a gap was then never acknowledged, and without a writer nothing
+    /// will fill that gap.
+    /// </summary>
+    public void HearEndOfPeers(ulong scl) => Locked(() => _endOfPeers = scl);
+
     /// <summary>True when log of the group is missing here and SCL still stands where it was.</summary>
     public bool IsBehindAt(ulong scl) => Locked(() => _core.IsBehind && _core.Chain.Scl == scl);
 
@@ -450,6 +456,6 @@ internal sealed partial class SegmentLedger
     private PeerNeed NeedLocked() =>
         _storeDamaged || _applied < _core.Chain.Base ? PeerNeed.Pages
         : !Joined || _damage.Count > 0 || _core.LacksLog ? PeerNeed.LogAtOnce
-        : _core.IsBehind ? PeerNeed.Log
+        : _core.IsBehind && !(_writers.Count == 0 && _core.Chain.Scl == _endOfPeers && _endOfPeers >= _core.GroupVdl) ? PeerNeed.Log
         : PeerNeed.None;
 }

@@ -35,6 +35,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     private ulong _applied;
     private ulong _applyPosition;
     private ulong _archived;
+    private ulong? _endOfPeers;
     private ulong _rebuiltAt;
     private string? _logFailure;
     private string? _applyFailure;
