@@ -64,7 +64,7 @@ public sealed partial class Schedule
         _nodes[node.Index] = node;
     }
 
-    internal Backup BackUp() => new([.. _nodes.Select(node => node.SnapshotDisk())], _issuer.Newest, _truth.Save());
+    internal Backup BackUp() => new([.. _nodes.Select(node => node.SnapshotDisk())], _truth.Save());
 
     /// <summary>Disaster recovery: all processes die, and all disks are put back. The caller starts the processes.</summary>
     internal void Restore(Backup backup)
