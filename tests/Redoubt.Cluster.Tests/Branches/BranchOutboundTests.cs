@@ -125,10 +125,11 @@ public sealed class BranchOutboundTests(BranchCluster cluster)
             string file = Path.Combine(folder.FullName, "orders.csv");
             await cluster.ParentAsync($"COPY (SELECT 'parent') TO '{file}'");
             string uri = await cluster.CreateAsync("exporter");
+            await SqlAsync(uri, "SELECT lo_from_bytea(77, 'branch\n')");
             (string Sql, string Entry)[] writes =
             [
                 ($"COPY (SELECT 'branch') TO '{file}'", folder.FullName),
-                ($"SELECT lo_export(lo_from_bytea(0, 'branch\n'), '{file}')", folder.FullName),
+                ($"SELECT lo_export(77, '{file}')", folder.FullName),
                 ($"COPY (SELECT 'branch') TO PROGRAM 'cat >{file}'", "programs"),
             ];
             foreach (var (sql, entry) in writes)
