@@ -118,7 +118,7 @@ internal sealed class BranchUser(BranchTree tree, Snapshots snapshots, Func<Stor
     private void ReplaceWriter(ModelBranch branch)
     {
         branch.Writers.FindAll(w => !w.IsDead && (w != branch.Writers[^1] || _random.Next(3) != 0)).ForEach(w => w.Die());
-        var writer = tree.StartWriter(branch, isSlow: _random.Next(3) != 0);
+        var writer = tree.StartWriter(branch, isSlow: _random.Next(3) == 0);
         if (_random.Next(5) == 0)
         {
             _world.Time.After(TimeSpan.FromMilliseconds(_random.NextDouble() * 5 * _world.Network.DelayMs), writer.Die);

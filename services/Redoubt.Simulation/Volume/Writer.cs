@@ -288,7 +288,12 @@ internal sealed class Writer : IVolumeOpenerEvents, IVolumeOwner
             }
         }
 
-        _ = ReadAsync();
+        // A branch's writers live briefly.
+        for (int reads = _volumeId == StorageNodes.Root ? 1 : 2; reads > 0; reads--)
+        {
+            _ = ReadAsync();
+        }
+
         _time.After(TimeSpan.FromMilliseconds(_random.Next(5, IsSlow ? 200 : 60)), Work);
     }
 
