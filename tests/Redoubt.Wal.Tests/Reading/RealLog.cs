@@ -96,7 +96,7 @@ internal sealed class RealLog : IDisposable
     private static async Task<RealLog> MakeSharedAsync(PgVersion version)
     {
         RealLog log = await MakeAsync(version, []);
-        AppDomain.CurrentDomain.ProcessExit += (_, _) => log.Dispose();
+        SharedFolders.DeleteAtEnd(Path.GetDirectoryName(log.DataFolder)!);
         return log;
     }
 
