@@ -35,15 +35,50 @@ public sealed class FullDiskTests
         if (restarts)
         {
             await volume.StopAsync(0);
-        }
-
-        disk.Fill();
-        if (restarts)
-        {
+            disk.Fill();
             await volume.StartAsync(0);
+        }
+        else
+        {
+            await BetweenUpkeepsAsync(volume, disk.Fill);
         }
 
         await TruncateInNewEpochAsync(volume);
+    }
+
+    [Fact]
+    public async Task A_foreign_file_that_takes_the_released_ballast_keeps_the_volume_full_until_it_is_removed()
+    {
+        using var disk = new SmallDisk(160);
+        await using var volume = await StartAsync(disk);
+        await using var writer = new TestWriter(volume, 1);
+        await writer.OpenAsync([0]);
+        var host = volume.Server(0).Host;
+        for (int i = 0; i < 4; i++)
+        {
+            Assert.True(await TryWriteMiBAsync(volume, writer, i));
+        }
+
+        await writer.UntilApplied([0]);
+        await BetweenUpkeepsAsync(volume, () =>
+        {
+            disk.Fill();
+            host.Disk.MeasureNow();
+
+            // What a round of maintenance does when it finds the disk filling.
+            host.Disk.ReleaseForStore();
+            host.Segments[0].FlushNow();
+            host.Segments[0].Upkeep();
+            disk.Fill();
+        });
+
+        await using var successor = new TestWriter(volume, 2);
+        await SendTruncationAsync(volume, successor);
+        await TestVolume.Until(() => HasFreedTableAsync(volume, successor.End), "the table's pages are gone");
+        Assert.Equal(DiskState.Full, host.Disk.MeasureNow().State);
+
+        disk.RemoveForeignFile();
+        await Wait.UntilAsync("free space", () => host.Disk.Room.State == DiskState.Ample);
     }
 
     [Fact]
@@ -72,7 +107,7 @@ public sealed class FullDiskTests
                 return Task.FromResult(!lease.Store.HasFilesToWrite);
             },
             "both tables are merged");
-        disk.Fill();
+        await BetweenUpkeepsAsync(volume, disk.Fill);
         await TruncateInNewEpochAsync(volume);
     }
 
@@ -116,7 +151,7 @@ public sealed class FullDiskTests
             Assert.True(await TryWriteMiBAsync(volume, writer, i, tellsDurable: false));
         }
 
-        disk.Fill();
+        await BetweenUpkeepsAsync(volume, disk.Fill);
         await TruncateInNewEpochAsync(volume);
     }
 
@@ -326,11 +361,51 @@ public sealed class FullDiskTests
         return true;
     }
 
-    /// <summary>Does what a restarted compute does for TRUNCATE, and waits until the table's space is free.</summary>
+    /// <summary>
+    /// Runs an action while copy 0's maintenance waits. A round that sees the disk filling releases the ballast, and a foreign file that is
+    /// still growing would take that too (decision 0116).
+    /// </summary>
+    private static async Task BetweenUpkeepsAsync(TestVolume volume, Action action)
+    {
+        var workers = volume.Server(0).Host.Workers;
+        var usual = workers.BeforeUpkeep;
+        var waits = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource();
+        workers.BeforeUpkeep = root =>
+        {
+            waits.TrySetResult();
+            done.Task.Wait();
+            usual?.Invoke(root);
+        };
+        try
+        {
+            await Wait.ForAsync("a round of maintenance", waits.Task);
+            action();
+        }
+        finally
+        {
+            workers.BeforeUpkeep = usual;
+            done.SetResult();
+        }
+    }
+
+    /// <summary>Truncates the table, and waits until its space is free.</summary>
     private static async Task TruncateInNewEpochAsync(TestVolume volume)
     {
         await using var writer = new TestWriter(volume, 2);
-        var state = await volume.Client(0).OpenEpochAsync(volume.EpochRequest(2));
+        await SendTruncationAsync(volume, writer);
+        await TestVolume.Until(
+            async () => await HasFreedTableAsync(volume, writer.End) && volume.Server(0).Host.Disk.Room.State != DiskState.Full,
+            "the table's space is free");
+    }
+
+    private static async Task<bool> HasFreedTableAsync(TestVolume volume, ulong end) =>
+        await volume.StateAsync(0) is { State: "complete", PageStoreBytes: < MiB } now && now.Applied == end;
+
+    /// <summary>Does what a restarted compute does for TRUNCATE.</summary>
+    private static async Task SendTruncationAsync(TestVolume volume, TestWriter writer)
+    {
+        var state = await volume.Client(0).OpenEpochAsync(volume.EpochRequest(writer.Epoch));
         await writer.TruncateAsync(0, state.RecordEnd, state.RecordEnd, [.. state.Truncations]);
         await writer.ConnectAsync(0);
         writer.End = state.RecordEnd;
@@ -338,9 +413,5 @@ public sealed class FullDiskTests
         await writer.UntilAcked(0, writer.End);
         writer.Vdl = writer.End;
         await writer.HeartbeatAsync(0, horizon: writer.End);
-        await TestVolume.Until(
-            async () => await volume.StateAsync(0) is { State: "complete", PageStoreBytes: < MiB } now && now.Applied == writer.End
-                && volume.Server(0).Host.Disk.Room.State != DiskState.Full,
-            "the table's space is free");
     }
 }

@@ -17,10 +17,12 @@ internal sealed class SmallDisk : IDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("redoubt-disk-").FullName;
 
+    private string ForeignFile => Path.Combine(Folder, "foreign");
+
     /// <summary>Appends to a foreign file until the file system has no byte left.</summary>
     public void Fill()
     {
-        using var file = new FileStream(Path.Combine(Folder, "foreign"), FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
+        using var file = new FileStream(ForeignFile, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
         byte[] bytes = new byte[1 << 20];
         Assert.Throws<IOException>(void () =>
         {
@@ -30,6 +32,8 @@ internal sealed class SmallDisk : IDisposable
             }
         });
     }
+
+    public void RemoveForeignFile() => File.Delete(ForeignFile);
 
     /// <summary>Takes all free space in one step, so that none of what is freed meanwhile is taken too.</summary>
     public Task ShrinkToUsedAsync() => TestVolume.Until(

@@ -117,6 +117,9 @@ internal sealed class SegmentHost : IDisposable
     /// <summary>The cluster's volume.</summary>
     public VolumeHost Root { get; }
 
+    /// <summary>The root's threads.</summary>
+    public VolumeWorkers Workers => _workers;
+
     public BranchHost Branches { get; }
 
     /// <summary>The root, and the branches that are open now. They may close at any time.</summary>
