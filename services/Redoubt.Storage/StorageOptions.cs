@@ -131,6 +131,9 @@ public sealed record StorageOptions
     /// <summary>A connection says who it is within this time.</summary>
     public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The port's clock for <see cref="HelloTimeout"/>. A jump of <see cref="Time"/> closes no connection.</summary>
+    internal TimeProvider HelloTime { get; init; } = TimeProvider.System;
+
     /// <summary>A log stream that carries nothing for so long, not even a heartbeat, has lost its writer.</summary>
     public TimeSpan LogSilence { get; init; } = TimeSpan.FromSeconds(20);
 

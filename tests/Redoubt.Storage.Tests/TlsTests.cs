@@ -164,7 +164,8 @@ public sealed class TlsTests
     [Fact]
     public async Task Handshakes_that_stand_still_cost_no_thread_keep_nobody_out_and_end_in_time()
     {
-        await using var volume = await OpenAsync(o => o with { HelloTimeout = TimeSpan.FromSeconds(3) });
+        var (time, timeout) = (new SkippedTime(), TimeSpan.FromHours(1));
+        await using var volume = await OpenAsync(o => o with { HelloTimeout = timeout, HelloTime = time });
         byte[] hello = TlsStream.ClientHello();
         var standing = new List<Socket>();
         for (int i = 0; i < 600; i++)
@@ -179,6 +180,7 @@ public sealed class TlsTests
         stream.Stream.Write(RawStream.Batch(frames.Frame([1])));
         Assert.Equal(frames.End, stream.Acked(frames.End));
         Assert.Equal(frames.End, (await volume.StateAsync(0)).Scl);
+        time.Skip(timeout);
         foreach (var socket in standing)
         {
             Assert.True(RawStream.IsClosed(socket), "a handshake that stands still was left open");

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Redoubt.Protocol.Sockets;
 
 /// <summary>
@@ -7,8 +5,10 @@ namespace Redoubt.Protocol.Sockets;
 /// milliseconds, so those that only sit there push each other out, and nobody who knocks later is kept out by them.
 /// </summary>
 /// <param name="most">Places.</param>
-public sealed class ConnectionPlaces(int most)
+/// <param name="time">By which places age; null: the machine's clock.</param>
+public sealed class ConnectionPlaces(int most, TimeProvider? time = null)
 {
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
     private readonly LinkedList<Place> _taken = [];
 
@@ -53,7 +53,7 @@ public sealed class ConnectionPlaces(int most)
         var expired = new List<Place>();
         lock (_lock)
         {
-            while (_taken.First is { Value: var oldest } && Stopwatch.GetElapsedTime(oldest.Since) > age)
+            while (_taken.First is { Value: var oldest } && _time.GetElapsedTime(oldest.Since) > age)
             {
                 _taken.RemoveFirst();
                 expired.Add(oldest);
@@ -72,6 +72,7 @@ public sealed class ConnectionPlaces(int most)
         {
             _places = places;
             GiveWay = giveWay;
+            Since = places._time.GetTimestamp();
             Node = new LinkedListNode<Place>(this);
         }
 
@@ -79,7 +80,7 @@ public sealed class ConnectionPlaces(int most)
 
         public LinkedListNode<Place> Node { get; }
 
-        public long Since { get; } = Stopwatch.GetTimestamp();
+        public long Since { get; }
 
         public void Dispose()
         {

@@ -11,7 +11,7 @@ namespace Redoubt.Storage.Hosting;
 /// memory of a handshake at most, never a thread.</summary>
 /// <remarks>The socket blocks, so that a stream's thread has one that .NET's asynchronous engine has never seen; nothing is received here but what has
 /// come.</remarks>
-internal sealed class Greeting(Socket socket, TlsIdentity? identity)
+internal sealed class Greeting(Socket socket, TlsIdentity? identity, long since)
 {
     /// <summary>TLS's record type of a handshake (RFC 8446, 5.1), with which a client begins.</summary>
     private const byte HandshakeRecord = 22;
@@ -50,8 +50,8 @@ internal sealed class Greeting(Socket socket, TlsIdentity? identity)
     /// <summary>Why the handshake failed.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary><see cref="Environment.TickCount64"/> when it was accepted.</summary>
-    public long Since { get; } = Environment.TickCount64;
+    /// <summary>The timestamp of <see cref="PortLimits.Time"/> when it was accepted.</summary>
+    public long Since => since;
 
     /// <summary>Some of the first four bytes are here, left in the socket: waiting for readability would return at once.</summary>
     public bool IsHalfRead { get; private set; }

@@ -52,7 +52,7 @@ internal sealed class PortListener : IConnectionListener
         _limits = limits;
         _identity = identity;
         _refusals = refusals;
-        _unauthenticated = new ConnectionPlaces(limits.Unauthenticated);
+        _unauthenticated = new ConnectionPlaces(limits.Unauthenticated, limits.Time);
         _logger = logs.CreateLogger("Redoubt.Storage");
         _contexts = new SocketConnectionContextFactory(new SocketConnectionFactoryOptions(), logs.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
         EndPoint = socket.LocalEndPoint!;
@@ -179,7 +179,7 @@ internal sealed class PortListener : IConnectionListener
 
             var accepted = _socket.Accept();
             Descriptors.Spare(accepted);
-            var greeting = new Greeting(accepted, _identity);
+            var greeting = new Greeting(accepted, _identity, _limits.Time.GetTimestamp());
             _greetings.Add(greeting.Socket, greeting);
             Look(greeting);
         }
@@ -254,8 +254,7 @@ internal sealed class PortListener : IConnectionListener
     /// <summary>Closes those whose time is over.</summary>
     private void Sweep()
     {
-        long before = Environment.TickCount64 - (long)_limits.HelloTimeout.TotalMilliseconds;
-        foreach (var greeting in _greetings.Values.Where(g => g.Since < before).ToArray())
+        foreach (var greeting in _greetings.Values.Where(g => _limits.Time.GetElapsedTime(g.Since) > _limits.HelloTimeout).ToArray())
         {
             Refuse(greeting, Refusals.Silent);
         }
