@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Confluent.Kafka;
 using Redoubt.Control.Streams;
@@ -22,14 +21,14 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
     private volatile Error? _refusal;
     private volatile string? _last;
     private volatile bool _areAllDown;
-    private long _progressAt = Stopwatch.GetTimestamp();
+    private long _progressAt = settings.Time.GetTimestamp();
     private TimeSpan _timeout = settings.Timeout;
 
     /// <summary>A call begins, or a broker has answered: earlier connection errors no longer count.</summary>
     /// <param name="allowance">How much longer than usual the next answer may take.</param>
     public void Progress(TimeSpan allowance = default)
     {
-        _progressAt = Stopwatch.GetTimestamp();
+        _progressAt = settings.Time.GetTimestamp();
         (_refusal, _areAllDown, _timeout) = (null, false, settings.Timeout + allowance);
     }
 
@@ -78,7 +77,7 @@ internal sealed partial class KafkaErrors(KafkaSettings settings, ILogger logger
             throw Failure(doing, refusal);
         }
 
-        if (Stopwatch.GetElapsedTime(_progressAt) > (_areAllDown && AllDownTimeout < _timeout ? AllDownTimeout : _timeout))
+        if (settings.Time.GetElapsedTime(_progressAt) > (_areAllDown && AllDownTimeout < _timeout ? AllDownTimeout : _timeout))
         {
             string cause = (error is { IsBrokerError: true } ? error.Reason : _last ?? error?.Reason) ?? "timed out";
 

@@ -77,6 +77,9 @@ internal sealed class KafkaSettings
     /// <summary>How long a call may go without progress.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>The clock by which the client judges progress. librdkafka has its own.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public static int MaxEventBytesOf(StreamDefinition definition) =>
         Math.Min(definition.Kafka!.MaxEventBytes ?? KafkaTarget.DefaultMaxEventBytes, LargestRequestBytes - FramingBytes);
 

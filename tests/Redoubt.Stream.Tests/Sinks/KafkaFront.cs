@@ -52,8 +52,8 @@ internal sealed class KafkaFront : IAsyncDisposable
 
     public ErrorCode DescribeError { get; set; }
 
-    /// <summary>How long each fetch takes.</summary>
-    public TimeSpan FetchDelay { get; set; }
+    /// <summary>Each fetch waits for it. The token is cancelled when the proxy ends.</summary>
+    public Func<CancellationToken, Task> BeforeFetch { get; set; } = _ => Task.CompletedTask;
 
     public ConcurrentDictionary<string, (int Partitions, string CleanupPolicy)> Created { get; } = new();
 
@@ -167,7 +167,7 @@ internal sealed class KafkaFront : IAsyncDisposable
                 Limits[altered] = request.Text();
                 return KafkaFrame.Of(correlation, 0, 1, None, NullText, resource, altered);
             case Fetch:
-                await Task.Delay(FetchDelay, _stop.Token);
+                await BeforeFetch(_stop.Token);
                 break;
         }
 

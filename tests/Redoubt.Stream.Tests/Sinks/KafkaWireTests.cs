@@ -208,13 +208,16 @@ public sealed class KafkaWireTests
         // A fetch has at most 1 MiB of a partition, so these take seven.
         await front.AppendMarkersAsync(state, 7, 600_000);
         await stream.Sink().OnceAsync("n=1");
-        front.FetchDelay = TimeSpan.FromMilliseconds(800);
+        var (time, timeout) = (new WatchedTime(), TimeSpan.FromMinutes(5));
+        int fetches = 0;
+        front.BeforeFetch = stop => Interlocked.Increment(ref fetches) <= 7 ? time.AdvanceAsync(timeout / 5, stop) : Task.CompletedTask;
         front.Mock.FailNext(BundledMock.InitProducerId, ErrorCode.TransactionalIdAuthorizationFailed);
 
         var stranger = stream with { Id = Guid.NewGuid() };
-        var settings = new KafkaSettings(stranger, null) { Timeout = TimeSpan.FromSeconds(4) };
+        var settings = new KafkaSettings(stranger, null) { Timeout = timeout, Time = time };
         await new KafkaSink(stranger, () => new KafkaClient(settings, NullLogger.Instance), NullLogger.Instance).OnceAsync()
             .FailsAsync(StreamReasons.DestinationRefused, "another stream");
+        Assert.True(time.GetElapsedTime(0) > timeout, "the markers took less than the timeout");
     }
 
     [Fact]
