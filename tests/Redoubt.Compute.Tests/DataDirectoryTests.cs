@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Compute.Cache;
 using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
 using Redoubt.Wal;
@@ -51,6 +52,28 @@ public sealed class DataDirectoryTests : IDisposable
         directory.DeleteDiscarded(TimeSpan.Zero);
         Assert.Empty(Directory.GetDirectories(old));
         Assert.Equal("in use", File.ReadAllText(Path.Combine(outside, "2600")));
+    }
+
+    [Fact]
+    public void A_discarded_folder_is_emptied_once_and_only_when_its_pages_are_of_no_use()
+    {
+        string data = Path.Combine(_root, "pgdata");
+        Directory.CreateDirectory(Path.Combine(data, "base", "5"));
+        File.WriteAllText(Path.Combine(data, "base", "5", "1259"), "contents");
+        string old = NewDirectory(data).Discard(data)!, file = Path.Combine(old, "base", "5", "1259");
+        File.WriteAllText(Path.Combine(old, LeftFolder.Mark), "0/2\n0/1\n");
+
+        Assert.Equal("contents", AfterCleanup());
+        LeftFolder.Forget(old);
+        Assert.Equal("", AfterCleanup());
+        File.WriteAllText(file, "not opened again");
+        Assert.Equal("not opened again", AfterCleanup());
+
+        string AfterCleanup()
+        {
+            NewDirectory(data).DeleteDiscarded(TimeSpan.FromDays(1));
+            return File.ReadAllText(file);
+        }
     }
 
     [Fact]

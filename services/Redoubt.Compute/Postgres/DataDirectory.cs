@@ -29,6 +29,7 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
     private const int SpareFiles = 10_000;
     private static readonly EnumerationOptions NotThroughLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
     private const string EarlierLog = "pg_wal/.earlier"; // pgshim.c
+    private const string EmptiedMark = ".emptied";
     private const uint ReplicationStateMagic = 0x1257DADE; // origin.c
 
     private readonly HashSet<string> _folders = [];
@@ -121,6 +122,13 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
                     continue;
                 }
 
+                // Otherwise each start would open all files of all recent starts.
+                string mark = Path.Combine(folder, EmptiedMark);
+                if (File.Exists(mark))
+                {
+                    continue;
+                }
+
                 foreach (string file in Directory.EnumerateFiles(folder, "*", NotThroughLinks))
                 {
                     if (!isLeft || !RelPath.TryParse(file.AsSpan(folder.Length + 1), out var first) || first.Fork != Fork.Main)
@@ -128,11 +136,28 @@ public sealed class DataDirectory(string root, PgVersion version, OsAccount owne
                         Empty(file);
                     }
                 }
+
+                if (!isLeft)
+                {
+                    TryCreate(mark);
+                }
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // Tried again after the next start.
+        }
+    }
+
+    private static void TryCreate(string file)
+    {
+        try
+        {
+            File.WriteAllBytes(file, []);
+        }
+        catch (IOException)
+        {
+            // A full disk must not keep the other folders from being emptied.
         }
     }
 
