@@ -5,7 +5,7 @@ namespace Redoubt.Cluster.Tests;
 /// <summary>Damaged bytes are found, said, repaired from peers, and never served.</summary>
 public sealed class CorruptionTests
 {
-    [Fact, Quick]
+    [Fact]
     public async Task A_corrupt_segment_log_is_found_and_repaired()
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 3);

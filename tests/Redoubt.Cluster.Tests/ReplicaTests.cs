@@ -92,7 +92,7 @@ public sealed class ReplicaTests
         await cluster.VerifyAsync();
     }
 
-    [Fact, Quick]
+    [Fact]
     public async Task Replicas_come_without_a_primary_follow_the_next_one_and_go()
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 3, parameters: new Dictionary<string, string> { ["max_prepared_transactions"] = "5" });

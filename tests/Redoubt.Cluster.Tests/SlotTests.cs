@@ -10,7 +10,7 @@ public sealed partial class SlotTests
 {
     private const string Sums = "SELECT count(*) * 1000000007 + coalesce(sum(i), 0) FROM t";
 
-    [Fact, Quick]
+    [Fact]
     public async Task A_subscriber_and_a_consumer_go_on_after_kills_and_wipes()
     {
         await using var cluster = await ClusterTemplate.StartAsync(copies: 1, groups: 2, postgres: 18, parameters: new Dictionary<string, string> { ["wal_level"] = "logical" });

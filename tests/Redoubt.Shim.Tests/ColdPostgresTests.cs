@@ -24,9 +24,11 @@ public sealed class ColdPostgresTests
         DELETE FROM accounts WHERE aid % 7 = 0 AND aid < 20000;
         """;
 
+    /// <summary>PostgreSQL 18 reads in more ways, and most other tests of the quick tier run on 17.</summary>
+    public static TheoryData<int> Majors => Tier.IsQuick ? [18] : [17, 18];
+
     [Theory]
-    [InlineData(17)]
-    [InlineData(18)]
+    [MemberData(nameof(Majors))]
     public async Task Cold_files_serve_everything_that_warm_files_did(int major)
     {
         await using var warm = await TestPostgres.InitializeAsync(major);

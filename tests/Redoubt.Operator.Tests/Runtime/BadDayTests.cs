@@ -5,6 +5,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Silence, starvation, deletion that must end, two operators.</summary>
+[Full]
 public sealed class BadDayTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Redoubt.Operator.Planning;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>Parameters, Secrets and sizes that somebody writes into a living cluster.</summary>
+[Full]
 public sealed class DesiredStateTests
 {
     [Fact]

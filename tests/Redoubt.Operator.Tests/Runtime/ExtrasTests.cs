@@ -8,6 +8,7 @@ using Redoubt.Operator.Planning;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>What people bring to a cluster of their own: containers, variables, issuers, nodes without zones, slow disks.</summary>
+[Full]
 public sealed class ExtrasTests
 {
     private const string Definition = """

@@ -7,6 +7,7 @@ using Redoubt.Operator.Runtime;
 namespace Redoubt.Operator.Tests.Runtime;
 
 /// <summary>What the API server refuses costs patience: no spinning, no counting, nothing told that is not so.</summary>
+[Full]
 public sealed class RefusalTests
 {
     private const string Quota = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q, namespace: default}, spec: {hard: {pods: '1'}}}";
