@@ -27,7 +27,7 @@ mkdir -p "$files" "$lib"
 # archive FILE TAR-ARGUMENTS...
 archive() { tar -czf "$files/$1" --sort=name --owner=0 --group=0 --numeric-owner --mode=u+rwX,go=rX "${@:2}"; }
 
-# The layout of lib is that of services/Redoubt.Cli/Packaging/Installation.cs.
+# The layout of lib is that of services/Redoubt.Local/Toolchain/Installation.cs.
 collect_programs() {
   cp -RL "$programs"/Redoubt.{Cli,Storage,Compute,Gateway,Stream} "$lib/"
   rm -f "$lib/Redoubt.Cli/Redoubt.Cli" "$lib"/*/librocksdb-*.so "$lib"/*/*.staticwebassets.*

@@ -1,12 +1,14 @@
 using System.CommandLine;
-using Redoubt.Cli;
 using Redoubt.Cli.Shell;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
 using Spectre.Console;
 
 // ./redoubt: the command line of a local cluster, its drills, benchmarks and checks. See docs for the contract of each command.
 AppDomain.CurrentDomain.UnhandledException += (_, e) => Environment.Exit(Failure.Report((Exception)e.ExceptionObject, Console.Error));
 try
 {
+    CommandTree.Announce();
     CommandName.ApplyToConsole();
     if (Console.IsOutputRedirected)
     {

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using k8s;
 using k8s.Models;
 using Npgsql;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 
 namespace Redoubt.EndToEnd;
 

@@ -1,6 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Tests;
 

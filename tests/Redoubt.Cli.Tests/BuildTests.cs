@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Tests;
 

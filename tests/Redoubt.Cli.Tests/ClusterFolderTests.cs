@@ -1,4 +1,4 @@
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Tests;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Redoubt.Cli.Shell;
+using Redoubt.Local;
 
 namespace Redoubt.Cli.Tests;
 

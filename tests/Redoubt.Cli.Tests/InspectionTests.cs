@@ -2,8 +2,9 @@ using System.Text.Json;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Cli.Inspect;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Tests;
 
@@ -64,7 +65,7 @@ public sealed class InspectionTests : IDisposable
     public void A_followed_log_loses_and_repeats_no_line_when_it_is_rotated()
     {
         string log = Make("demo").LogOf("compute");
-        using var reader = new Inspect.LogReader(log);
+        using var reader = new Local.Children.LogReader(log);
         Assert.Empty(reader.Read(final: false));
         File.WriteAllText(log, "one\ntw");
         Assert.Equal(["one"], reader.Read(final: false).Select(line => line.Text));

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Tests;

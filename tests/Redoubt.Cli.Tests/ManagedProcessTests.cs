@@ -1,4 +1,4 @@
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Cli.Tests;
 

@@ -1,5 +1,5 @@
-using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Tests;
 

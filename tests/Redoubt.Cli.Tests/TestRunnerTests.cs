@@ -1,6 +1,7 @@
 using System.Xml.Linq;
-using Redoubt.Cli.Testing;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
+using Redoubt.Tools.Testing;
 
 namespace Redoubt.Cli.Tests;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Redoubt.Cli.Shell;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Tests;
 
@@ -184,7 +185,7 @@ public sealed class UsageTests : IDisposable
     public async Task What_is_fixed_when_a_cluster_is_made_is_refused_later()
     {
         string folder = Directory.CreateDirectory(Path.Combine(_home, "demo")).FullName;
-        new Local.ClusterSpec { Name = "demo", Volume = Guid.NewGuid(), Copies = 3 }.Save(Path.Combine(folder, "cluster.json"));
+        new ClusterSpec { Name = "demo", Volume = Guid.NewGuid(), Copies = 3 }.Save(Path.Combine(folder, "cluster.json"));
         foreach (string[] change in new[] { new[] { "--copies", "6" }, ["--groups", "2"], ["--postgres", "18"] })
         {
             var run = await CommandLine.RunAsync(_home, ["up", .. change]);

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Npgsql;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Values;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 using Redoubt.Wal;
 

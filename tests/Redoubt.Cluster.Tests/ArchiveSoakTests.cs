@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Shared;
 using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Npgsql;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Shared;
 using static Redoubt.Cluster.Tests.Commands;
 

@@ -1,5 +1,5 @@
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;
 

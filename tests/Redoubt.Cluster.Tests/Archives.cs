@@ -1,7 +1,7 @@
 using Redoubt.Archive;
-using Redoubt.Cli;
-using Redoubt.Cli.Archives;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests;

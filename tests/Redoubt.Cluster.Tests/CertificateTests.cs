@@ -1,5 +1,6 @@
 using Npgsql;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Cluster.Tests;
@@ -64,7 +65,7 @@ public sealed class CertificateTests
         Assert.NotEqual(authority, File.ReadAllText(paths.AuthorityCertificate));
         Assert.Equal(File.ReadAllText(paths.AuthorityCertificate), File.ReadAllText(Path.Combine(paths.TlsOf(ClusterPaths.ComputeRole), TlsIdentity.AuthoritiesFile)));
         File.WriteAllText(paths.AuthorityKey, "damaged");
-        Assert.Contains("to have them recreated", Assert.Throws<Cli.CliException>(() => ClusterCertificates.Ensure(paths, volume, now, isDown: true)).Message, StringComparison.Ordinal);
+        Assert.Contains("to have them recreated", Assert.Throws<CliException>(() => ClusterCertificates.Ensure(paths, volume, now, isDown: true)).Message, StringComparison.Ordinal);
         Directory.Delete(paths.Folder, recursive: true);
     }
 

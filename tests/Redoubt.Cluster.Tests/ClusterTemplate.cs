@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests;
 

@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
 using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;
 

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
 using Npgsql;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests;

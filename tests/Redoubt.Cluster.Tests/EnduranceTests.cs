@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Bench.Usage;
+using Redoubt.Tools.Bench;
+using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Cluster.Tests;
 

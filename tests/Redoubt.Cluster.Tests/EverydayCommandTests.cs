@@ -1,4 +1,4 @@
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Redoubt.Cluster.Tests.Histories;
+using Redoubt.Local;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -129,7 +130,7 @@ public sealed class FailoverTests
         await cluster.DrillAsync("stop", "replica-0");
         foreach (var (to, isPlanned) in ((string?, bool)[])[("replica-0", true), ("replica-0", false), (null, true)])
         {
-            await Assert.ThrowsAsync<Redoubt.Cli.CliException>(() => cluster.Supervisor.FailoverAsync(to, isPlanned));
+            await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.FailoverAsync(to, isPlanned));
             Assert.Equal(postgres, await PostgresOfAsync(cluster, "compute"));
         }
 

@@ -1,5 +1,6 @@
 using Npgsql;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests;
 

@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Cli.Bench;
+using Redoubt.Tools.Bench;
 
 namespace Redoubt.Cluster.Tests;
 

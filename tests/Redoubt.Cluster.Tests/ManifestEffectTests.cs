@@ -1,6 +1,6 @@
 using System.Globalization;
 using Npgsql;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;

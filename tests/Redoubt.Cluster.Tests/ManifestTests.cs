@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;

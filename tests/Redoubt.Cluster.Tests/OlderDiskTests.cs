@@ -1,5 +1,6 @@
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Npgsql;
-using Redoubt.Cli;
+using Redoubt.Local;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests;

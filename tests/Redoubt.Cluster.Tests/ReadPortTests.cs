@@ -2,8 +2,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Npgsql;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Children;
+using Redoubt.Local.Supervision;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests;
 

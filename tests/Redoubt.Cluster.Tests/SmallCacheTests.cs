@@ -1,8 +1,8 @@
 using System.Globalization;
 using Npgsql;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Tools.Bench;
 
 namespace Redoubt.Cluster.Tests;
 

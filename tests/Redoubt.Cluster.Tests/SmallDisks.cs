@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests;
 

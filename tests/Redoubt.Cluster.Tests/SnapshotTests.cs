@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Redoubt.Cli.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests;

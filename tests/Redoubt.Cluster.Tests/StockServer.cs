@@ -1,6 +1,6 @@
 using System.Globalization;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 using Redoubt.Wal;
 

@@ -1,10 +1,11 @@
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Commands;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Snapshots;
-using Redoubt.Cli.Verify;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Snapshots;
+using Redoubt.Local.Supervision;
+using Redoubt.Local.Verify;
+using Redoubt.Tools.Bench;
 
 namespace Redoubt.Cluster.Tests;
 
@@ -65,7 +66,7 @@ internal sealed class TestCluster : IAsyncDisposable
         spec.Validate();
         Directory.CreateDirectory(paths.Logs);
         prepare?.Invoke(paths);
-        var supervisor = await SuperviseCommand.StartAsync(spec, paths, _ => { }, default);
+        var supervisor = await Supervisor.StartAsync(spec, paths, _ => { }, default);
         var cluster = new TestCluster(spec, paths, supervisor);
         try
         {
@@ -104,7 +105,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         await StopAsync();
         var started = FairClock.Now;
-        _supervisor = await SuperviseCommand.StartAsync(ClusterSpec.Load(_paths.Spec) ?? _spec, _paths, _ => { }, default);
+        _supervisor = await Supervisor.StartAsync(ClusterSpec.Load(_paths.Spec) ?? _spec, _paths, _ => { }, default);
         _isStopped = false;
         await WaitForAsync("the cluster to be ready again", s => s.Phase is "Ready" or "Degraded");
         return FairClock.Now - started;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Wal;
 using static Redoubt.Cluster.Tests.Commands;
 

@@ -1,5 +1,5 @@
-using Redoubt.Cli.Toolchain;
 using Redoubt.Compute.Cache;
+using Redoubt.Local.Toolchain;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Tests;

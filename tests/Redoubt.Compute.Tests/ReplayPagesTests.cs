@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Prometheus;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Replica;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;

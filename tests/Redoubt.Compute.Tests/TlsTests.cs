@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using CsCheck;
-using Redoubt.Cli.Local;
 using Redoubt.Compute.Volume;
+using Redoubt.Local.Clusters;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.Tls;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests;

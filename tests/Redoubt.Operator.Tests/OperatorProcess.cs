@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Operator.Tests;
 

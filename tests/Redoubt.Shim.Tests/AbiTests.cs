@@ -1,4 +1,4 @@
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Shim.Tests;
 

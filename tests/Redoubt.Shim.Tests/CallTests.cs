@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Shim.Tests;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Shim.Tests;
 

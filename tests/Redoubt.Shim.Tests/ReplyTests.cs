@@ -1,5 +1,5 @@
 using System.Globalization;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Shim.Tests;

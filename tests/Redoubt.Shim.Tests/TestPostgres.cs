@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Npgsql;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Shim.Tests;

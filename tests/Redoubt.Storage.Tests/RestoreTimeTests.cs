@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Http.Json;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
-using Redoubt.Cli.Local;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
+using Redoubt.Local.Children;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;

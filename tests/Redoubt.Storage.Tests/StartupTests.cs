@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Redoubt.Local.Children;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Storage.LogFiles;
@@ -62,7 +63,7 @@ public sealed class StartupTests
         var read = new ConcurrentBag<string>();
         using var watcher = new FileSystemWatcher(volume.DataDir(0)) { NotifyFilter = NotifyFilters.LastAccess, EnableRaisingEvents = true };
         watcher.Changed += (_, e) => read.Add(e.FullPath);
-        int[] ports = Redoubt.Cli.Local.FreePorts.Take(2);
+        int[] ports = FreePorts.Take(2);
         var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Redoubt.Storage.dll")]) { RedirectStandardError = true };
         Configure(start, volume.DataDir(1), ports);
         start.Environment["REDOUBT_VOLUME"] = volume.Volume;
@@ -92,7 +93,7 @@ public sealed class StartupTests
     public async Task A_process_without_descriptors_left_accepts_again_when_some_are_free()
     {
         string folder = Directory.CreateTempSubdirectory("redoubt-descriptors-").FullName;
-        int[] ports = Redoubt.Cli.Local.FreePorts.Take(2);
+        int[] ports = FreePorts.Take(2);
         var start = new ProcessStartInfo(
             "prlimit", ["--nofile=280", "dotnet", Path.Combine(AppContext.BaseDirectory, "Redoubt.Storage.dll")])
         { RedirectStandardError = true };

@@ -1,4 +1,4 @@
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify.Masks;
 using Redoubt.Verify.Workloads;
 using Redoubt.Wal;

@@ -1,4 +1,4 @@
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify.Workloads;
 using Redoubt.Wal;
 

@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 
 namespace Redoubt.Wal.Benchmarks;

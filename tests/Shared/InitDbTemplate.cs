@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 using Redoubt.Wal;
 

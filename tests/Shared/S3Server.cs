@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Shared;
 

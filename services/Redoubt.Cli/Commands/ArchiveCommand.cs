@@ -3,8 +3,10 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Archive;
-using Redoubt.Cli.Archives;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 using Redoubt.Wal;
 using Spectre.Console;
 
@@ -48,14 +50,14 @@ internal static class ArchiveCommand
                 var (audit, end) = await AuditAsync(found, problem, cancellation);
                 return new Shown(
                     archive.Url, found.Volume, audit.Bases, audit.Window is null ? null : new Lsn(audit.Window.From).ToString(), end is null ? null : new Lsn(end.At).ToString(),
-                    end is null or { Time: 0 } ? null : RestoreCommand.Show(end.Time),
+                    end is null or { Time: 0 } ? null : ArchiveRestore.Show(end.Time),
                     live.Count == 0 ? null : live.Where(s => s.Archive!.IsWriter).Select(s => s.Archive!.LagMs).DefaultIfEmpty(0).Max(),
                     live.Count == 0 ? null : string.Join(", ", live.Where(s => s.Archive!.IsWriter).Select(s => s.Name).Distinct()),
                     problem)
                 {
                     EstimatedRestoreSeconds = end is null || audit.Window is { IsOpen: false } ? null
                         : (await RestoreEstimate.MeasureAsync(found, end.Base, TimeProvider.System, cancellation) with { LocalCopies = end.Base.Copies }).WholeSeconds,
-                    FromTime = audit.Window is null or { FromTime: 0 } ? null : RestoreCommand.Show(audit.Window.FromTime),
+                    FromTime = audit.Window is null or { FromTime: 0 } ? null : ArchiveRestore.Show(audit.Window.FromTime),
                     RestoreProblem = audit.Problem ?? live.Select(s => s.Archive!.Window?.Problem).FirstOrDefault(p => p is not null),
                 };
             });

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using Npgsql;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Bench.Archiving;
-using Redoubt.Cli.Bench.Branches;
-using Redoubt.Cli.Bench.Cold;
-using Redoubt.Cli.Bench.Gateway;
-using Redoubt.Cli.Bench.Replicas;
-using Redoubt.Cli.Bench.Streams;
+using Redoubt.Local;
+using Redoubt.Tools.Bench;
+using Redoubt.Tools.Bench.Archiving;
+using Redoubt.Tools.Bench.Branches;
+using Redoubt.Tools.Bench.Cold;
+using Redoubt.Tools.Bench.Gateway;
+using Redoubt.Tools.Bench.Replicas;
+using Redoubt.Tools.Bench.Streams;
 using Redoubt.Verify;
 
 namespace Redoubt.Cli.Commands;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Redoubt.Cli.Bench.Failover;
+using Redoubt.Tools.Bench.Failover;
 
 namespace Redoubt.Cli.Commands;
 

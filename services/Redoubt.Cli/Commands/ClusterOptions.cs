@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Commands;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Packaging;
-using Redoubt.Cli.Snapshots;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Supervision;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Spectre.Console;
 
@@ -21,52 +22,10 @@ internal static class ClusterStart
     public static async Task<int> StartAsync(ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation)
     {
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
-        await PrepareAsync(spec, paths, Console.WriteLine, cancellation);
+        await Prerequisites.PrepareAsync(spec, paths, Console.WriteLine, cancellation);
         StoredFormats.RemoveSharedSecret(paths);
         spec.Save(paths.Spec);
         return detach ? await DetachAsync(spec, paths, cancellation) : await FollowAsync(spec, paths, cancellation);
-    }
-
-    /// <summary>Makes the folder, and fetches and checks the programs that a cluster needs.</summary>
-    public static async Task PrepareAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
-    {
-        _ = Tool.Require("setsid", "apt-get install util-linux");
-        string setpriv = Tool.Require("setpriv", "apt-get install util-linux");
-        if ((await Tool.RunAsync(setpriv, ["--pdeathsig", "KILL", "/bin/sh", "-c", ":"], cancellation: cancellation)).ExitCode != 0)
-        {
-            throw new CliException($"{setpriv} does not support --pdeathsig; install util-linux 2.33 or later.");
-        }
-
-        try
-        {
-            UserFolders.Create(paths.Folder);
-            Directory.CreateDirectory(paths.Logs);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new CliException(
-                $"The folder {paths.Folder} cannot be created ({e.Message.TrimEnd('.')}); choose another one with --dir.");
-        }
-
-        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
-        string shim = await PgShim.EnsureAsync(cancellation);
-        if (OsAccount.ForPostgres() is { MustChange: true } account)
-        {
-            foreach (string folder in new[] { paths.Folder, bin, Path.GetDirectoryName(shim)! })
-            {
-                string[] test = [.. account.Prefix(), "test", "-x", folder];
-                if ((await Tool.RunAsync(test[0], test[1..], cancellation: cancellation)).ExitCode != 0)
-                {
-                    throw new CliException($"PostgreSQL runs as {account.Name}, who cannot enter {folder}; "
-                        + "choose a folder that every user can enter with --dir, or set REDOUBT_HOME to one.");
-                }
-            }
-        }
-
-        _ = RepositoryLayout.Service("Redoubt.Storage");
-        _ = RepositoryLayout.Service("Redoubt.Compute");
-        _ = spec.Gateway is null ? null : RepositoryLayout.Service("Redoubt.Gateway");
-        _ = new Cli.Streams.StreamFolder(paths).Names() is [] ? null : RepositoryLayout.Service("Redoubt.Stream");
     }
 
     private static async Task<int> DetachAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
@@ -99,7 +58,7 @@ internal static class ClusterStart
 
     private static async Task<int> FollowAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
     {
-        await using var supervisor = await SuperviseCommand.StartAsync(spec, paths, Console.WriteLine, cancellation);
+        await using var supervisor = await Supervisor.StartAsync(spec, paths, Console.WriteLine, cancellation);
         await using var control = new ControlServer(supervisor, paths.ControlSocket);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Stopping);
         bool wasReady = false;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands;
 

@@ -1,4 +1,5 @@
 using Redoubt.Control.Values;
+using Redoubt.Local;
 
 namespace Redoubt.Cli.Commands;
 

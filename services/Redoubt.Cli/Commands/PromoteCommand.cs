@@ -3,8 +3,10 @@ using System.Diagnostics;
 using System.Globalization;
 using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
-using Redoubt.Cli.Archives;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 using Redoubt.Wal;
 
 namespace Redoubt.Cli.Commands;
@@ -63,7 +65,7 @@ internal static class PromoteCommand
             var status = await ControlClient.StatusAsync(paths, cancellation);
             if (status.Vdl is { } vdl && Lsn.TryParse(vdl, out var at) && at.Value >= end.At)
             {
-                Console.WriteLine($"WAL is replayed up to {new Lsn(end.At)}{(end.Time == 0 ? "" : $", newest transaction {RestoreCommand.Show(end.Time)}")}");
+                Console.WriteLine($"WAL is replayed up to {new Lsn(end.At)}{(end.Time == 0 ? "" : $", newest transaction {ArchiveRestore.Show(end.Time)}")}");
                 return;
             }
 

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Redoubt.Cli.Branches;
 using Redoubt.Cli.Commands.Branches;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Commands;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Snapshots;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
 using Redoubt.Wal;
 using Spectre.Console;
 

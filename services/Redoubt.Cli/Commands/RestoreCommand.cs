@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using Redoubt.Archive.Targets;
-using Redoubt.Cli.Archives;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Manifests;
-using Redoubt.Cli.Up;
 using Redoubt.Control.Values;
+using Redoubt.Local;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
+using Redoubt.Local.Up;
 using Redoubt.Wal;
 
 namespace Redoubt.Cli.Commands;
@@ -63,12 +66,12 @@ internal static class RestoreCommand
             var before = puts ? InPlaceRestore.Require(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths) : null;
             if (before is not null)
             {
-                await Cli.Branches.BranchCalls.RequireNoneAsync(paths, before.Name, "be restored in place", cancellation);
+                await BranchCalls.RequireNoneAsync(paths, before.Name, "be restored in place", cancellation);
             }
 
             if (!puts)
             {
-                SnapshotRestoreCommand.RequireNew(made!, paths);
+                SnapshotRestore.RequireNew(made!, paths);
             }
 
             ClusterSpec spec;
@@ -125,9 +128,6 @@ internal static class RestoreCommand
         });
         return command;
     }
-
-    /// <summary>A <c>TimestampTz</c> for people.</summary>
-    public static string Show(long time) => TransactionTime.ToMoment(time).ToString("yyyy-MM-dd HH:mm:ss.ffffff'+00'", CultureInfo.InvariantCulture);
 
     /// <returns>The target, and the time as it was understood, for people; null what is not given.</returns>
     private static (RecoveryTarget? Target, string? Understood) TargetOf(string? lsn, string? time, DateTimeOffset now)

@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Diagnostics;
-using System.Globalization;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Tools;
 
 namespace Redoubt.Cli.Commands;
 
@@ -32,34 +30,8 @@ internal static class SimulateCommand
                 parsed.WarnNoEffect("with --trace, which runs one schedule", schedules);
             }
 
-            return RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(profile)!, parsed.GetValue(trace), cancellation);
+            return Simulator.RunAsync(parsed.GetValue(seed), parsed.GetValue(schedules), parsed.GetValue(profile)!, parsed.GetValue(trace), cancellation);
         });
         return command;
-    }
-
-    private static async Task<int> RunAsync(int? seed, int? schedules, string profile, bool trace, CancellationToken cancellation)
-    {
-        string project = Path.Combine(RepositoryLayout.Root, "services", "Redoubt.Simulation");
-        if (await RunProcessAsync(["build", project, "-c", "Release", "--nologo", "-v", "q", "-clp:NoSummary"], cancellation) != 0)
-        {
-            throw new CliException("The simulator does not build; the compiler's messages are above.");
-        }
-
-        return await RunProcessAsync(
-            [
-                Path.Combine(project, "bin", "Release", "net10.0", "Redoubt.Simulation.dll"),
-                "--profile",
-                profile,
-                .. seed is { } s ? ["--seed", s.ToString(CultureInfo.InvariantCulture)] : Array.Empty<string>(),
-                .. schedules is { } n ? ["--schedules", n.ToString(CultureInfo.InvariantCulture)] : Array.Empty<string>(),
-                .. trace ? ["--trace"] : Array.Empty<string>(),
-            ],
-            cancellation);
-    }
-
-    private static async Task<int> RunProcessAsync(string[] arguments, CancellationToken cancellation)
-    {
-        using var process = Process.Start(new ProcessStartInfo(RepositoryLayout.DotnetHost, arguments))!;
-        return await Tool.EndAsync(process, cancellation);
     }
 }

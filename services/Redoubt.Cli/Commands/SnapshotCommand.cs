@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Snapshots;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Snapshots;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 using Spectre.Console;

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Redoubt.Cli.Archives;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Manifests;
-using Redoubt.Cli.Snapshots;
-using Redoubt.Cli.Up;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
+using Redoubt.Local.Up;
 
 namespace Redoubt.Cli.Commands;
 
@@ -37,7 +37,7 @@ internal static class SnapshotRestoreCommand
                 {
                     Port = parsed.GetValue(port), Groups = parsed.GetValue(groups), ArchiveKey = parsed.GetValue(key), Manifest = await ManifestReader.ReadAsync(manifest, wanted, cancellation),
                 };
-                RequireNew(wanted, paths);
+                SnapshotRestore.RequireNew(wanted, paths);
                 _ = await ControlClient.StatusAsync(source, cancellation);
                 var of = ClusterSpec.Load(source.Spec)!;
                 var described = ManifestBootstrap.Inheriting(RestoreWithManifest.Describe(request, "the snapshot that is named"), of, request) with
@@ -45,104 +45,13 @@ internal static class SnapshotRestoreCommand
                     Copies = request.Manifest.Number("spec.storage.copies") ?? of.Copies,
                     Port = request.Port ?? of.Port,
                 };
-                return await ClusterStart.StartAsync(await PrepareAsync(source, parsed.GetValue(snapshot)!, described, paths, cancellation), paths, parsed.GetValue(detach), cancellation);
+                return await ClusterStart.StartAsync(await SnapshotRestore.PrepareAsync(source, parsed.GetValue(snapshot)!, described, paths, cancellation), paths, parsed.GetValue(detach), cancellation);
             }
 
             parsed.WarnNoEffect("without --file: the new cluster has no archive", key);
-            var spec = await PrepareAsync(source, parsed.GetValue(snapshot)!, wanted, paths, parsed.GetValue(port), parsed.GetValue(groups), cancellation);
+            var spec = await SnapshotRestore.PrepareAsync(source, parsed.GetValue(snapshot)!, wanted, paths, parsed.GetValue(port), parsed.GetValue(groups), cancellation);
             return await ClusterStart.StartAsync(spec, paths, parsed.GetValue(detach), cancellation);
         });
         return command;
-    }
-
-    /// <summary>What a restore that was broken off before there was a cluster leaves is no hindrance: it is written again.</summary>
-    /// <exception cref="CliException">There is a cluster already, or something else.</exception>
-    public static void RequireNew(string name, ClusterPaths paths)
-    {
-        if (ClusterSpec.Load(paths.Spec) is { } there)
-        {
-            throw new CliException(
-                $"There is a cluster in {paths.Folder} already{(there.RestoredFrom is null ? "" : $", restored from {there.RestoredFrom.Cluster}")}: ./redoubt up {paths.Options(name)} starts it; choose another name with --as, or remove it with ./redoubt down {paths.Options(name)} --destroy",
-                CliException.WrongUsage);
-        }
-
-        string[] leftovers = [paths.Logs, paths.Restore, paths.Restore + ".new", paths.Spec + ".new", paths.Tls];
-        if (File.Exists(paths.Folder) || (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).Any(e => !leftovers.Contains(e))))
-        {
-            throw new CliException($"{paths.Folder} already exists and is not a cluster; choose another folder with --as-dir, or another name with --as.", CliException.WrongUsage);
-        }
-    }
-
-    /// <summary>A cluster like the source, which begins with one of its snapshots.</summary>
-    /// <exception cref="CliException">The source does not run, there is no such snapshot, or the new cluster is there.</exception>
-    public static async Task<ClusterSpec> PrepareAsync(ClusterPaths source, string snapshot, string name, ClusterPaths paths, int? port, int? groups, CancellationToken cancellation)
-    {
-        RequireNew(name, paths);
-        _ = await ControlClient.StatusAsync(source, cancellation);
-        return await PrepareAsync(source, snapshot, Like(ClusterSpec.Load(source.Spec)!, name, port, groups), paths, cancellation);
-    }
-
-    /// <summary>A new cluster with another one's settings.</summary>
-    /// <exception cref="CliException">The port or the groups are not possible.</exception>
-    public static ClusterSpec Like(ClusterSpec of, string name, int? port, int? groups)
-    {
-        var spec = of with
-        {
-            Name = name,
-            Volume = Guid.NewGuid(),
-            Port = port ?? of.Port,
-            Groups = groups ?? of.Groups,
-            Archive = null,
-            Follows = null,
-            Fork = null,
-            Folders = null,
-            Replacing = null,
-            Gateway = of.Gateway is { } gateway ? gateway with { Port = FreePorts.Take(1)[0] } : null,
-            Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
-        };
-        spec.Validate();
-        return spec;
-    }
-
-    /// <summary>Pins the snapshot for the new cluster and writes what that needs to start.</summary>
-    /// <exception cref="CliException">The source does not run, or there is no such snapshot.</exception>
-    public static async Task<ClusterSpec> PrepareAsync(ClusterPaths source, string snapshot, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
-    {
-        var status = await ControlClient.StatusAsync(source, cancellation);
-        var of = ClusterSpec.Load(source.Spec)!;
-        string name = spec.Name;
-        if (RestoreFiles.Needing(source, of).Contains(name))
-        {
-            throw new CliException($"Another cluster that is called {name} still copies pages from {of.Name}; choose another name with --as.", CliException.WrongUsage);
-        }
-
-        using var client = await SnapshotClient.OpenAsync(source, cancellation);
-
-        // A restore that was broken off before there was a cluster has left one that nobody needs.
-        string neededBy = $"cluster {name}, until all is copied";
-        foreach (var left in (await client.ListAsync(cancellation)).Where(s => s.NeededBy == neededBy && s.Name.StartsWith($"restore-{name}-", StringComparison.Ordinal)))
-        {
-            await client.DeleteAsync(left.Name, cancellation);
-        }
-
-        string pinName = $"restore-{name}-{Guid.NewGuid().ToString("N")[..8]}";
-        var pin = await client.CreateAsync(pinName, snapshot, neededBy, cancellation);
-        var from = new RestoredFrom(of.Name, source.Folder, of.Volume, snapshot, pin.Id, pinName, of.Groups);
-        try
-        {
-            Directory.CreateDirectory(paths.Folder);
-            Directory.CreateDirectory(paths.Logs);
-            spec = spec with { RestoredFrom = from, CopyId = spec.Volume };
-            RestoreFiles.IssueCertificate(source, of, paths);
-            RestoreFiles.Write(paths, from, of.WithoutTls, status.Processes.Where(p => p.Role == "storage").Select(p => p.Endpoint!));
-            RestoreFiles.Register(source, name, paths);
-            spec.Save(paths.Spec);
-            return spec;
-        }
-        catch
-        {
-            await client.DeleteAsync(pinName, CancellationToken.None);
-            throw;
-        }
     }
 }

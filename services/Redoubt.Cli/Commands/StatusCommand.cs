@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands;
@@ -86,7 +88,7 @@ internal static class StatusCommand
         return new ClusterStatus
         {
             Name = spec.Name, Phase = ClusterPhases.Stopped, Postgres = spec.Postgres, Copies = spec.Copies, WriteQuorum = spec.WriteQuorum, ReadQuorum = spec.ReadQuorum, Groups = spec.Groups,
-            Streams = new Cli.Streams.StreamFolder(paths).DescribeAll(spec.Name) is [_, ..] streams ? streams : null,
+            Streams = new StreamFolder(paths).DescribeAll(spec.Name) is [_, ..] streams ? streams : null,
         };
     }
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Supervision;
 
 namespace Redoubt.Cli.Commands;
 
@@ -17,26 +18,12 @@ internal static class SuperviseCommand
         return command;
     }
 
-    /// <summary>Starts the processes of a cluster; a taken port is said and replaced by the next free one.</summary>
-    public static async Task<Supervisor> StartAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
-    {
-        string bin = await PostgresBinaries.EnsureAsync(spec.Postgres, say, cancellation);
-        string shim = await PgShim.EnsureAsync(cancellation);
-        int port = FreePorts.From(spec.Port);
-        if (port != spec.Port)
-        {
-            say($"Port {spec.Port} is in use; PostgreSQL listens on {port}.");
-        }
-
-        return await Supervisor.StartAsync(spec, paths, bin, shim, port);
-    }
-
     private static async Task<int> RunAsync(ClusterPaths paths, CancellationToken cancellation)
     {
         var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}.");
         // The terminal that started us may close.
         using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal => signal.Cancel = true);
-        await using var supervisor = await StartAsync(spec, paths, _ => { }, cancellation);
+        await using var supervisor = await Supervisor.StartAsync(spec, paths, _ => { }, cancellation);
         await using var control = new ControlServer(supervisor, paths.ControlSocket);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, supervisor.Stopping);
         await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Redoubt.Cli.Testing;
 using Redoubt.Control.Values;
+using Redoubt.Local;
+using Redoubt.Tools.Testing;
 
 namespace Redoubt.Cli.Commands;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Manifests;
-using Redoubt.Cli.Streams;
-using Redoubt.Cli.Up;
 using Redoubt.Control.Values;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Streams;
+using Redoubt.Local.Up;
 
 namespace Redoubt.Cli.Commands;
 

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using Redoubt.Cli.Branches;
 using Redoubt.Cli.Commands.Branches;
-using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Commands;
 

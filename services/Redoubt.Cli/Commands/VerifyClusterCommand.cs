@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
 using Redoubt.Cli.Commands.Branches;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
-using Redoubt.Cli.Verify;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Gateway;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Verify;
 
 namespace Redoubt.Cli.Commands;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Inspect;
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Redoubt.Cli.Commands;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Inspect;

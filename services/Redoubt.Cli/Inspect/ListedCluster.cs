@@ -1,8 +1,9 @@
 using System.Globalization;
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Inspect;
 

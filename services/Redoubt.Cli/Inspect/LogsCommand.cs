@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Redoubt.Cli.Commands;
-using Redoubt.Cli.Local;
 using Redoubt.Control.Values;
+using Redoubt.Local;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cli.Inspect;
 

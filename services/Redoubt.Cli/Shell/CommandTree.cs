@@ -5,8 +5,9 @@ using Redoubt.Cli.Commands.Branches;
 using Redoubt.Cli.Commands.Gateway;
 using Redoubt.Cli.Commands.Streams;
 using Redoubt.Cli.Inspect;
-using Redoubt.Cli.Packaging;
 using Redoubt.Control.Values;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Shell;
 
@@ -15,6 +16,9 @@ internal static class CommandTree
 {
     /// <summary>PATH_MAX: no name, path or URL is longer.</summary>
     private const int LongestValue = 4096;
+
+    /// <summary>Tells <see cref="CommandName"/> of the commands.</summary>
+    public static void Announce() => CommandName.Commands = new(() => [.. Build().Subcommands.Select(c => c.Name), "--help"]);
 
     public static RootCommand Create()
     {

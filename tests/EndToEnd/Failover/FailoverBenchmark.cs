@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using k8s;
 using k8s.Models;
-using Redoubt.Cli.Bench.Failover;
+using Redoubt.Tools.Bench.Failover;
 
 namespace Redoubt.EndToEnd.Failover;
 

@@ -1,5 +1,5 @@
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Bench.Failover;
+using Redoubt.Tools.Bench;
+using Redoubt.Tools.Bench.Failover;
 
 namespace Redoubt.Cli.Tests.Bench;
 

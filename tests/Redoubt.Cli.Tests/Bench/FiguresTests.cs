@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text.Json;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Bench.Usage;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Tools.Bench;
+using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Cli.Tests.Bench;
 

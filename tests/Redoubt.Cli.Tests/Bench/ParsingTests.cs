@@ -1,5 +1,6 @@
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Bench.Usage;
+using Redoubt.Local;
+using Redoubt.Tools.Bench;
+using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Cli.Tests.Bench;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Redoubt.Cli.Bench.Usage;
 using Redoubt.Processes;
+using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Cli.Tests.Bench;
 

@@ -1,4 +1,4 @@
-using Redoubt.Cli.Bench.Cold;
+using Redoubt.Tools.Bench.Cold;
 
 namespace Redoubt.Cli.Tests.Bench;
 

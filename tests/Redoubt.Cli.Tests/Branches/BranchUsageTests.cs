@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Npgsql;
-using Redoubt.Cli.Branches;
 using Redoubt.Cli.Commands.Branches;
-using Redoubt.Cli.Local;
 using Redoubt.Cli.Shell;
-using Redoubt.Cli.Snapshots;
+using Redoubt.Local;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Tests.Branches;
 

@@ -1,7 +1,7 @@
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
-using Redoubt.Cli.Manifests;
-using Redoubt.Cli.Up;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Up;
 
 namespace Redoubt.Cli.Tests.Manifests;
 

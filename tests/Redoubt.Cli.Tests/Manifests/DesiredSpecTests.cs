@@ -1,6 +1,7 @@
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Up;
 using Redoubt.Control.Postgres;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Up;
 
 namespace Redoubt.Cli.Tests.Manifests;
 

@@ -2,12 +2,13 @@ using System.Text;
 using System.Text.Json;
 using CsCheck;
 using k8s;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Manifests;
-using Redoubt.Cli.Toolchain;
-using Redoubt.Cli.Up;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Toolchain;
+using Redoubt.Local.Up;
 using Redoubt.Operator.Planning.Builders;
 
 namespace Redoubt.Cli.Tests.Manifests;

@@ -1,9 +1,10 @@
 using System.Text;
 using CsCheck;
 using k8s;
-using Redoubt.Cli.Manifests;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Postgres;
+using Redoubt.Local;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Tests.Manifests;
 

@@ -1,6 +1,7 @@
-using Redoubt.Cli.Packaging;
 using Redoubt.Cli.Shell;
 using Redoubt.Control.Values;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Tests.Packaging;
 
@@ -33,8 +34,12 @@ public sealed class InstallationTests : IDisposable
     [InlineData("./redoubt down, then (./redoubt up -f). See ./redoubt --help", "redoubt down, then (redoubt up -f). See redoubt --help")]
     [InlineData("./redoubt is a folder", "./redoubt is a folder")]
     [InlineData("see ../redoubt status", "see ../redoubt status")]
-    public void Hints_name_the_installed_command_and_leave_paths_alone(string written, string shown) =>
+    public void Hints_name_the_installed_command_and_leave_paths_alone(string written, string shown)
+    {
+        CommandTree.Announce();
+
         Assert.Equal(shown, CommandName.AsInstalled(written));
+    }
 
     [Fact]
     public void A_copy_of_the_programs_stays_while_it_is_open_and_goes_with_the_next_use_of_another()

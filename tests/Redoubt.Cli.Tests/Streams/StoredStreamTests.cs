@@ -1,12 +1,14 @@
 using System.CommandLine;
 using System.Text.Json;
-using Redoubt.Cli.Archives;
-using Redoubt.Cli.Local;
 using Redoubt.Cli.Shell;
-using Redoubt.Cli.Streams;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Streams;
+using Redoubt.Local;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Streams;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Tests.Streams;
 

@@ -4,10 +4,12 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Redoubt.Cli.Commands.Streams;
-using Redoubt.Cli.Local;
 using Redoubt.Cli.Shell;
-using Redoubt.Cli.Streams;
 using Redoubt.Control.Streams;
+using Redoubt.Local;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cli.Tests.Streams;
 

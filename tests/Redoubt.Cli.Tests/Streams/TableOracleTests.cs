@@ -1,7 +1,8 @@
 using Npgsql;
-using Redoubt.Cli.Streams;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Streams;
+using Redoubt.Local;
+using Redoubt.Local.Streams;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 using Redoubt.Wal;
 

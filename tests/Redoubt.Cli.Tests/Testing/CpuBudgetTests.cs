@@ -1,5 +1,6 @@
-using Redoubt.Cli.Testing;
-using Redoubt.Cli.Testing.Costs;
+using Redoubt.Local;
+using Redoubt.Tools.Testing;
+using Redoubt.Tools.Testing.Costs;
 
 namespace Redoubt.Cli.Tests.Testing;
 

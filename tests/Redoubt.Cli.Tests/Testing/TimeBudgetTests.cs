@@ -1,7 +1,8 @@
-using Redoubt.Cli.Testing;
-using Redoubt.Cli.Testing.Budget;
-using Redoubt.Cli.Testing.Costs;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
+using Redoubt.Tools.Testing;
+using Redoubt.Tools.Testing.Budget;
+using Redoubt.Tools.Testing.Costs;
 
 namespace Redoubt.Cli.Tests.Testing;
 

@@ -3,7 +3,8 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
-using Redoubt.Cli.Toolchain.Postgres;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain.Postgres;
 
 namespace Redoubt.Cli.Tests.Toolchain;
 

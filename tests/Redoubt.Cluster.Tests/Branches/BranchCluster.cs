@@ -1,9 +1,10 @@
 using System.Text.Json;
 using Npgsql;
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Branches;

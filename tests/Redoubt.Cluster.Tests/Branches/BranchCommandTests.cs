@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Npgsql;
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Branches.BranchCluster;
 
 namespace Redoubt.Cluster.Tests.Branches;
@@ -134,7 +136,7 @@ public sealed class BranchCommandTests(BranchCluster cluster)
         string script = await cluster.WriteAsync("moved.sql", "DELETE FROM moved WHERE i > 15000");
         _ = await cluster.CreateAsync("leaving", "--script", script, "--expires", "1h");
         string child = await cluster.CreateAsync("staying", "--from", "leaving");
-        var (clusters, own) = (cluster.Clusters, new Redoubt.Cli.Local.ClusterPaths(cluster.Clusters.Dir("own")));
+        var (clusters, own) = (cluster.Clusters, new ClusterPaths(cluster.Clusters.Dir("own")));
 
         // Interrupted before the new cluster has started, and undone; then interrupted again, and resumed.
         var begin = new BranchRequest(BranchVerb.BeginDetach, "leaving") { Target = new DetachTarget("own", own.Folder, null) };

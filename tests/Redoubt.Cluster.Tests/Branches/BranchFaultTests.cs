@@ -1,6 +1,6 @@
 using Npgsql;
-using Redoubt.Cli.Branches;
 using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
 using static Redoubt.Cluster.Tests.Branches.BranchCluster;
 
 namespace Redoubt.Cluster.Tests.Branches;

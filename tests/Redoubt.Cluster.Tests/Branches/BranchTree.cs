@@ -1,5 +1,6 @@
 using Npgsql;
-using Redoubt.Cli.Branches;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Requests;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Branches;

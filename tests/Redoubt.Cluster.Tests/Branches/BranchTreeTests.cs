@@ -1,5 +1,5 @@
-using Redoubt.Cli.Branches;
 using Redoubt.Control.Status;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cluster.Tests.Branches;
 

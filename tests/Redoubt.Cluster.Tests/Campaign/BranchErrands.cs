@@ -1,4 +1,5 @@
-using Redoubt.Cli.Branches;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 

@@ -1,6 +1,6 @@
-using Redoubt.Cli.Local;
 using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 

@@ -1,8 +1,10 @@
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Local;
 using Redoubt.Cluster.Tests.Branches;
 using Redoubt.Cluster.Tests.Streams;
 using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 

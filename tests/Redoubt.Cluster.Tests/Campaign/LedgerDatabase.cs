@@ -1,5 +1,5 @@
 using Npgsql;
-using Redoubt.Cli.Branches;
+using Redoubt.Local.Branches;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 

@@ -1,6 +1,7 @@
-using Redoubt.Cli;
-using Redoubt.Cli.Local;
 using Redoubt.Cluster.Tests.Streams;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cluster.Tests.Campaign;
 

@@ -1,7 +1,7 @@
 using Npgsql;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests.Gateway;
 

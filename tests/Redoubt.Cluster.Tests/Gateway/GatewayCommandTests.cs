@@ -1,5 +1,5 @@
-using Redoubt.Cli.Local;
 using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Gateway;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests.Gateway;
 

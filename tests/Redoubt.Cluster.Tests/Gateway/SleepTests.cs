@@ -1,11 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using Npgsql;
-using Redoubt.Cli;
-using Redoubt.Cli.Bench.Usage;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
 using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Cluster.Tests.Gateway;
 

@@ -1,5 +1,5 @@
 using Redoubt.Cli.Shell;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests.Packaging;
 

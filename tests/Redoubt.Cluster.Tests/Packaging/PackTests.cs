@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Values;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Cluster.Tests.Packaging;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Grpc.Net.Client;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;

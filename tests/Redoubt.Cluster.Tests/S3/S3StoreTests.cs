@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Amazon.S3.Model;
 using Redoubt.Archive.Stores;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cluster.Tests.S3;
 

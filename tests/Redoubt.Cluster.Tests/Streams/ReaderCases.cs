@@ -4,10 +4,10 @@ using Npgsql.Replication;
 using Npgsql.Replication.PgOutput;
 using Npgsql.Replication.PgOutput.Messages;
 using NpgsqlTypes;
-using Redoubt.Cli;
 using Redoubt.Cluster.Tests.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Local;
 
 namespace Redoubt.Cluster.Tests.Streams;
 

@@ -1,5 +1,5 @@
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 
 namespace Redoubt.Cluster.Tests.Streams;
 

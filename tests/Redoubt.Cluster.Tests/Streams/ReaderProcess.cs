@@ -3,12 +3,13 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Local;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 using Redoubt.Processes;
+using Redoubt.Tools.Bench;
 
 namespace Redoubt.Cluster.Tests.Streams;
 

@@ -1,9 +1,10 @@
 using Grpc.Net.Client;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
 using Redoubt.Cluster.Tests.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
@@ -132,7 +133,7 @@ public sealed class ReaderSoakTests
         for (; !decoding.IsCompleted; await Task.WhenAny(decoding, Task.Delay(1000)))
         {
             spilled = Math.Max(spilled, await reader.MetricAsync("redoubt_cache_spilled_bytes"));
-            var used = await Cli.Toolchain.Tool.RunAsync("du", ["-sm", reader.DataDir]);
+            var used = await Tool.RunAsync("du", ["-sm", reader.DataDir]);
             most = Math.Max(most, long.Parse(used.Output.Split('\t')[0], System.Globalization.CultureInfo.InvariantCulture));
         }
 

@@ -1,7 +1,8 @@
 using Npgsql;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Streams;

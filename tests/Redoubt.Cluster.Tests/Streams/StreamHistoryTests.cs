@@ -1,6 +1,6 @@
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Local.Toolchain;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Streams;

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Local.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 
 namespace Redoubt.Cluster.Tests.Streams;
 

@@ -1,12 +1,13 @@
 using System.Text.Json;
 using Grpc.Net.Client;
 using Npgsql;
-using Redoubt.Cli.Bench;
-using Redoubt.Cli.Streams;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Streams;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
+using Redoubt.Tools.Bench;
 using Redoubt.Wal;
 
 namespace Redoubt.Cluster.Tests.Streams;

@@ -1,4 +1,4 @@
-using Redoubt.Cli.Bench;
+using Redoubt.Tools.Bench;
 using static Redoubt.Cluster.Tests.Commands;
 
 namespace Redoubt.Cluster.Tests.Warming;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 using Redoubt.Protocol;
 
 namespace Redoubt.Compute.Tests.InPod;

@@ -1,6 +1,6 @@
-using Redoubt.Cli.Toolchain;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Replica;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;

@@ -1,9 +1,9 @@
 using System.Globalization;
-using Redoubt.Cli.Bench;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Warming;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
+using Redoubt.Tools.Bench;
 
 namespace Redoubt.Compute.Tests.Warming;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Numerics;
 using Npgsql;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Gateway;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
 using Redoubt.Verify;
 using Redoubt.Wal;
 

@@ -2,11 +2,11 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Tests.Harness;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Gateway.Tests.Hosting;

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Text;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Gateway.Hba;
 using Redoubt.Gateway.Login;
 using Redoubt.Gateway.Relay;
 using Redoubt.Gateway.Startup;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Wire;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Gateway.Tests.Login;
 

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
-using Redoubt.Cli.Toolchain;
 using Redoubt.Gateway.Tests.Harness;
 using Redoubt.Gateway.Wire;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Gateway.Tests.Login;
 
@@ -99,7 +100,7 @@ public sealed class NegotiationTests(LoginDatabase shared) : LinkedGatewayTest(s
     [Fact]
     public async Task Cancel_request_is_forwarded_to_the_other_gateway_once()
     {
-        int port = Cli.Local.FreePorts.Take(1)[0];
+        int port = FreePorts.Take(1)[0];
         await RestartAsync(options => options with { Peers = [new("127.0.0.1", port)] });
         await using var other = new TestGateway(options => options with
         {

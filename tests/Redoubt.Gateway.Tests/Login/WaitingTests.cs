@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Redoubt.Control.Gateway;
 using Redoubt.Control.Status;
 using Redoubt.Gateway.Tests.Harness;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Gateway.Tests.Login;
 
@@ -130,7 +131,7 @@ public sealed class WaitingTests(LoginDatabase shared) : LinkedGatewayTest(share
     [Fact]
     public async Task Login_outlasts_a_primary_whose_port_is_closed()
     {
-        await Agent.SetAsync(Agent.State with { Port = Cli.Local.FreePorts.Take(1)[0] });
+        await Agent.SetAsync(Agent.State with { Port = FreePorts.Take(1)[0] });
         using var client = await RawClient.ConnectAsync(Gateway.Port);
         var login = client.LogInAsync(RawClient.Startup("trusting"));
         await Eventually.TrueAsync(() => Gateway.Server.Routes.Cluster.LoggingIn > 0);

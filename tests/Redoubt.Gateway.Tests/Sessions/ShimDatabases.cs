@@ -1,5 +1,5 @@
-using Redoubt.Cli.Toolchain;
 using Redoubt.Gateway.Tests.Harness;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Gateway.Tests.Sessions;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 using Redoubt.Operator.Tests.Chart;
 
 namespace Redoubt.Operator.Tests.Runtime;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Redoubt.Cli.Bench;
 using Redoubt.Control.Streams;
 using Redoubt.Streaming.Sinks;
 using Redoubt.Streaming.Status;
+using Redoubt.Tools.Bench;
 
 namespace Redoubt.Streaming.Tests.Engine;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 using Redoubt.Streaming.Tests.Events;
 using Redoubt.Verify;
 using Redoubt.Wal;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Redoubt.Cli.Toolchain;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Streaming.Tests.Events;
 

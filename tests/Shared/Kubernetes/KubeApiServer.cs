@@ -3,7 +3,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Redoubt.Cli.Local;
+using Redoubt.Local.Children;
 
 namespace Redoubt.Shared;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Local;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands.Branches;
@@ -173,7 +175,7 @@ internal static class BranchCommand
 
     private static Table Table(IReadOnlyList<ListedBranch> branches)
     {
-        var table = new Table().RoundedBorder().Caption(Shell.CommandName.AsTyped("./redoubt uri --branch NAME prints a URI."));
+        var table = new Table().RoundedBorder().Caption(CommandName.AsTyped("./redoubt uri --branch NAME prints a URI."));
         table.AddColumns("branch", "parent", "LSN", "state", "size", "limit", "expires (UTC)");
         foreach (var branch in branches)
         {

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Redoubt.Cli.Branches;
 using Redoubt.Control.Values;
+using Redoubt.Local;
+using Redoubt.Local.Requests;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Redoubt.Cli.Branches;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Snapshots;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
 
 namespace Redoubt.Cli.Commands.Branches;
 
@@ -54,7 +54,7 @@ internal static class DetachCommand
         }
         else
         {
-            SnapshotRestoreCommand.RequireNew(target.Name, paths);
+            SnapshotRestore.RequireNew(target.Name, paths);
             if (!Path.Exists(paths.Folder))
             {
                 ClusterFolder.RequireUnused(paths);

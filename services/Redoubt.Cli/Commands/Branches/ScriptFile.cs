@@ -1,6 +1,7 @@
 using System.Text;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Values;
+using Redoubt.Local;
 
 namespace Redoubt.Cli.Commands.Branches;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using Redoubt.Cli.Local;
-using Redoubt.Cli.Streams;
 using Redoubt.Control.Streams;
+using Redoubt.Local;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Streams;
 using Redoubt.Processes;
 
 namespace Redoubt.Cli.Commands.Streams;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Redoubt.Cli.Streams;
 using Redoubt.Control.Streams;
+using Redoubt.Local.Clusters;
 using Spectre.Console;
 
 namespace Redoubt.Cli.Commands.Streams;

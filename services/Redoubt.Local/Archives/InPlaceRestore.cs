@@ -1,0 +1,81 @@
+using System.Globalization;
+using Redoubt.Archive;
+using Redoubt.Control.Restores;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Streams;
+using Redoubt.Local.Supervision;
+using Redoubt.Wal;
+
+namespace Redoubt.Local.Archives;
+
+/// <summary>Puts a cluster back to an earlier moment under its own name. What it is now stays, whole, as a cluster beside it that is stopped.</summary>
+internal static class InPlaceRestore
+{
+    /// <summary>The cluster as it is to be made again.</summary>
+    /// <exception cref="CliException">There is none, or another one is copied from it, or it still copies itself.</exception>
+    public static ClusterSpec Require(string name, ClusterPaths paths)
+    {
+        var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder} to restore in place; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
+        if (spec.Follows is { } followed)
+        {
+            throw new CliException($"{name} is a standby cluster of {followed.Place} and cannot be restored in place; name a new cluster with --as.", CliException.WrongUsage);
+        }
+
+        if (spec.RestoredFrom is not null)
+        {
+            throw new CliException($"{name} is still copying pages from its restore source; wait until ./redoubt status {paths.Options(name)} no longer reports that.");
+        }
+
+        return RestoreFiles.Needing(paths, spec) is not { Count: > 0 } needing ? spec with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
+            : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
+    }
+
+    /// <summary>The ancestry of the volume that takes the place of a cluster's.</summary>
+    /// <exception cref="CliException">The point is of another major version.</exception>
+    public static VolumeFork ForkOf(ClusterSpec before, RestorePoint point) => point.Base.PgVersion == before.Postgres
+        ? new VolumeFork(before.Volume.ToString("D"), point.Base.Volume, new Lsn(point.At).ToString(), point.Time == 0 ? null : TransactionTime.ToMoment(point.Time))
+        : throw new CliException($"The archive is from PostgreSQL {point.Base.PgVersion}, and {before.Name} has {before.Postgres}; restore it as a new cluster, with --as.");
+
+    /// <summary>Stops a cluster, puts it aside, and puts another one in its place.</summary>
+    /// <param name="before">The cluster.</param>
+    /// <param name="paths">Where it is.</param>
+    /// <param name="write">Writes the other one's files.</param>
+    /// <param name="cancellation">Gives up; only before anything has changed.</param>
+    /// <exception cref="CliException">It does not stop, or its folder cannot be renamed.</exception>
+    public static async Task RunAsync(ClusterSpec before, ClusterPaths paths, Action<ClusterPaths> write, CancellationToken cancellation)
+    {
+        string name = before.Name, kept = string.Create(CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 18)]}-until-{DateTime.UtcNow:yyyyMMddHHmmss}");
+        string folder = Path.Combine(Path.GetDirectoryName(paths.Folder)!, kept);
+        var made = new ClusterPaths(folder + ".new");
+        try
+        {
+            write(made);
+            await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
+            StreamCompatibility.Copy(paths, made);
+            Console.WriteLine($"The previous state of {name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(name)}, then ./redoubt up --name {kept} --dir {folder}");
+            Console.WriteLine($"The snapshots stay with {kept}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
+            Directory.Move(paths.Folder, folder);
+            Directory.Move(made.Folder, paths.Folder);
+        }
+        catch (IOException e)
+        {
+            if (!Directory.Exists(paths.Folder))
+            {
+                Directory.Move(folder, paths.Folder);
+            }
+
+            throw new CliException($"{paths.Folder} cannot be renamed ({e.Message.TrimEnd('.')}); {name} is unchanged; ./redoubt status {paths.Options(name)} says whether it runs.");
+        }
+        finally
+        {
+            if (Directory.Exists(made.Folder))
+            {
+                Directory.Delete(made.Folder, recursive: true);
+            }
+        }
+
+        // It archives no more: what it is told from now on is nobody's past. Beside the restored cluster it is a copy.
+        (ClusterSpec.Load(new ClusterPaths(folder).Spec)! with { Name = kept, Archive = null, CopyId = Guid.NewGuid() }).Save(new ClusterPaths(folder).Spec);
+        StreamCompatibility.HandOver(new ClusterPaths(folder), paths);
+    }
+}

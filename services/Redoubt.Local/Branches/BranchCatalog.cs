@@ -1,0 +1,153 @@
+using Redoubt.Control.Values;
+using Redoubt.Local.Clusters;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary>
+/// The supervisor's copy of storage's list of branches. All changes pass through here, so storage is asked only at the start, for
+/// <c>branch list</c>, and after a change whose outcome is unknown.
+/// </summary>
+internal sealed class BranchCatalog(BranchHost host) : IDisposable
+{
+    /// <summary>Why a branch refuses clients while <see cref="IsUndecided"/>.</summary>
+    public const string OpenReset = "the outcome of its reset is open until a write quorum of storage answers";
+
+    /// <summary>A record that storage does not list is kept so long: a creation that was interrupted may still take effect.</summary>
+    private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
+
+    private readonly SemaphoreSlim _gate = new(1);
+    private volatile IReadOnlyList<Branch>? _all = host.Folder.Exists ? null : [];
+    private volatile IReadOnlyDictionary<string, string> _detaching = host.Folder.SettleDetaching();
+    private volatile string[] _undecided = [];
+    private volatile bool _isInDoubt;
+
+    /// <summary>The list, or which of its branches are being detached, has changed.</summary>
+    public event Action? Changed;
+
+    public BranchClient Client { get; } = new(host);
+
+    /// <summary>False until storage has answered.</summary>
+    public bool IsKnown => _all is not null;
+
+    /// <summary>Whether storage should be asked again.</summary>
+    public bool IsStale => _all is not { } all || _isInDoubt || _undecided.Length > 0 || all.Any(HasExpired);
+
+    /// <summary>Those that have not expired, oldest first.</summary>
+    public IReadOnlyList<Branch> Live => [.. (_all ?? []).Where(branch => !HasExpired(branch))];
+
+    /// <summary>When the next one expires, in Unix milliseconds; null: none does.</summary>
+    public long? NextExpiry => Live.Where(b => b.ExpiresUnixMs != 0).Min(b => (long?)b.ExpiresUnixMs);
+
+    public Branch? Find(string name) => _all?.FirstOrDefault(branch => branch.Name == name && !HasExpired(branch));
+
+    public bool Has(string volume) => _all?.Any(branch => branch.Volume == volume && !HasExpired(branch)) == true;
+
+    /// <summary>The cluster that a branch is being detached into; null: none.</summary>
+    public string? DetachedInto(string volume) => _detaching.GetValueOrDefault(volume);
+
+    /// <summary>True while a creation or a reset of that name may or may not take effect.</summary>
+    public bool IsUndecided(string name) => _undecided.Contains(name);
+
+    /// <summary>Runs work that changes branches, or must see none changed, on a list that is current.</summary>
+    /// <exception cref="CliException">Storage does not answer, or the work has failed.</exception>
+    public async Task<T> LockedAsync<T>(Func<Task<T>> work, bool refresh = false)
+    {
+        await _gate.WaitAsync(host.Stopping);
+        try
+        {
+            _detaching = host.Folder.SettleDetaching();
+            if (refresh || IsStale)
+            {
+                await ReadAsync();
+            }
+
+            return await work();
+        }
+        finally
+        {
+            try
+            {
+                _isInDoubt |= Client.IsInDoubt;
+                _detaching = host.Folder.SettleDetaching();
+            }
+            finally
+            {
+                _gate.Release();
+                Changed?.Invoke();
+            }
+        }
+    }
+
+    /// <summary>The branch of that name. The caller holds the lock.</summary>
+    /// <exception cref="CliException">There is none.</exception>
+    public async Task<Branch> RequireAsync(string name)
+    {
+        if (Find(name) is null)
+        {
+            await ReadAsync();
+        }
+
+        return Find(name) ?? throw new CliException(
+            $"{host.Spec.Name} has no branch {UserText.Quote(name)}; ./redoubt branch list {host.Options} lists them.");
+    }
+
+    /// <summary>Notes a branch that storage has made or changed. The caller holds the lock.</summary>
+    public void Put(Branch branch) =>
+        _all = [.. _all!.Where(b => b.Name != branch.Name && b.Volume != branch.Volume).Append(branch).OrderBy(b => b.CreatedUnixMs)];
+
+    /// <summary>Notes a branch that storage has deleted. The caller holds the lock.</summary>
+    public void Remove(string volume) => _all = [.. _all!.Where(branch => branch.Volume != volume)];
+
+    /// <summary>Closes a branch until the lock is released; from then on the new cluster's files keep it closed.</summary>
+    public void MarkDetaching(string volume, string cluster)
+    {
+        _detaching = new Dictionary<string, string>(_detaching) { [volume] = cluster };
+        Changed?.Invoke();
+    }
+
+    /// <summary>Closes a name until storage has decided the request for it. The caller holds the lock.</summary>
+    public void MarkUndecided(string name)
+    {
+        _undecided = [.. _undecided, name];
+        Changed?.Invoke();
+    }
+
+    public void Dispose() => Client.Dispose();
+
+    private static bool HasExpired(Branch branch) => IsPast(branch.ExpiresUnixMs);
+
+    private static bool IsPast(long unixMs) => unixMs != 0 && unixMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    private async Task ReadAsync()
+    {
+        var recorded = host.Folder.Volumes.ToHashSet();
+        var reply = await Client.ListAsync([.. recorded.Except((_all ?? []).Select(branch => branch.Volume))]);
+        List<Branch> all = [.. reply.Branches.Where(branch => !branch.Hidden && !HasExpired(branch))];
+        foreach (var branch in all.Where(b => b.Owner == BranchRecord.PlainOwner && !recorded.Contains(b.Volume)))
+        {
+            host.Folder.Write(branch.Volume, BranchRecord.New(branch.Name, branch.Volume) with { ExpiresUnixMs = branch.ExpiresUnixMs });
+        }
+
+        var gone = (_all ?? []).Where(HasExpired).Select(branch => branch.Volume).ToHashSet();
+        string[] undecided = [.. reply.Undecided.Select(branch => branch.Name)];
+
+        // Others read without the lock: a name is closed before the list changes, and opened after.
+        _undecided = [.. _undecided, .. undecided];
+        (_all, _isInDoubt) = (all, false);
+        _undecided = undecided;
+        foreach (string volume in recorded.Except(all.Concat(reply.Undecided).Select(branch => branch.Volume)))
+        {
+            var record = host.Folder.TryRead(volume);
+            if (gone.Contains(volume) || IsPast(record?.ExpiresUnixMs ?? 0)
+                || DateTime.UtcNow - File.GetLastWriteTimeUtc(host.Folder.RecordFile(volume)) > OrphanAge)
+            {
+                host.Folder.Delete(volume);
+                if (record is not null && Find(record.Name) is null)
+                {
+                    BranchCompute.DeleteLog(host.Paths, record.Name);
+                }
+            }
+        }
+    }
+}

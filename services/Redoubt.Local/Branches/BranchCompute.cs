@@ -1,0 +1,192 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary>One life of a branch's compute: from a client's arrival until it has slept for long, has failed, or is stopped.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no handle.")]
+internal sealed class BranchCompute(BranchHost host, Branch branch)
+{
+    /// <summary>Its role in a status.</summary>
+    public const string Role = "branch";
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartingPoll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestPoll = TimeSpan.FromSeconds(5);
+
+    /// <summary>After a failure clients are refused at once for so long. The next one starts another attempt.</summary>
+    private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(10);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly BranchComputeFiles _files = new(host, branch);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _writing = new();
+    private volatile ManagedProcess? _process;
+    private volatile string? _failure;
+    private volatile bool _isDiscarded;
+    private long _sleepAfterMs;
+
+    public Branch Branch => branch;
+
+    /// <summary>Null before it is started, and from when it is being removed.</summary>
+    public ManagedProcess? Process => _process;
+
+    /// <summary>Why it has given up.</summary>
+    public string? Failure => _failure;
+
+    /// <summary>Completes when the process and its files are gone.</summary>
+    public Task Ended => _ended.Task;
+
+    /// <summary>The name of a branch's process and of its log.</summary>
+    public static string NameOf(string branch) => "branch-" + branch;
+
+    public static void DeleteLog(ClusterPaths paths, string branch)
+    {
+        File.Delete(paths.LogOf(NameOf(branch)));
+        File.Delete(paths.LogOf(NameOf(branch)) + ".1");
+    }
+
+    /// <summary>Asks it to end.</summary>
+    /// <param name="discard">Its volume is gone, so PostgreSQL is killed instead of shut down.</param>
+    public void Stop(bool discard)
+    {
+        _isDiscarded |= discard;
+        _stop.Cancel();
+    }
+
+    /// <summary>Passes on the cluster's parameters, and another idle time if one is given.</summary>
+    public void Reconfigure(long? sleepAfterMs = null)
+    {
+        lock (_writing)
+        {
+            if (_process is not null)
+            {
+                // The agent notices changed files within seconds. A signal would end one that is still starting.
+                _files.WriteSettings(_sleepAfterMs = sleepAfterMs ?? _sleepAfterMs);
+            }
+        }
+    }
+
+    /// <summary>Runs it to its end.</summary>
+    /// <param name="failed">Called once <see cref="Failure"/> is set.</param>
+    /// <param name="ending">Called last, before <see cref="Ended"/> completes.</param>
+    public async Task RunAsync(Action failed, Action ending)
+    {
+        LogFile? log = null;
+        try
+        {
+            try
+            {
+                log = new LogFile(host.Paths.LogOf(NameOf(branch.Name)));
+                _failure = await WatchAsync(await StartAsync(log));
+            }
+            catch (Exception e)
+                when (e is CliException or IOException or UnauthorizedAccessException or TlsFilesException or Win32Exception)
+            {
+                log?.Note(e.Message);
+                _failure = e.Message;
+            }
+
+            if (_failure is not null)
+            {
+                failed();
+            }
+
+            await RemoveAsync(log);
+            await Task.Delay(_failure is null ? TimeSpan.Zero : RefusalTime, _stop.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            log?.Dispose();
+            ending();
+            _ended.SetResult();
+        }
+    }
+
+    private async Task<ManagedProcess> StartAsync(LogFile log)
+    {
+        ManagedProcess process;
+        lock (_writing)
+        {
+            var record = host.Folder.Require(branch);
+            _sleepAfterMs = record.SleepAfterMs;
+            _process = process = new ManagedProcess(_files.Prepare(record), host.Spawner, log);
+        }
+
+        await process.StartAsync();
+        return process;
+    }
+
+    /// <returns>Why it has failed; null: it has slept for twice its idle time, or is asked to end.</returns>
+    private async Task<string?> WatchAsync(ManagedProcess process)
+    {
+        var certified = Stopwatch.StartNew();
+        while (!_stop.IsCancellationRequested)
+        {
+            var report = await StatusReader.IsListeningAsync(process) ? await host.Status.AskComputeAsync(process) : null;
+            string? said = report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
+            if ((report?.ScriptError ?? said ?? process.Failure) is { } failure)
+            {
+                return failure;
+            }
+
+            if (report is { State: ProcessStates.Sleeping } && _sleepAfterMs > 0 && report.SleepingMs >= 2 * _sleepAfterMs)
+            {
+                process.Note("it has slept for long, so the process and its cache are removed");
+                return null;
+            }
+
+            bool serves = report?.State is ProcessStates.Ready or ProcessStates.Sleeping;
+            if (serves)
+            {
+                process.MarkReady();
+            }
+
+            if (certified.Elapsed > CertificateAuthority.Lifetime / 2)
+            {
+                _files.IssueCertificates();
+                certified.Restart();
+            }
+
+            var pause = !serves && process.State != ProcessStates.Stopped ? StartingPoll
+                : _sleepAfterMs > 0 && _sleepAfterMs < LongestPoll.TotalMilliseconds ? TimeSpan.FromMilliseconds(_sleepAfterMs)
+                : LongestPoll;
+            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return null;
+    }
+
+    private async Task RemoveAsync(LogFile? log)
+    {
+        ManagedProcess? process;
+        lock (_writing)
+        {
+            (process, _process) = (_process, null);
+        }
+
+        try
+        {
+            if (process is not null)
+            {
+                await (_isDiscarded ? process.KillAsync(stay: true, wipe: false) : process.StopAsync(StopTimeout));
+            }
+
+            if (Directory.Exists(_files.Folder))
+            {
+                Folders.Delete(_files.Folder);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            log?.Note($"{_files.Folder} stays until the cluster is started again: {e.Message}");
+        }
+    }
+}

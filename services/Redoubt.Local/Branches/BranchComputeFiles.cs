@@ -1,0 +1,96 @@
+using Redoubt.Control.Branches;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary>The files and the environment of a branch's compute. It gets no key and no password of its parent.</summary>
+internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
+{
+    /// <summary>Many branches may be awake at once, whatever the cluster itself is given.</summary>
+    private const string SharedBuffers = "32MB";
+
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
+    public string Folder { get; } = host.Folder.ComputeFolder(branch.Volume);
+
+    /// <summary>Writes all files, and says how the process is started.</summary>
+    public ManagedProcess.Definition Prepare(BranchRecord record)
+    {
+        UserFolders.Create(Folder);
+        IssueCertificates();
+        WriteSettings(record.SleepAfterMs);
+        BranchFolder.WritePrivate(In("superuser-password"), record.Password);
+        BranchFolder.WritePrivate(In("app-password"), record.AppPassword);
+        BranchFolder.WritePrivate(In("scripts.json"), new BranchScripts(record.Scripts).ToJson());
+        var primary = host.Processes()[^1].Is;
+        int[] ports = FreePorts.Take(2);
+        string name = BranchCompute.NameOf(branch.Name), http = $"127.0.0.1:{ports[0]}";
+        var environment = new Dictionary<string, string>(primary.Environment)
+        {
+            [Variables.Volume] = branch.Volume,
+            [Variables.Name] = name,
+            [Variables.Role] = ProcessRoles.Primary,
+            [Variables.Follow] = "",
+            [Variables.FollowVolume] = "",
+            [Variables.FollowKeyFile] = "",
+            [Variables.AsOf] = "",
+            [Variables.CopyId] = branch.Volume,
+            [Variables.Branch] = branch.Name,
+            [Variables.BranchScriptsFile] = In("scripts.json"),
+
+            // The parent's declared roles would undo a script that takes their rights away.
+            [Variables.DeclaredFile] = "",
+            [Variables.DataDir] = In("data"),
+            [Variables.HttpListen] = http,
+            [Variables.Port] = $"{ports[1]}",
+            [Variables.ParametersFile] = In("parameters.conf"),
+            [Variables.GatewayFile] = In("gateway.json"),
+            [Variables.TlsDir] = host.Spec.WithoutTls ? "" : In("tls"),
+            [Variables.ServerTlsDir] = host.Spec.WithoutTls ? "" : In("server"),
+            [Variables.SuperuserPasswordFile] = In("superuser-password"),
+            [Variables.AppPasswordFile] = primary.Environment.GetValueOrDefault(Variables.AppUser) is [_, ..] ? In("app-password") : "",
+        };
+        return primary with { Name = name, Role = BranchCompute.Role, DataDir = In("data"), Http = http, Environment = environment };
+    }
+
+    /// <summary>Writes the files that the agent follows while it runs.</summary>
+    public void WriteSettings(long sleepAfterMs)
+    {
+        string parameters = File.ReadAllText(host.Paths.Parameters) + "\n" + ParametersFile.Line("shared_buffers", SharedBuffers);
+        ClusterFiles.Replace(In("parameters.conf"), parameters);
+        var gateway = host.Gateway()?.Is.Environment ?? throw new CliException($"{host.Spec.Name} has no gateway.");
+        var settings = new GatewaySettings([gateway[Variables.LinkListen]], sleepAfterMs == 0 ? null : sleepAfterMs)
+        {
+            ClientAddress = gateway[Variables.Listen],
+        };
+        ClusterFiles.Replace(In("gateway.json"), settings.ToJson());
+    }
+
+    /// <summary>Makes or renews the certificates. The server's is not for <c>localhost</c>, so it cannot pass for the parent's.</summary>
+    public void IssueCertificates()
+    {
+        if (host.Spec.WithoutTls)
+        {
+            return;
+        }
+
+        string trusted = File.ReadAllText(host.Paths.AuthorityCertificate);
+        using var authority = CertificateAuthority.Load(trusted, File.ReadAllText(host.Paths.AuthorityKey));
+        var (now, lifetime) = (DateTimeOffset.UtcNow, CertificateAuthority.Lifetime);
+        Write("tls", authority.IssueForBranch(ClusterPaths.ComputeRole, branch.Volume, host.Root, now, lifetime));
+        Write("server", authority.IssueForHosts([$"{branch.Name}.branch.localhost"], now, lifetime));
+
+        void Write(string folder, IssuedCertificate issued) =>
+            ClusterCertificates.Write(Directory.CreateDirectory(In(folder), OwnerOnly).FullName, issued, trusted);
+    }
+
+    private string In(string name) => Path.Combine(Folder, name);
+}

@@ -1,0 +1,168 @@
+using System.Diagnostics;
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Gateway;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary>The computes of the branches that have one now: at most one each. A branch without one costs nothing here.</summary>
+internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, BranchCompute> _running = [];
+    private readonly Dictionary<string, string> _failures = [];
+    private bool _isClosed;
+
+    /// <summary>A compute has failed or has ended.</summary>
+    public event Action? Changed;
+
+    public IReadOnlyList<BranchCompute> All
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _running.Values.OrderBy(compute => compute.Branch.Name, StringComparer.Ordinal)];
+            }
+        }
+    }
+
+    public BranchCompute? Of(string volume)
+    {
+        lock (_lock)
+        {
+            return _running.GetValueOrDefault(volume);
+        }
+    }
+
+    /// <summary>Why the branch's last compute has failed; null: it has not.</summary>
+    public string? FailureOf(string volume)
+    {
+        lock (_lock)
+        {
+            return _running.TryGetValue(volume, out var compute) ? compute.Failure : _failures.GetValueOrDefault(volume);
+        }
+    }
+
+    /// <summary>Gives a branch a compute unless it has one.</summary>
+    /// <returns>Null: the branch is gone or closed, or the cluster stops.</returns>
+    public BranchCompute? Start(Branch branch)
+    {
+        lock (_lock)
+        {
+            if (_isClosed || IsDiscarded(branch) || catalog.DetachedInto(branch.Volume) is not null)
+            {
+                return null;
+            }
+
+            if (!_running.TryGetValue(branch.Volume, out var compute))
+            {
+                _running[branch.Volume] = compute = new BranchCompute(host, branch);
+                _failures.Remove(branch.Volume);
+                _ = Task.Run(() => compute.RunAsync(() => Changed?.Invoke(), () => Forget(compute)));
+            }
+
+            return compute;
+        }
+    }
+
+    /// <summary>Starts or wakes a branch's compute, and waits until it is ready, which is after its scripts.</summary>
+    /// <exception cref="CliException">It fails, is kept down by a drill, or has no quorum.</exception>
+    public async Task<ManagedProcess> ReadyAsync(Branch branch)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval * (clock.Elapsed.TotalSeconds > 2 ? 10 : 1), host.Stopping))
+        {
+            var compute = Start(branch) ?? throw new CliException($"Branch {branch.Name} has just been reset, deleted or detached.");
+            string logs = $"./redoubt logs {BranchCompute.NameOf(branch.Name)} {host.Options}";
+            if (compute.Failure is { } failure)
+            {
+                throw new CliException($"Branch {branch.Name} cannot start: {failure.TrimEnd('.')}; see {logs}");
+            }
+
+            if (compute.Process is not { } process)
+            {
+                continue;
+            }
+
+            if (await host.Status.SaysAsync(process) is (_, ProcessStates.Ready or ProcessStates.Sleeping))
+            {
+                await WakeAsync(process);
+                return process;
+            }
+
+            if (clock.Elapsed > TimeSpan.FromSeconds(1) && !await process.IsKeptAliveAsync() && process.State == ProcessStates.Stopped
+                && compute.Process is not null)
+            {
+                throw new CliException(
+                    $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {host.Options}");
+            }
+
+            // A script may take any time, so only a missing quorum ends the wait.
+            catalog.Client.RequireQuorum();
+        }
+    }
+
+    /// <summary>Ends a branch's compute, and waits until its files are gone.</summary>
+    public async Task StopAsync(string volume)
+    {
+        if (Of(volume) is { } compute)
+        {
+            compute.Stop(discard: IsDiscarded(compute.Branch));
+            await compute.Ended;
+        }
+    }
+
+    /// <summary>Ends the computes of branches that are gone.</summary>
+    public async Task StopGoneAsync()
+    {
+        await Task.WhenAll(All.Select(compute => compute.Branch).Where(IsDiscarded).Select(branch => StopAsync(branch.Volume)));
+        lock (_lock)
+        {
+            _failures.Keys.Where(volume => !catalog.Has(volume)).ToList().ForEach(volume => _failures.Remove(volume));
+        }
+    }
+
+    /// <summary>Tells the computes of a storage process's new address. A sleeping one learns it only by waking.</summary>
+    public Task MoveAsync(string segments) => Task.WhenAll(All.Select(c => c.Process).OfType<ManagedProcess>().Select(async process =>
+    {
+        process.Become(process.Is with
+        {
+            Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = segments },
+        });
+        await WakeAsync(process).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }));
+
+    /// <summary>Shuts all down, and starts no more.</summary>
+    public Task CloseAsync()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+        }
+
+        return Task.WhenAll(All.Select(compute => StopAsync(compute.Branch.Volume)));
+    }
+
+    private Task WakeAsync(ManagedProcess process) =>
+        new PrimarySleep(process.Is.Name, () => process, host.Status).WakeAsync(host.Stopping);
+
+    private void Forget(BranchCompute compute)
+    {
+        lock (_lock)
+        {
+            _running.Remove(compute.Branch.Volume);
+            if (compute.Failure is { } failure)
+            {
+                _failures[compute.Branch.Volume] = failure;
+            }
+        }
+
+        Changed?.Invoke();
+    }
+
+    /// <summary>Its volume is gone, or may be: it must take no further commit.</summary>
+    private bool IsDiscarded(Branch branch) => !catalog.Has(branch.Volume) || catalog.IsUndecided(branch.Name);
+}

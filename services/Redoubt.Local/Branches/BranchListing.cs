@@ -1,0 +1,68 @@
+using System.Globalization;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Protocol.V1;
+using Redoubt.Wal;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary>Branches as people are shown them: storage's entry, the record, and the state of the compute.</summary>
+internal sealed class BranchListing(BranchHost host, BranchCatalog catalog, BranchComputes computes)
+{
+    public async Task<IReadOnlyList<ListedBranch>> DescribeAsync(IEnumerable<Branch> branches)
+    {
+        var stored = host.Stored;
+        int port = host.Gateway() is { } gateway ? new Uri(GatewayStatus.UriOf(gateway)).Port : stored.Gateway?.Port ?? 0;
+        return await Task.WhenAll(branches.Select(branch => DescribeAsync(branch, port, stored.AppDatabase)));
+    }
+
+    /// <summary>Null while there is no branch.</summary>
+    public async Task<BranchesStatus?> StatusAsync()
+    {
+        int count = catalog.IsKnown ? catalog.Live.Count : host.Folder.Volumes.Count();
+        var processes = computes.All.Select(compute => compute.Process).OfType<ManagedProcess>();
+        return count == 0 ? null : new BranchesStatus(count, await Task.WhenAll(processes.Select(host.Status.DescribeAsync)));
+    }
+
+    private static string Time(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    private async Task<ListedBranch> DescribeAsync(Branch branch, int gatewayPort, string? database)
+    {
+        var record = host.Folder.TryRead(branch.Volume);
+        var (state, message) = record is null ? (ProcessStates.Failed, host.Folder.Lost(branch)) : await StateAsync(branch);
+        return new ListedBranch
+        {
+            Name = branch.Name,
+            Parent = branch.ParentVolume == host.Root ? host.Spec.Name : branch.ParentName,
+            Lsn = new Lsn(branch.Lsn).ToString(),
+            State = state,
+            Uri = BranchUri.Of(gatewayPort, branch.Name, record?.Password ?? "", database),
+            Bytes = (long)branch.Bytes,
+            Expires = branch.ExpiresUnixMs == 0 ? null : Time(branch.ExpiresUnixMs),
+            Created = Time(branch.CreatedUnixMs),
+            MaxBytes = (long)branch.MaxBytes,
+            Copies = (int)branch.Copies,
+            Volume = branch.Volume,
+            Message = branch.Message.Length > 0 ? branch.Message : message,
+        };
+    }
+
+    private async Task<(string State, string? Message)> StateAsync(Branch branch)
+    {
+        if (catalog.DetachedInto(branch.Volume) is { } cluster)
+        {
+            return (ListedBranch.Detaching, $"the cluster {cluster} is copying it");
+        }
+
+        if ((catalog.IsUndecided(branch.Name) ? BranchCatalog.OpenReset : computes.FailureOf(branch.Volume)) is { } failure)
+        {
+            return (ProcessStates.Failed, failure);
+        }
+
+        var member = computes.Of(branch.Volume)?.Process is { } process ? await host.Status.DescribeAsync(process) : null;
+        return (member?.State ?? ProcessStates.Sleeping, member?.Message);
+    }
+}

@@ -1,0 +1,228 @@
+using Redoubt.Control.Environments;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Branches;
+
+/// <summary>The supervisor's part in branches: it answers the command line, and keeps gateway and computes in step with storage.</summary>
+internal sealed class LocalBranches : IAsyncDisposable
+{
+    private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(2);
+
+    /// <summary>Timers do not count the time that a machine is suspended, and expiry is by the wall clock.</summary>
+    private static readonly TimeSpan LongestWaitForExpiry = TimeSpan.FromMinutes(1);
+
+    private readonly CancellationTokenSource _stop;
+    private readonly BranchHost _host;
+    private readonly BranchCatalog _catalog;
+    private readonly BranchRouting _routing;
+    private readonly BranchChanges _changes;
+    private readonly BranchDetach _detach;
+    private readonly BranchListing _listing;
+    private readonly ChangeSignal _changed = new();
+    private readonly SemaphoreSlim _addingGateway = new(1);
+    private Task _running = Task.CompletedTask;
+
+    public LocalBranches(BranchHost host)
+    {
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(host.Stopping);
+        _host = host with { Stopping = _stop.Token };
+        _catalog = new BranchCatalog(_host);
+        Computes = new BranchComputes(_host, _catalog);
+        _routing = new BranchRouting(_host, _catalog, Computes);
+        _changes = new BranchChanges(_host, _catalog, Computes);
+        _detach = new BranchDetach(_host, _catalog, Computes, _changes);
+        _listing = new BranchListing(_host, _catalog, Computes);
+        _catalog.Changed += _changed.Raise;
+        Computes.Changed += _changed.Raise;
+
+        // It may be a gateway, which has no list yet.
+        host.Spawner.Started += _changed.Raise;
+    }
+
+    public BranchComputes Computes { get; }
+
+    /// <summary>Begins the background work.</summary>
+    public void Start()
+    {
+        _host.Folder.DeleteComputeFolders();
+        _running = Task.WhenAll(Task.Run(ReadAsync), Task.Run(ApplyAsync), Task.Run(() => _routing.RunAsync(_changed, _host.Stopping)));
+    }
+
+    /// <summary>Has the background work look again, as after the gateway has changed.</summary>
+    public void Notify() => _changed.Raise();
+
+    /// <summary>Null while there is no branch.</summary>
+    public Task<BranchesStatus?> StatusAsync() => _listing.StatusAsync();
+
+    /// <exception cref="CliException">It cannot be done; the message says why.</exception>
+    public async Task<BranchAnswer> HandleAsync(BranchRequest request)
+    {
+        try
+        {
+            return await (request.Verb switch
+            {
+                BranchVerb.Create => ChangeAsync(() => _changes.CreateAsync(request)),
+                BranchVerb.Reset => ChangeAsync(() => _changes.ResetAsync(request)),
+                BranchVerb.Update => ChangeAsync(async () => await _changes.UpdateAsync(await RequireOpenAsync(request), request)),
+                BranchVerb.List => ListAsync(),
+                BranchVerb.Show => ShowAsync(request),
+                BranchVerb.Start => StartComputeAsync(request),
+                BranchVerb.Delete => DeleteAsync(request),
+                BranchVerb.BeginDetach => BeginDetachAsync(request),
+                _ => EndDetachAsync(request),
+            });
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CliException($"{_host.Spec.Name} is stopping; start it again with ./redoubt up {_host.Options}");
+        }
+        catch (UnauthorizedAccessException e)
+        {
+            throw new CliException(e.Message);
+        }
+    }
+
+    /// <summary>Shuts the computes down; storage must still run.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Computes.CloseAsync();
+        _routing.Dispose();
+        _catalog.Dispose();
+        _stop.Dispose();
+    }
+
+    private async Task<Branch> RequireOpenAsync(BranchRequest request) => _changes.RequireOpen(await _catalog.RequireAsync(request.Name!));
+
+    private async Task<Branch> FindAsync(BranchRequest request) =>
+        _catalog.Find(request.Name!) ?? await _catalog.LockedAsync(() => _catalog.RequireAsync(request.Name!));
+
+    private async Task<BranchAnswer> ChangeAsync(Func<Task<Branch>> change) => await AnswerAsync([await _catalog.LockedAsync(change)]);
+
+    private async Task<BranchAnswer> ListAsync() =>
+        await AnswerAsync(await _catalog.LockedAsync(() => Task.FromResult(_catalog.Live), refresh: true));
+
+    private async Task<BranchAnswer> ShowAsync(BranchRequest request) => await AnswerAsync([await FindAsync(request)]);
+
+    private async Task<BranchAnswer> StartComputeAsync(BranchRequest request)
+    {
+        var branch = _changes.RequireOpen(await FindAsync(request));
+        _ = await AnswerAsync([branch]);
+        var process = await Computes.ReadyAsync(branch);
+        var compute = await _host.Status.DescribeAsync(process) with { Uri = LocalDatabase.Uri(process.Is.Environment[Variables.Port]) };
+        return await AnswerAsync([branch]) with { Compute = compute };
+    }
+
+    private async Task<BranchAnswer> DeleteAsync(BranchRequest request)
+    {
+        var answer = await _catalog.LockedAsync(async () =>
+        {
+            var branch = await RequireOpenAsync(request);
+            var shown = await _listing.DescribeAsync([branch]);
+            await _changes.DeleteAsync(branch);
+            int children = _catalog.Live.Count(child => child.ParentVolume == branch.Volume);
+            return new BranchAnswer([shown[0] with { State = "deleted", Message = null }])
+            {
+                Notice = children == 0 ? null : "Its own branches stay as they are; its space is freed with the last of them.",
+            };
+        });
+        _ = await _routing.SendAsync(_host.Stopping);
+        return answer;
+    }
+
+    private async Task<BranchAnswer> BeginDetachAsync(BranchRequest request)
+    {
+        // Outside the lock: the scripts may run for long.
+        string volume = (await StartComputeAsync(request)).Branches[0].Volume;
+        return await ChangeAsync(() => _detach.BeginAsync(volume, request.Target!));
+    }
+
+    private Task<BranchAnswer> EndDetachAsync(BranchRequest request) => _catalog.LockedAsync(async () =>
+    {
+        await _detach.EndAsync(request.Name!, request.Copy!, isCopied: request.Verb == BranchVerb.EndDetach);
+        return new BranchAnswer([]);
+    });
+
+    /// <summary>Describes branches once their URIs work.</summary>
+    private async Task<BranchAnswer> AnswerAsync(IReadOnlyList<Branch> branches)
+    {
+        string? notice = branches.Count > 0 ? await AddGatewayAsync() : null;
+        if (branches.Count > 0 && await _routing.SendAsync(_host.Stopping) is { } problem)
+        {
+            notice = $"No branch accepts connections now, because {problem}; see ./redoubt status {_host.Options}";
+        }
+
+        return new BranchAnswer(await _listing.DescribeAsync(branches)) { Notice = notice };
+    }
+
+    /// <returns>What to tell the user; null: there was one.</returns>
+    private async Task<string?> AddGatewayAsync()
+    {
+        await _addingGateway.WaitAsync(_host.Stopping);
+        try
+        {
+            if (_host.Gateway() is not null)
+            {
+                return null;
+            }
+
+            _ = RepositoryLayout.Service("Redoubt.Gateway");
+            var stored = _host.Stored;
+            var wanted = stored.Gateway ?? new LocalGatewaySpec(FreePorts.Take(1)[0]);
+            (stored with { Gateway = wanted }).Save(_host.Paths.Spec);
+            await _host.StartGateway(wanted);
+            return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.Port}. "
+                + "The primary's address and sessions are unchanged.";
+        }
+        finally
+        {
+            _addingGateway.Release();
+        }
+    }
+
+    /// <summary>Asks storage whenever the catalog is stale. It has its own loop because storage may take long to fail.</summary>
+    private async Task ReadAsync()
+    {
+        for (var pause = ShortestRetry; ;)
+        {
+            var next = _changed.Next;
+            if (!_catalog.IsStale)
+            {
+                pause = ShortestRetry;
+                await next.WaitAsync(_host.Stopping);
+                continue;
+            }
+
+            await ((Task)_catalog.LockedAsync(() => Task.FromResult(0))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, _host.Stopping);
+            pause = pause * 1.5 < LongestRetry ? pause * 1.5 : LongestRetry;
+        }
+    }
+
+    /// <summary>After every change and every expiry: sends the routes, and ends the computes of branches that are gone.</summary>
+    private async Task ApplyAsync()
+    {
+        while (true)
+        {
+            var next = _changed.Next;
+            long? expiry = _catalog.NextExpiry;
+            bool isSent = await _routing.SendAsync(_host.Stopping) is null || _host.Gateway()?.Pid is null;
+            await Computes.StopGoneAsync();
+            double untilExpiry = Math.Clamp(
+                (expiry ?? 0) - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 1, 1, LongestWaitForExpiry.TotalMilliseconds);
+            var timeout = !isSent ? LongestRetry : expiry is null ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(untilExpiry);
+            await next.WaitAsync(timeout, _host.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _host.Stopping.ThrowIfCancellationRequested();
+            if (!next.IsCompleted)
+            {
+                _changed.Raise();
+            }
+        }
+    }
+}

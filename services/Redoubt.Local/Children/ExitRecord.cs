@@ -1,0 +1,100 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Redoubt.Local.Children;
+
+/// <summary>Why a process exits or does not come up, from its standard error and its exit statuses. Thread-safe.</summary>
+internal sealed partial class ExitRecord
+{
+    /// <summary>After so many equal exits in a row, without being ready in between, a process counts as unable to start.</summary>
+    private const int CrashLoopExits = 3;
+    private const int Signalled = 128;
+    private const int Abort = 6;
+    private readonly Lock _gate = new();
+    private string? _error;
+    private string? _warning;
+    private string? _reason;
+    private int _status;
+    private int _exits;
+
+    /// <summary>The reason of the last exit; null when the process has been ready since.</summary>
+    public string? Reason => Volatile.Read(ref _reason);
+
+    /// <summary>The last warning of the current run.</summary>
+    public string? Warning => Volatile.Read(ref _warning);
+
+    /// <summary>Whether the process keeps exiting in the same way.</summary>
+    public bool IsCrashLoop => Volatile.Read(ref _exits) >= CrashLoopExits;
+
+    /// <summary>Takes a line of standard error: an event of the log as text or JSON, or a plain sentence.</summary>
+    public void Read(string line)
+    {
+        // The rest of a stack trace.
+        if (line.Length == 0 || char.IsWhiteSpace(line[0]) || line.StartsWith("---", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        var (level, message) = Parse(line);
+        lock (_gate)
+        {
+            _error = level is null or "fail" or "crit" or "Error" or "Critical" ? message : _error;
+            _warning = level is "warn" or "Warning" ? message : _warning;
+        }
+    }
+
+    /// <summary>A new run begins.</summary>
+    public void Started()
+    {
+        lock (_gate)
+        {
+            (_error, _warning) = (null, null);
+        }
+    }
+
+    /// <summary>The run has ended without being asked to.</summary>
+    public void Exited(int status)
+    {
+        lock (_gate)
+        {
+            // A signal ends a process without a word, so an earlier error is not the reason; the runtime does explain an abort.
+            _reason = status > Signalled && (status != Signalled + Abort || _error is null)
+                ? $"killed by signal {status - Signalled}"
+                : _error ?? $"exited with status {status}";
+            (_exits, _status) = (status == _status ? _exits + 1 : 1, status);
+        }
+    }
+
+    /// <summary>Forgets earlier exits: the process works, or somebody has intervened.</summary>
+    public void Clear()
+    {
+        lock (_gate)
+        {
+            (_reason, _warning, _exits) = (null, null, 0);
+        }
+    }
+
+    private static (string? Level, string Message) Parse(string line)
+    {
+        if (TextEvent().Match(line) is { Success: true } text)
+        {
+            return (text.Groups["level"].Value, text.Groups["message"].Value);
+        }
+
+        try
+        {
+            using var json = line[0] == '{' ? JsonDocument.Parse(line) : null;
+            return json is { RootElement: var root }
+                && root.TryGetProperty("LogLevel", out var level) && root.TryGetProperty("Message", out var message)
+                ? (level.ToString(), message.ToString().Split('\n')[0])
+                : (null, line);
+        }
+        catch (JsonException)
+        {
+            return (null, line);
+        }
+    }
+
+    [GeneratedRegex(@"^[\d-]+ [\d:.]+ (?<level>[a-z]{4}): \S+\[-?\d+\] (?<message>.*)")]
+    private static partial Regex TextEvent();
+}

@@ -1,0 +1,52 @@
+namespace Redoubt.Local.Children;
+
+/// <summary>Deletes folders of which some may be mount points: those stay, empty.</summary>
+internal static class Folders
+{
+    /// <summary>Deletes a folder with all that is in it.</summary>
+    /// <returns>Mount points in it, or itself: all that stays.</returns>
+    /// <exception cref="IOException">Something cannot be deleted for another reason.</exception>
+    public static List<string> Delete(string folder)
+    {
+        var kept = Empty(folder);
+        if (kept.Count > 0)
+        {
+            return kept;
+        }
+
+        try
+        {
+            Directory.Delete(folder);
+            return kept;
+        }
+        catch (IOException) when (IsMountPoint(folder))
+        {
+            return [folder];
+        }
+    }
+
+    /// <summary>Deletes all that is in a folder.</summary>
+    /// <returns>Mount points in it.</returns>
+    /// <exception cref="IOException">Something cannot be deleted for another reason.</exception>
+    public static List<string> Empty(string folder)
+    {
+        var kept = new List<string>();
+        foreach (var entry in new DirectoryInfo(folder).EnumerateFileSystemInfos())
+        {
+            if (entry is DirectoryInfo && entry.LinkTarget is null)
+            {
+                kept.AddRange(Delete(entry.FullName));
+            }
+            else
+            {
+                entry.Delete();
+            }
+        }
+
+        return kept;
+    }
+
+    /// <remarks>In /proc/self/mountinfo, where the fifth field is the mount point with octal escapes.</remarks>
+    private static bool IsMountPoint(string folder) =>
+        File.ReadLines("/proc/self/mountinfo").Any(l => l.Split(' ')[4].Replace("\\040", " ", StringComparison.Ordinal) == Path.GetFullPath(folder));
+}

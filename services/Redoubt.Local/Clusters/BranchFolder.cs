@@ -1,0 +1,130 @@
+using System.Text;
+using System.Text.Json;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>
+/// <c>branches/</c> in a cluster's folder: <c>VOLUME.json</c> for every branch, a folder <c>VOLUME</c> while it has a compute, and
+/// <c>VOLUME.detach</c> while it is being detached.
+/// </summary>
+internal sealed class BranchFolder(ClusterPaths paths)
+{
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>False for a cluster that has never had a branch.</summary>
+    public bool Exists => Directory.Exists(paths.Branches);
+
+    /// <summary>The volumes that have a record.</summary>
+    public IEnumerable<string> Volumes => Entries("*.json").Select(file => Path.GetFileNameWithoutExtension(file)).Where(IsVolume);
+
+    public string RecordFile(string volume) => Path.Combine(paths.Branches, volume + ".json");
+
+    public string ComputeFolder(string volume) => Path.Combine(paths.Branches, volume);
+
+    /// <summary>Null: it is missing or damaged.</summary>
+    public BranchRecord? TryRead(string volume)
+    {
+        try
+        {
+            var record = JsonSerializer.Deserialize(File.ReadAllBytes(RecordFile(volume)), FileJson.Indented.BranchRecord);
+            return record is { Name: not null, Password: not null, AppPassword: not null, Scripts: not null } ? record : null;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The record of a branch that exists.</summary>
+    /// <exception cref="CliException">It is lost.</exception>
+    public BranchRecord Require(Branch branch) => TryRead(branch.Volume) ?? throw new CliException(Lost(branch));
+
+    /// <summary>Why a branch without a record cannot be used.</summary>
+    public string Lost(Branch branch) => $"The scripts and passwords of branch {branch.Name} are lost, because {RecordFile(branch.Volume)} "
+        + "is missing or damaged; put that file back, or delete the branch.";
+
+    /// <summary>Writes a record durably, whole or not at all.</summary>
+    public void Write(string volume, BranchRecord record)
+    {
+        UserFolders.Create(paths.Branches);
+        WritePrivate(RecordFile(volume), JsonSerializer.Serialize(record, FileJson.Indented.BranchRecord), isDurable: true);
+        NativeIo.SyncDirectory(paths.Branches);
+    }
+
+    public void Delete(string volume) => File.Delete(RecordFile(volume));
+
+    /// <summary>Deletes the records that failed resets of a deleted branch have left.</summary>
+    public void DeleteNamed(string name) => Volumes.Where(volume => TryRead(volume)?.Name == name).ToList().ForEach(Delete);
+
+    /// <summary>Notes durably that a branch is closed for the cluster that copies it.</summary>
+    public void MarkDetaching(string volume, string cluster)
+    {
+        WritePrivate(Path.Combine(paths.Branches, volume + ".detach"), cluster, isDurable: true);
+        NativeIo.SyncDirectory(paths.Branches);
+    }
+
+    /// <summary>
+    /// The volumes that are being detached, with their new clusters. The mark of one whose cluster is gone is removed for good: the
+    /// branch opens, and must not be deleted if that cluster comes back.
+    /// </summary>
+    public Dictionary<string, string> SettleDetaching()
+    {
+        var found = new Dictionary<string, string>();
+        foreach (string mark in Entries("*.detach"))
+        {
+            string volume = Path.GetFileNameWithoutExtension(mark), cluster = File.ReadAllText(mark);
+            if (RestoreFiles.CopiedBy(paths, cluster)?.Volume.ToString("D") == volume)
+            {
+                found[volume] = cluster;
+            }
+            else
+            {
+                File.Delete(mark);
+                NativeIo.SyncDirectory(paths.Branches);
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>The names of the branches that have not expired, as far as the records tell.</summary>
+    public List<string> Names()
+    {
+        long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var records = Volumes.Select(TryRead).OfType<BranchRecord>().Where(r => r.ExpiresUnixMs == 0 || r.ExpiresUnixMs > now);
+        return [.. records.Select(r => r.Name).Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Deletes what the computes of a supervisor that was killed have left.</summary>
+    public void DeleteComputeFolders()
+    {
+        foreach (string folder in Entries("*").Where(entry => IsVolume(Path.GetFileName(entry)) && Directory.Exists(entry)))
+        {
+            ProcessTree.WaitUntilGone(ProcessTree.BeginKillIn(folder, "postgres"));
+            Folders.Delete(folder);
+        }
+    }
+
+    /// <summary>Writes a file that only its owner can read, whole or not at all.</summary>
+    public static void WritePrivate(string path, string text, bool isDurable = false)
+    {
+        string temporary = path + ".new";
+        File.Delete(temporary);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
+        using (var file = new FileStream(temporary, options))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+            file.Flush(isDurable);
+        }
+
+        File.Move(temporary, path, overwrite: true);
+    }
+
+    private static bool IsVolume(string name) => Guid.TryParseExact(name, "D", out _);
+
+    private string[] Entries(string pattern) => Exists ? Directory.GetFileSystemEntries(paths.Branches, pattern) : [];
+}

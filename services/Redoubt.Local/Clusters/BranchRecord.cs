@@ -1,0 +1,48 @@
+using System.Security.Cryptography;
+using Redoubt.Control.Branches;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>What the cluster's folder keeps of a branch. Whether the branch exists is for storage to say.</summary>
+internal sealed record BranchRecord
+{
+    public const long DefaultSleepAfterMs = 300_000;
+
+    /// <summary>Storage's <c>owner</c> of a branch without scripts. Only such a branch may open after its record is lost.</summary>
+    public const string PlainOwner = "local";
+
+    public required string Name { get; init; }
+
+    /// <summary>Its first volume. A reset keeps it, so it tells a branch that was reset from a new one of the same name.</summary>
+    public required string Lineage { get; init; }
+
+    /// <summary>The parent's <see cref="Lineage"/>; null: the parent is the cluster, or is not known.</summary>
+    public string? ParentLineage { get; init; }
+
+    public required string Password { get; init; }
+
+    public required string AppPassword { get; init; }
+
+    /// <summary>0: never.</summary>
+    public required long SleepAfterMs { get; init; }
+
+    /// <summary>As storage has it, for commands on a stopped cluster; 0: never.</summary>
+    public long ExpiresUnixMs { get; init; }
+
+    /// <summary>Those of its ancestors, oldest first, then its own.</summary>
+    public required IReadOnlyList<BranchScript> Scripts { get; init; }
+
+    /// <summary>What storage keeps as the branch's <c>owner</c>.</summary>
+    internal string Owner => Scripts.Count == 0 ? PlainOwner : "local, with scripts";
+
+    /// <summary>A record with new passwords and no scripts.</summary>
+    public static BranchRecord New(string name, string volume) => new()
+    {
+        Name = name,
+        Lineage = volume,
+        Password = RandomNumberGenerator.GetHexString(32, lowercase: true),
+        AppPassword = RandomNumberGenerator.GetHexString(32, lowercase: true),
+        SleepAfterMs = DefaultSleepAfterMs,
+        Scripts = [],
+    };
+}

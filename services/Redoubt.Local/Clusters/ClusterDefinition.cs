@@ -1,0 +1,146 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Origins;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>The processes of a local cluster and their environment, as docs/reference/configuration.md defines it.</summary>
+internal static class ClusterDefinition
+{
+    private static readonly string[] Zones = ["a", "b", "c"];
+
+    /// <summary>Everything that must exist before processes start, and how each is started.</summary>
+    /// <param name="spec">What the cluster is.</param>
+    /// <param name="paths">Where it is.</param>
+    /// <param name="pgBin">Folder with postgres and initdb.</param>
+    /// <param name="shim">pgshim.so.</param>
+    /// <param name="port">Where PostgreSQL listens.</param>
+    public static IReadOnlyList<ManagedProcess.Definition> Build(ClusterSpec spec, ClusterPaths paths, string pgBin, string shim, int port)
+    {
+        ClusterFiles.Write(spec, paths);
+        string scheme = spec.WithoutTls ? "http" : "https";
+        int[] ports = FreePorts.Take((2 * spec.Copies) + 1);
+        string[] endpoints = [.. Enumerable.Range(0, spec.Copies).Select(i => $"127.0.0.1:{ports[2 * i]}")];
+        var volume = new VolumeEnvironment
+        {
+            Volume = spec.Volume.ToString(),
+            Shape = spec.Shape,
+            PgVersion = spec.Postgres,
+            Endpoints = [.. endpoints.Select(endpoint => $"{scheme}://{endpoint}")],
+            Tls = !spec.WithoutTls,
+            Drills = true,
+        };
+        var runtime = Runtime();
+        var all = new List<ManagedProcess.Definition>();
+        for (int i = 0; i < spec.Copies; i++)
+        {
+            string name = StorageEnvironment.NameOf(i);
+
+            // Empty, not null: the user's own environment may have such variables.
+            var storage = new StorageEnvironment
+            {
+                Index = i,
+                Zone = Zones[i % Zones.Length],
+                DataDir = paths.Process(spec.Folders?.GetValueOrDefault(name) ?? name),
+                Listen = endpoints[i],
+                HttpListen = $"127.0.0.1:{ports[(2 * i) + 1]}",
+                Archive = spec.Archive ?? "",
+                ArchiveKeyFile = spec.ArchiveKey ?? "",
+                ArchiveRetentionHours = spec.ArchiveHours,
+                Cluster = spec.Name,
+                Fork = spec.Fork?.ToJson() ?? "",
+                RestoreFile = spec.RestoredFrom is null ? "" : paths.Restore,
+            };
+            all.Add(new ManagedProcess.Definition(
+                name, ProcessRoles.Storage, storage.Zone, storage.DataDir, storage.HttpListen, volume.Endpoints[i], RepositoryLayout.Service("Redoubt.Storage"), [],
+                Merge(runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.StorageRole) }).ToVariables(), storage.ToVariables())));
+        }
+
+        var compute = Settings(spec.Primary, spec.Origin is VolumeOrigin.Following ? ProcessRoles.Replica : ProcessRoles.Primary, ports[^1], port, spec, paths, pgBin, shim);
+        if (spec.Follows is { } followed)
+        {
+            compute = compute with { Follow = followed.Url, FollowVolume = followed.Volume.ToString("D"), FollowKeyFile = followed.KeyFile ?? "" };
+        }
+
+        all.Add(Compute(compute, Merge(runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables())));
+        return all;
+    }
+
+    /// <summary>A replica, as a further process beside those of <see cref="Build"/>.</summary>
+    /// <param name="replica">It.</param>
+    /// <param name="port">Where its PostgreSQL listens.</param>
+    /// <param name="spec">What the cluster is.</param>
+    /// <param name="paths">Where it is.</param>
+    /// <param name="primary">The primary: all that is not of one process is the same.</param>
+    public static ManagedProcess.Definition Replica(ReplicaSpec replica, int port, ClusterSpec spec, ClusterPaths paths, ManagedProcess.Definition primary) =>
+        Compute(
+            Settings(replica.Name, ProcessRoles.Replica, FreePorts.Take(1)[0], port, spec, paths, primary.Environment[Variables.PgBin], primary.Environment[Variables.Shim]) with
+            {
+                AsOf = replica.AsOf ?? "",
+            },
+            primary.Environment);
+
+    /// <summary>The settings of the .NET runtime, the same for every process.</summary>
+    public static Dictionary<string, string> Runtime() => new()
+    {
+        ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
+        ["DOTNET_TieredPGO"] = "0",
+
+        // Hexadecimal: methods called a thousand times are compiled again, better, once nothing new was compiled for 2 s, and not in the middle of the
+        // start. Thirty times, the framework's own measure, is for one process, not for seven on a small machine.
+        ["DOTNET_TC_CallCountingDelayMs"] = "7D0",
+        ["DOTNET_TC_CallCountThreshold"] = "400",
+
+        // Hexadecimal: 16 MiB of garbage at most before a collection (the size of the processor's cache decides otherwise, up to 200 MiB), and
+        // two arenas for RocksDB's threads instead of eight a processor, which keep what they freed.
+        ["DOTNET_GCgen0MaxBudget"] = "1000000",
+        ["MALLOC_ARENA_MAX"] = "2",
+    };
+
+    private static ComputeEnvironment Settings(string name, string role, int httpPort, int port, ClusterSpec spec, ClusterPaths paths, string pgBin, string shim) => new()
+    {
+        Name = name,
+        Role = role,
+        Follow = "",
+        CopyId = spec.CopyId?.ToString("D") ?? "",
+        DataDir = paths.Process(name),
+        HttpListen = $"127.0.0.1:{httpPort}",
+        PgBin = pgBin,
+        Shim = shim,
+        Port = port,
+        ListenAddresses = "127.0.0.1",
+        ParametersFile = paths.Parameters,
+        HbaFile = paths.Hba,
+        ServerTlsDir = TlsDir(spec, paths, ClusterPaths.ServerRole),
+        AppDatabase = spec.AppDatabase ?? "",
+        AppUser = spec.AppUser ?? "",
+        DeclaredFile = paths.Declared,
+        DiskSizeFile = paths.CacheSize,
+        VolumeMarkerFile = paths.VolumeMarker,
+        LeaseMs = spec.LeaseMs,
+        GatewayFile = paths.Gateway,
+        CacheSizeMb = spec.PrefetchMb,
+        InitDb = spec.InitDb,
+    };
+
+    private static ManagedProcess.Definition Compute(ComputeEnvironment settings, IReadOnlyDictionary<string, string> common) => new(
+        settings.Name!, settings.Role!, null, settings.DataDir, settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Compute"), [],
+        Merge(common, settings.ToVariables(), [new(OsAccount.Variable, OsAccount.ForPostgres().Name)]));
+
+    private static string TlsDir(ClusterSpec spec, ClusterPaths paths, string role) => spec.WithoutTls ? "" : paths.TlsOf(role);
+
+    /// <summary>Later values replace earlier ones.</summary>
+    private static Dictionary<string, string> Merge(params IEnumerable<KeyValuePair<string, string>>[] parts)
+    {
+        var all = new Dictionary<string, string>();
+        foreach (var (name, value) in parts.SelectMany(part => part))
+        {
+            all[name] = value;
+        }
+
+        return all;
+    }
+}

@@ -1,0 +1,120 @@
+using System.Text.RegularExpressions;
+using Redoubt.Local.Children;
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>
+/// What in a cluster's folder is Redoubt's: a new cluster takes no folder with other files, and a destroyed one leaves them.
+/// </summary>
+internal static partial class ClusterFolder
+{
+    private const string LostAndFound = "lost+found";
+
+    /// <summary>
+    /// Refuses a folder for a new cluster unless it is missing or empty. Empty folders for its processes may be mount points.
+    /// </summary>
+    /// <exception cref="CliException">It holds something else, or is one that Redoubt keeps its own programs in.</exception>
+    public static void RequireUnused(ClusterPaths paths)
+    {
+        if (Path.GetDirectoryName(paths.Folder) == RepositoryLayout.Home && HomeFolder().IsMatch(Path.GetFileName(paths.Folder)))
+        {
+            throw new CliException($"Redoubt keeps programs in {paths.Folder}; choose another name with --name.", CliException.WrongUsage);
+        }
+
+        if (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).FirstOrDefault(IsInUse) is { } entry)
+        {
+            throw new CliException(
+                $"{paths.Folder} is neither a cluster nor empty (it holds {Path.GetFileName(entry)}); choose an empty folder with --dir.",
+                CliException.WrongUsage);
+        }
+
+        bool IsInUse(string entry) => Path.GetFileName(entry) != LostAndFound && entry != paths.Spec + ".new"
+            && !((entry == paths.Logs || ProcessFolder().IsMatch(Path.GetFileName(entry))) && IsEmptyFolder(entry));
+    }
+
+    /// <summary>Whether an entry of that name in a cluster's folder is, or may become, the cluster's own.</summary>
+    public static bool IsReserved(string name) =>
+        name is "cluster.json" or "logs" or "tls" or "branches" or "streams" or "needed-by"
+        || ProcessFolder().IsMatch(name) || ClusterFile().IsMatch(name);
+
+    /// <summary>Deletes what Redoubt has made in the folder, and the folder if nothing else is in it.</summary>
+    /// <returns>What stays: mount points, emptied, and the names of entries that are not Redoubt's.</returns>
+    /// <exception cref="IOException">Something cannot be deleted.</exception>
+    public static (List<string> MountPoints, List<string> Foreign) Destroy(ClusterPaths paths)
+    {
+        StoredFormats.RemoveSharedSecret(paths);
+        List<string> mounts =
+        [
+            .. Delete(paths.Logs, LogFileName()),
+            .. Delete(paths.Tls, TlsEntry()),
+            .. Delete(paths.Branches, BranchEntry()),
+            .. new StreamFolder(paths).Destroy(),
+            .. Directory.Exists(paths.NeededBy) ? Folders.Delete(paths.NeededBy) : [],
+            .. DeleteEntries(paths.Folder, ProcessFolder()),
+            .. DeleteEntries(paths.Folder, ClusterFile()),
+        ];
+
+        // Last, so that a destroy that was interrupted can be repeated.
+        File.Delete(paths.Spec);
+        List<string> foreign = [.. Directory.EnumerateFileSystemEntries(paths.Folder).Except(mounts).Select(e => Path.GetFileName(e))];
+        if (mounts.Count + foreign.Count == 0)
+        {
+            mounts.AddRange(Folders.Delete(paths.Folder));
+        }
+
+        return (mounts, [.. foreign.Where(name => name != LostAndFound).Order(StringComparer.Ordinal)]);
+    }
+
+    private static bool IsEmptyFolder(string path) =>
+        Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).All(entry => Path.GetFileName(entry) == LostAndFound);
+
+    private static List<string> Delete(string folder, Regex names)
+    {
+        var mounts = DeleteEntries(folder, names);
+        return Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any() ? Folders.Delete(folder) : mounts;
+    }
+
+    private static List<string> DeleteEntries(string folder, Regex names)
+    {
+        var mounts = new List<string>();
+        foreach (var entry in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFileSystemInfos() : [])
+        {
+            if (!names.IsMatch(entry.Name))
+            {
+                continue;
+            }
+
+            if (entry is DirectoryInfo && entry.LinkTarget is null)
+            {
+                mounts.AddRange(Folders.Delete(entry.FullName));
+            }
+            else
+            {
+                entry.Delete();
+            }
+        }
+
+        return mounts;
+    }
+
+    [GeneratedRegex(@"^(bin|build|images|lib|postgres-\d+|releases|test-logs|tools)\z")]
+    private static partial Regex HomeFolder();
+
+    [GeneratedRegex(@"^(compute|gateway|replica-\d+|storage-\d+(\.\d+)?)\z")]
+    private static partial Regex ProcessFolder();
+
+    [GeneratedRegex(@"^(compute|replica-\d+|storage-\d+(\.\d+)?|(branch|stream)-[a-z0-9-]+"
+        + @"|certificates|gateway|membership|restore|supervisor)\.log(\.1)?\z")]
+    private static partial Regex LogFileName();
+
+    [GeneratedRegex(@"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.(json|detach)(\.new)?)?\z")]
+    private static partial Regex BranchEntry();
+
+    [GeneratedRegex(@"^(ca\.(crt|key)(\.new)?|storage|compute|gateway|server|source)\z")]
+    private static partial Regex TlsEntry();
+
+    [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
+        + @"|supervisor\.lock|control\.sock|volume-created)\z")]
+    private static partial Regex ClusterFile();
+}

@@ -1,0 +1,38 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>What a gateway adds to a cluster's status.</summary>
+internal static class GatewayStatus
+{
+    /// <summary>The URI for clients of a gateway process.</summary>
+    public static string UriOf(ManagedProcess gateway) => LocalDatabase.Uri(gateway.Is.Environment[Variables.Listen].Split(':')[1]);
+
+    /// <summary>Adds the process and its URI. Without it a cluster that is awake is degraded, and one that sleeps is unavailable.</summary>
+    /// <param name="status">Without the gateway.</param>
+    /// <param name="gateway">The process.</param>
+    /// <param name="report">What it has answered.</param>
+    public static ClusterStatus Add(ClusterStatus status, ClusterStatus.Member gateway, GatewayReport? report)
+    {
+        var primary = status.Processes[0];
+        string? problem = gateway.State != ProcessStates.Ready
+            ? $"the gateway is {gateway.State}{(gateway.Message is { } why ? $": {why}" : "")}"
+            : primary.Role == ProcessRoles.Primary && report?.Primary != primary.Name ? $"the gateway has no link to {primary.Name}" : null;
+        status = status with
+        {
+            Endpoints = status.Endpoints! with { Gateway = gateway.Uri },
+            Processes = [.. status.Processes, gateway with { Sessions = report?.Sessions }],
+        };
+        if (problem is null || status.Phase is not (ClusterPhases.Ready or ClusterPhases.Sleeping or ClusterPhases.Degraded))
+        {
+            return status;
+        }
+
+        problem = status.Phase == ClusterPhases.Degraded ? $"{status.Message}; {problem}" : problem;
+        return primary.State == ProcessStates.Sleeping
+            ? status with { Phase = ClusterPhases.Unavailable, Message = $"the database sleeps, and {problem}" }
+            : status with { Phase = ClusterPhases.Degraded, Message = problem };
+    }
+}

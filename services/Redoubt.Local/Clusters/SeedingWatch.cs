@@ -1,0 +1,27 @@
+namespace Redoubt.Local.Clusters;
+
+/// <summary>Tells whoever waits for a start that a restore is advancing, so that no timeout ends the wait.</summary>
+internal sealed class SeedingWatch
+{
+    private readonly Dictionary<string, (int Percent, long Bytes, long Pages)> _furthest = [];
+
+    /// <summary>Whether any storage process is further than it ever was. One that fails and repeats its work is not.</summary>
+    public bool HasAdvanced(ClusterStatus status)
+    {
+        bool advanced = false;
+        foreach (var process in status.Processes)
+        {
+            if (process.Seeding is { } seeding)
+            {
+                var now = (seeding.Percent, seeding.AppliedBytes, seeding.Problem is null ? seeding.CopiedPages : 0);
+                if (now.CompareTo(_furthest.GetValueOrDefault(process.Name)) > 0)
+                {
+                    _furthest[process.Name] = now;
+                    advanced = true;
+                }
+            }
+        }
+
+        return advanced;
+    }
+}

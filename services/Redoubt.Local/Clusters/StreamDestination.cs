@@ -1,0 +1,167 @@
+using System.Net.Sockets;
+using Redoubt.Control.Streams;
+using Redoubt.Control.Values;
+
+namespace Redoubt.Local.Clusters;
+
+/// <summary>Where a stream's events go: the URL of <c>--to</c>, and what can be checked before the stream exists.</summary>
+internal static class StreamDestination
+{
+    /// <summary>In a folder that a stream has opened.</summary>
+    public const string LockFile = ".redoubt-lock";
+
+    /// <summary>In a folder that has events.</summary>
+    private const string LengthsFile = "committed.json";
+
+    private const string StateFile = ".redoubt-state";
+
+    private const string KafkaScheme = "kafka://", FileScheme = "file://";
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The stream with the destination of a URL. Without a prefix in it, topics begin with the stream's name.</summary>
+    /// <exception cref="CliException">It is no such URL. The message never has a password that it may hold.</exception>
+    public static StreamDefinition Apply(string url, StreamDefinition stream)
+    {
+        if (url.StartsWith(FileScheme + "/", StringComparison.OrdinalIgnoreCase))
+        {
+            string folder = Uri.UnescapeDataString(url[FileScheme.Length..]);
+            return folder.Any(char.IsControl) || Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)) is not (not "/" and var full)
+                ? throw Wrong($"--to {UserText.Quote(url)} names no folder for events; write file:///FOLDER.")
+                : stream with { Folder = full };
+        }
+
+        if (url.AsSpan().ContainsAny('@', '?'))
+        {
+            throw Wrong("--to takes no user, password or parameter; write kafka://HOST:PORT/PREFIX, and use --tls, --sasl and --user.");
+        }
+
+        if (!url.StartsWith(KafkaScheme, StringComparison.OrdinalIgnoreCase))
+        {
+            throw Wrong($"--to {UserText.Quote(url)} is not a destination; write kafka://HOST:PORT/PREFIX or file:///FOLDER.");
+        }
+
+        string[] parts = url[KafkaScheme.Length..].TrimEnd('/').Split('/', 2);
+        return stream with
+        {
+            Kafka = new KafkaTarget { Brokers = parts[0].Split(',') },
+            TopicPrefix = parts.Length > 1 ? parts[1] : stream.TopicPrefix,
+        };
+    }
+
+    /// <summary>The inverse of <see cref="Apply"/>.</summary>
+    public static string Show(StreamDefinition stream) => stream.Kafka is { } kafka
+        ? $"{KafkaScheme}{string.Join(',', kafka.Brokers)}/{stream.TopicPrefix}"
+        : FileScheme + stream.Folder!.Replace("%", "%25", StringComparison.Ordinal);
+
+    /// <summary>Whether two streams would write to the same files or topics, as far as their definitions tell.</summary>
+    public static bool IsShared(StreamDefinition one, StreamDefinition other) => (one.Kafka, other.Kafka) switch
+    {
+        (null, null) => Resolve(one.Folder!) == Resolve(other.Folder!),
+
+        // Kafka takes '.' and '_' in a topic's name for the same character.
+        ({ } a, { } b) => one.TopicPrefix.Replace('.', '_') == other.TopicPrefix.Replace('.', '_')
+            && a.Brokers.Intersect(b.Brokers, StringComparer.OrdinalIgnoreCase).Any(),
+        _ => false,
+    };
+
+    /// <summary>The entry of the cluster's folder that holds a folder; null when that is elsewhere, "." when it is the same.</summary>
+    public static string? EntryIn(ClusterPaths paths, string folder) =>
+        Path.GetRelativePath(Resolve(paths.Folder), Resolve(folder)).Split('/')[0] is not ".." and var entry ? entry : null;
+
+    /// <summary>Refuses a folder that cannot be written or has been used, and leaves nothing in it.</summary>
+    /// <exception cref="CliException">It cannot be used.</exception>
+    public static void RequireWritable(string folder, ClusterPaths paths)
+    {
+        if (EntryIn(paths, folder) is { } entry
+            && (entry == "." || ClusterFolder.IsReserved(entry) || Resolve(folder) == Resolve(paths.Events)))
+        {
+            throw Wrong($"The cluster keeps its own files in {folder}; choose another folder with --to.");
+        }
+
+        if (File.Exists(Path.Combine(folder, LengthsFile)))
+        {
+            throw new CliException($"The folder {folder} holds the events of an earlier stream; remove it, or choose another one.");
+        }
+
+        string existing = folder;
+        while (!Path.Exists(existing))
+        {
+            existing = Path.GetDirectoryName(existing)!;
+        }
+
+        try
+        {
+            if (!Directory.Exists(existing))
+            {
+                throw new IOException($"{existing} is not a folder");
+            }
+
+            File.Create(Path.Combine(existing, $".redoubt-probe-{Guid.NewGuid():N}"), 1, FileOptions.DeleteOnClose).Dispose();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            string why = !Directory.Exists(existing) ? e.Message
+                : e is IOException ? $"no file can be made in {existing}" : "permission denied";
+            throw new CliException($"The folder {folder} cannot be written ({why}); choose another one with --to.");
+        }
+    }
+
+    /// <summary>Removes a folder that a stream has made, unless it holds more than that stream's lock and position.</summary>
+    public static void RemoveIfUnused(string? folder)
+    {
+        if (Directory.Exists(folder) && Directory.GetFileSystemEntries(folder) is var entries
+            && entries.All(entry => Path.GetFileName(entry) is LockFile or StateFile))
+        {
+            Array.ForEach(entries, File.Delete);
+            Directory.Delete(folder);
+        }
+    }
+
+    /// <summary>Refuses brokers of which none takes a connection.</summary>
+    /// <exception cref="CliException">None does.</exception>
+    public static async Task RequireReachableAsync(IReadOnlyList<string> brokers, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ConnectTimeout);
+        string?[] problems = await Task.WhenAll(brokers.Select(async broker =>
+        {
+            int colon = broker.LastIndexOf(':');
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                int port = int.Parse(broker.AsSpan(colon + 1), System.Globalization.CultureInfo.InvariantCulture);
+                await socket.ConnectAsync(broker[..colon].Trim('[', ']'), port, limit.Token);
+                await limit.CancelAsync();
+                return null;
+            }
+            catch (Exception e) when (e is SocketException or ArgumentException or OperationCanceledException)
+            {
+                return $"{broker}: {(e is OperationCanceledException ? "no answer" : e.Message.Split(" (")[0].TrimEnd('.'))}";
+            }
+        }));
+        cancellation.ThrowIfCancellationRequested();
+        if (problems.All(problem => problem is not null))
+        {
+            throw new CliException(
+                $"No Kafka broker takes a connection ({string.Join("; ", problems)}); start one, or correct the address.");
+        }
+    }
+
+    /// <summary>The path without symbolic links, as far as it exists.</summary>
+    private static string Resolve(string path, int links = 0)
+    {
+        const int mostLinks = 40; // as the kernel: a loop ends here
+        if (Path.GetDirectoryName(path) is not { } parent)
+        {
+            return path;
+        }
+
+        parent = Resolve(parent, links);
+        path = Path.Combine(parent, Path.GetFileName(path));
+        return links < mostLinks && new FileInfo(path).LinkTarget is { } target
+            ? Resolve(Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, parent)), links + 1)
+            : path;
+    }
+
+    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
+}

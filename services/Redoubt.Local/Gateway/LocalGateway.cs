@@ -1,0 +1,102 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Gateway;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Local.Gateway;
+
+/// <summary>The gateway process of a running cluster, which may come and go, and the file that tells every compute of it.</summary>
+/// <param name="cluster">The cluster as it was started: its volume, and whether it uses TLS.</param>
+/// <param name="paths">Where it is.</param>
+/// <param name="postgresPort">The primary's, which may not listen yet.</param>
+/// <param name="spawner">Starts the process.</param>
+internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int postgresPort, Spawner spawner) : IAsyncDisposable
+{
+    /// <summary>Of the process, its log, its folder and its certificate.</summary>
+    private const string Name = ClusterPaths.GatewayRole;
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>No other gateway could take its clients, so it stops at once. Open transactions get as long as in a switchover.</summary>
+    private static readonly Dictionary<string, string> PromptStop = new()
+    {
+        ["REDOUBT_GATEWAY_STOP_DELAY_MS"] = "0",
+        ["REDOUBT_GATEWAY_STOP_TIMEOUT_MS"] = "5000",
+    };
+
+    private LogFile? _log;
+    private volatile ManagedProcess? _process;
+
+    /// <summary>Null while the cluster has no gateway.</summary>
+    public ManagedProcess? Process => _process;
+
+    /// <summary>Starts or stops the process, and writes the file. A process that runs keeps its port. One caller at a time.</summary>
+    /// <param name="wanted">Null: no gateway.</param>
+    /// <exception cref="CliException">No port is free, or its certificate cannot be written.</exception>
+    public async Task ApplyAsync(LocalGatewaySpec? wanted)
+    {
+        if (wanted is null)
+        {
+            File.Delete(paths.Gateway);
+            await StopAsync();
+            return;
+        }
+
+        if (_process is null)
+        {
+            if (!cluster.WithoutTls)
+            {
+                ClusterCertificates.Ensure(paths, cluster.Volume, DateTimeOffset.UtcNow, isDown: false, hasGateway: true);
+            }
+
+            var process = new ManagedProcess(Define(wanted.Port), spawner, _log ??= new LogFile(paths.LogOf(Name)));
+            await process.StartAsync();
+            _process = process;
+        }
+
+        var variables = _process.Is.Environment;
+        var settings = new GatewaySettings([variables[Variables.LinkListen]], wanted.SleepAfterMs)
+        {
+            ClientAddress = variables[Variables.Listen],
+        };
+        ClusterFiles.Replace(paths.Gateway, settings.ToJson());
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        _log?.Dispose();
+    }
+
+    private async Task StopAsync()
+    {
+        if (_process is { } process)
+        {
+            _process = null;
+            await process.StopAsync(StopTimeout);
+        }
+    }
+
+    private ManagedProcess.Definition Define(int wantedPort)
+    {
+        int port = FreePorts.From(wantedPort, "--gateway-port");
+        port = port == postgresPort ? FreePorts.From(port + 1, "--gateway-port") : port;
+        int[] own = FreePorts.Take(2);
+        var settings = new GatewayEnvironment
+        {
+            Name = Name,
+            Volume = cluster.Volume.ToString(),
+            TlsDir = cluster.WithoutTls ? null : paths.TlsOf(Name),
+            ServerTlsDir = cluster.WithoutTls ? "" : paths.TlsOf(ClusterPaths.ServerRole),
+            Listen = $"127.0.0.1:{port}",
+            LinkListen = $"127.0.0.1:{own[0]}",
+            HttpListen = $"127.0.0.1:{own[1]}",
+        };
+        return new ManagedProcess.Definition(
+            Name, ProcessRoles.Gateway, null, paths.Process(Name), settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Gateway"),
+            [], new Dictionary<string, string>(ClusterDefinition.Runtime().Concat(PromptStop).Concat(settings.ToVariables())));
+    }
+}

@@ -1,0 +1,43 @@
+namespace Redoubt.Local.Manifests;
+
+/// <summary>
+/// What a manifest says that a local cluster cannot do. Whatever is not listed as applied is named, so nothing is dropped.
+/// </summary>
+internal static class KubernetesOnly
+{
+    /// <summary>Fields that <c>up -f</c> applies, with all below them but <see cref="Alternatives"/>.</summary>
+    private static readonly string[] Applied =
+    [
+        "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
+        "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
+        "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter",
+    ];
+
+    /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>
+    private static readonly Dictionary<string, string> Alternatives = new()
+    {
+        ["spec.restoreTo"] = "./redoubt restore --in-place",
+        ["spec.promote"] = "./redoubt promote",
+        ["spec.objectStore.verify"] = "./redoubt archive check --restore",
+        ["spec.objectStore.verifyTimeout"] = "timeout(1)",
+        ["spec.objectStore.caSecretName"] = "AWS_CA_BUNDLE",
+        ["spec.bootstrap.restore.objectStore.caSecretName"] = "AWS_CA_BUNDLE",
+    };
+
+    /// <summary>The line that names it; null when the manifest has nothing of the kind.</summary>
+    public static string? In(Manifest manifest) => Below(manifest.Written["spec"], "spec").Concat(manifest.Others).ToList() is [_, ..] names
+        ? $"Not applied, because only Kubernetes supports them: {string.Join(", ", names)}." : null;
+
+    private static IEnumerable<string> Below(ManifestNode? node, string path) => path switch
+    {
+        _ when node?.Value is null => [],
+        _ when Alternatives.TryGetValue(path, out string? alternative) => [$"{path} (here: {alternative})"],
+        "spec.gateway" => node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
+        _ when Applied.Concat(Alternatives.Keys).Any(known => IsBelow(known, path)) =>
+            node.Fields!.SelectMany(field => Below(field.Value, $"{path}.{field.Key}")),
+        _ when Applied.Any(applied => path == applied || IsBelow(path, applied)) => [],
+        _ => [path],
+    };
+
+    private static bool IsBelow(string path, string parent) => path.StartsWith(parent + ".", StringComparison.Ordinal);
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using System.Text.Json;
+using k8s;
+using Redoubt.Control.Postgres;
+using Redoubt.Control.Resources;
+
+namespace Redoubt.Local.Manifests;
+
+/// <summary>
+/// Reads a DatabaseCluster as <c>kubectl apply</c>, the API server and the operator together would: text, YAML, the choice of the object,
+/// the custom resource's schema and rules, the typed spec, its parameters.
+/// </summary>
+internal static class ManifestReader
+{
+    private const string ApiVersion = DatabaseCluster.Group + "/" + DatabaseCluster.Version;
+
+    /// <param name="argument">A path, or <c>-</c> for standard input.</param>
+    /// <param name="name">Which cluster, if the file has several.</param>
+    /// <param name="cancellation">Ends the wait for a pipe.</param>
+    /// <exception cref="CliException">It is refused; the message has file, line and remedy.</exception>
+    public static async Task<Manifest> ReadAsync(string argument, string? name, CancellationToken cancellation) =>
+        Parse(ManifestFile.NameOf(argument), await ManifestFile.ReadAsync(argument, cancellation), name);
+
+    /// <inheritdoc cref="ReadAsync"/>
+    public static Manifest Parse(string file, string text, string? name = null)
+    {
+        List<ManifestNode> objects = [.. YamlComposer.Compose(file, text).SelectMany(document => Objects(file, document))];
+        var written = Choose(file, objects, name);
+        if (written["apiVersion"] is var version && version?.Text != ApiVersion)
+        {
+            throw ManifestError.Refusal(
+                file, (version ?? written).Line, $"apiVersion is {version?.Shown ?? "missing"}; write {ApiVersion}");
+        }
+
+        var (parameterErrors, warnings) = JudgeParameters(written.At("spec.postgres.parameters"));
+        var (admitted, schemaErrors) = SchemaValidator.Admit(written);
+
+        // The custom resource refuses some of the same parameters, with a remedy for Kubernetes.
+        List<ManifestError> errors = [.. parameterErrors, .. schemaErrors.Where(error => parameterErrors.All(p => p.Line != error.Line))];
+        if (errors.Count > 0)
+        {
+            throw ManifestError.Refusal(file, errors);
+        }
+
+        try
+        {
+            return new Manifest(
+                file,
+                KubernetesJson.Deserialize<DatabaseCluster>(admitted.ToJsonString()),
+                written,
+                [.. objects.Where(other => !IsCluster(other)).Select(other => $"{other["kind"]!.Shown} {NameOf(other)}".TrimEnd())],
+                [.. warnings.Select(warning => warning.In(file))]);
+        }
+        catch (Exception e) when (e is JsonException or FormatException or OverflowException or ArgumentException)
+        {
+            string path = (e as JsonException)?.Path?.TrimStart('$', '.') ?? "spec";
+            throw ManifestError.Refusal(
+                file, (written.At(path.Split('[')[0]) ?? written).Line, $"{path} has a value that Kubernetes cannot read; correct it");
+        }
+    }
+
+    private static bool IsCluster(ManifestNode written) => written["kind"]!.Text == DatabaseCluster.KindName;
+
+    private static string? NameOf(ManifestNode written) => written.At("metadata.name")?.Shown;
+
+    private static IEnumerable<ManifestNode> Objects(string file, ManifestNode document) => document["kind"]?.Value switch
+    {
+        string kind when kind.EndsWith("List", StringComparison.Ordinal) && document["items"]?.Items is { } items =>
+            items.SelectMany(item => Objects(file, item)),
+        string => [document],
+        _ => throw ManifestError.Refusal(
+            file, document.Line,
+            "this is not a Kubernetes object, because it has no kind; write kind: DatabaseCluster, or remove the --- before it"),
+    };
+
+    private static ManifestNode Choose(string file, List<ManifestNode> objects, string? name)
+    {
+        var clusters = objects.FindAll(IsCluster);
+        if (objects.Find(o => !IsCluster(o)
+            && DatabaseCluster.KindName.Equals(o["kind"]!.Text, StringComparison.OrdinalIgnoreCase)) is { } slip)
+        {
+            throw ManifestError.Refusal(file, slip["kind"]!.Line, $"kind is {slip["kind"]!.Shown}; write {DatabaseCluster.KindName}");
+        }
+
+        return (clusters.Count == 1 ? clusters : clusters.FindAll(cluster => name is not null && NameOf(cluster) == name)) switch
+        {
+            [var one] => one,
+            [var first, var second, ..] => throw ManifestError.Refusal(
+                file, second.Line, $"the cluster {name} is in line {first.Line} already; remove one of the two"),
+            _ when clusters.Count == 0 => throw ManifestError.Refusal(
+                file, objects.FirstOrDefault()?.Line ?? 1, "the file holds no object of kind DatabaseCluster; see examples/minimal.yaml"),
+            _ => throw ManifestError.Refusal(
+                file,
+                clusters[1].Line,
+                $"the file holds {clusters.Count} clusters ({ManifestNode.Show(string.Join(", ", clusters.Select(NameOf)))}); "
+                + "choose one of them with --name"),
+        };
+    }
+
+    private static (List<ManifestError> Errors, List<ManifestError> Warnings) JudgeParameters(ManifestNode? parameters)
+    {
+        if (parameters?.Fields is not { } fields)
+        {
+            return ([], []);
+        }
+
+        var values = SchemaValidator.ToJson(parameters).Deserialize<Dictionary<string, JsonElement>>();
+        var (good, rejected) = ParameterText.Of(new PostgresSpec { Parameters = values });
+        return (
+            [.. rejected.Select(
+                p => new ManifestError(fields[p.Name].Line, $"the parameter {ManifestNode.Show(p.Name)} is refused: {p.Reason}"))],
+            [
+                .. from field in fields
+                   let read = good.GetValueOrDefault(field.Key.ToLowerInvariant())
+                   where read is not null && MayMislead(field.Key, field.Value.Text, read)
+                   select new ManifestError(
+                       field.Value.Line,
+                       $"{field.Key}: {field.Value.Shown} is read as {read}, as kubectl reads it; put it in quotes to keep the text"),
+            ]);
+    }
+
+    /// <summary>To PostgreSQL's own parameters true is on and 1.10 is 1.1; to an application's, every value is text.</summary>
+    private static bool MayMislead(string name, string written, string read) => written != read
+        && (name.Contains('.', StringComparison.Ordinal) || !(written.ToLowerInvariant() is "true" or "false" or "on" or "off"
+            || (double.TryParse(written, CultureInfo.InvariantCulture, out double number) && YamlScalar.Format(number) == read)));
+}

@@ -1,0 +1,88 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Cel;
+using k8s.Models;
+
+namespace Redoubt.Local.Manifests;
+
+/// <summary>Evaluates a schema's <c>x-kubernetes-validations</c> as the API server does when an object is created.</summary>
+internal sealed partial class ValidationRules
+{
+    private readonly CelEnvironment _cel = new([], "");
+    private readonly Dictionary<string, CelProgramDelegate> _compiled = [];
+
+    public ValidationRules()
+    {
+        _cel.RegisterFunction("quantity", [typeof(string)], arguments => Quantity((string)arguments[0]!));
+        _cel.RegisterFunction(
+            "compareTo", [typeof(double), typeof(double)], arguments => (long)((double)arguments[0]!).CompareTo(arguments[1]));
+        _cel.RegisterFunction("re2", [typeof(string), typeof(string)], arguments => Matches((string)arguments[0]!, (string)arguments[1]!));
+    }
+
+    /// <summary>Whether a text matches a pattern of Go, whose <c>$</c> allows no line break after it.</summary>
+    public static bool Matches(string text, string pattern) =>
+        Regex.IsMatch(text, pattern.Replace("$", @"\z", StringComparison.Ordinal), RegexOptions.CultureInvariant);
+
+    /// <summary>The rules of one schema node that a value breaks.</summary>
+    /// <param name="schema">The node.</param>
+    /// <param name="value">With its defaults, and of the right types.</param>
+    /// <param name="written">The same as it is written, for lines.</param>
+    public IEnumerable<ManifestError> Broken(ManifestNode schema, JsonNode? value, ManifestNode written)
+    {
+        Dictionary<string, object?>? variables = null;
+        foreach (var validation in schema["x-kubernetes-validations"]?.Items ?? [])
+        {
+            // A rule with oldSelf is about changes, and one with the status spares clusters that exist.
+            if (validation["rule"]!.Text is var rule && !rule.Contains("oldSelf", StringComparison.Ordinal)
+                && !rule.Contains("self.status", StringComparison.Ordinal)
+                && !Holds(rule, variables ??= new() { ["self"] = ToCel(value) }))
+            {
+                var named = FieldPattern().Matches(rule).Select(field => written.At(field.Groups[1].Value))
+                    .LastOrDefault(f => f is not null);
+                yield return new ManifestError((named ?? written).Line, validation["message"]!.Text);
+            }
+        }
+    }
+
+    private static double Quantity(string text)
+    {
+        try
+        {
+            return new ResourceQuantity(text).ToDouble();
+        }
+        catch (OverflowException)
+        {
+            return double.MaxValue;
+        }
+    }
+
+    private static object? ToCel(JsonNode? value) => value switch
+    {
+        JsonObject fields => fields.ToDictionary(field => field.Key, field => ToCel(field.Value)),
+        JsonArray items => items.Select(ToCel).ToArray(),
+        JsonValue scalar when scalar.GetValueKind() == JsonValueKind.Number && !scalar.TryGetValue(out long _) => scalar.GetValue<double>(),
+        _ => value?.GetValue<object>(),
+    };
+
+    private bool Holds(string rule, Dictionary<string, object?> variables)
+    {
+        if (!_compiled.TryGetValue(rule, out var program))
+        {
+            _compiled[rule] = program = _cel.Compile(rule.Replace(".matches(", ".re2(", StringComparison.Ordinal));
+        }
+
+        try
+        {
+            return program(variables) is true;
+        }
+        catch (CelNoSuchOverloadException)
+        {
+            // A number where the rule compares with text.
+            return false;
+        }
+    }
+
+    [GeneratedRegex(@"\bself\.(\w+(\.\w+\b(?!\())*)")]
+    private static partial Regex FieldPattern();
+}

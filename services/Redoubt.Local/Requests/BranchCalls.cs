@@ -1,0 +1,59 @@
+using Redoubt.Local.Clusters;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.Requests;
+
+/// <summary>How commands get at a cluster's branches.</summary>
+internal static class BranchCalls
+{
+    private const int MostNames = 10;
+
+    /// <summary>The supervisor's answer.</summary>
+    /// <exception cref="CliException">The cluster does not run, or the supervisor refuses.</exception>
+    public static async Task<BranchAnswer> AskAsync(ClusterPaths paths, BranchRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            // An earlier release takes an unknown command for a drill, and looks at its target first.
+            return (await ControlClient.AskAsync(paths, new ControlRequest("branch", "zone-a", Branch: request), cancellation)).Branches!;
+        }
+        catch (CliException e) when (e.Message == "There is no drill 'branch'.")
+        {
+            string name = paths.TryLoad()?.Name ?? "demo", options = paths.Options(name);
+            throw new CliException(
+                $"{name} was started by a release without branches; run ./redoubt down {options}, then ./redoubt up {options}");
+        }
+    }
+
+    /// <summary>Refuses something that a cluster's branches would not survive.</summary>
+    /// <param name="paths">The cluster, which need not run.</param>
+    /// <param name="name">Its name.</param>
+    /// <param name="what">Completes "NAME cannot …".</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <exception cref="CliException">It has branches.</exception>
+    public static async Task RequireNoneAsync(ClusterPaths paths, string name, string what, CancellationToken cancellation)
+    {
+        var folder = new BranchFolder(paths);
+        if (!folder.Exists)
+        {
+            return;
+        }
+
+        List<string> names;
+        try
+        {
+            names = [.. (await AskAsync(paths, new BranchRequest(BranchVerb.List), cancellation)).Branches.Select(b => b.Name)];
+        }
+        catch (CliException)
+        {
+            names = folder.Names();
+        }
+
+        if (names.Count > 0)
+        {
+            string shown = string.Join(", ", names.Take(MostNames)) + (names.Count > MostNames ? ", …" : "");
+            throw new CliException($"{name} cannot {what} while it has {Plural.Of(names.Count, "branch", "branches")} ({shown}); "
+                + $"first run ./redoubt branch delete or ./redoubt branch detach for each, with {paths.Options(name)}");
+        }
+    }
+}

@@ -1,0 +1,33 @@
+namespace Redoubt.Local.Requests;
+
+/// <summary>What the command line asks the supervisor to do with branches. A null member is not given.</summary>
+/// <param name="Verb">What to do.</param>
+/// <param name="Name">The branch; its volume for <see cref="BranchVerb.EndDetach"/> and <see cref="BranchVerb.AbortDetach"/>.</param>
+internal sealed record BranchRequest(BranchVerb Verb, string? Name = null)
+{
+    /// <summary>The parent; null: the cluster.</summary>
+    public string? From { get; init; }
+
+    /// <summary>Where in the parent's history; null: now.</summary>
+    public BranchPoint? At { get; init; }
+
+    /// <summary>From now; 0: never.</summary>
+    public long? ExpiresAfterMs { get; init; }
+
+    public long? MaxBytes { get; init; }
+
+    /// <summary>0: never.</summary>
+    public long? SleepAfterMs { get; init; }
+
+    /// <summary>SQL that runs once before any client gets in.</summary>
+    public string? Script { get; init; }
+
+    /// <summary>Null: the application's database, else <c>postgres</c>.</summary>
+    public string? ScriptDatabase { get; init; }
+
+    /// <summary>The cluster that a detach makes.</summary>
+    public DetachTarget? Target { get; init; }
+
+    /// <summary>Name of the cluster that ends or aborts a detach.</summary>
+    public string? Copy { get; init; }
+}

@@ -1,0 +1,13 @@
+using Redoubt.Local.Clusters;
+
+namespace Redoubt.Local.Requests;
+
+/// <summary>What it answers.</summary>
+/// <param name="Error">Why not; null when done.</param>
+/// <param name="ExitCode">For the command.</param>
+/// <param name="Status">Of "status".</param>
+/// <param name="Done">What was done, in words.</param>
+/// <param name="Branches">Of "branch".</param>
+/// <param name="Streams">Of "stream".</param>
+internal sealed record ControlAnswer(
+    string? Error, int ExitCode, ClusterStatus? Status, string? Done, BranchAnswer? Branches = null, StreamAnswer? Streams = null);

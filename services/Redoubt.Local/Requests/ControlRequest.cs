@@ -1,0 +1,17 @@
+using Redoubt.Local.Clusters;
+
+namespace Redoubt.Local.Requests;
+
+/// <summary>What the command line asks the supervisor.</summary>
+/// <param name="Command">
+/// status, starting (status as far as a waiting up needs it), down, reload, replace, replica add, replica remove, failover, switchover,
+/// promote, gateway, sleep, wake, branch, stream, or a drill.
+/// </param>
+/// <param name="Target">The process of replace, a drill, replica remove or a failover; the point in time of replica add.</param>
+/// <param name="Amount">Of a drill.</param>
+/// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
+/// <param name="Branch">Of branch.</param>
+/// <param name="Stream">Of stream.</param>
+internal sealed record ControlRequest(
+    string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
+    StreamRequest? Stream = null);

@@ -1,0 +1,42 @@
+using System.Text.Json.Serialization;
+
+namespace Redoubt.Local.Requests;
+
+/// <summary>A branch as <c>./redoubt branch list -o json</c> prints it.</summary>
+internal sealed record ListedBranch
+{
+    /// <summary>The state of a branch that is being copied into a cluster of its own. The others are those of a process.</summary>
+    public const string Detaching = "detaching";
+
+    public required string Name { get; init; }
+
+    /// <summary>The branch that it was made from, or the cluster's name.</summary>
+    public required string Parent { get; init; }
+
+    /// <summary>It has everything of its parent up to here.</summary>
+    public required string Lsn { get; init; }
+
+    public required string State { get; init; }
+
+    public required string Uri { get; init; }
+
+    /// <summary>What it adds to one copy.</summary>
+    public required long Bytes { get; init; }
+
+    /// <summary>Null: never.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
+    public string? Expires { get; init; }
+
+    public required string Created { get; init; }
+
+    /// <summary>The limit of <see cref="Bytes"/>.</summary>
+    public required long MaxBytes { get; init; }
+
+    /// <summary>Copies that can serve it.</summary>
+    public required int Copies { get; init; }
+
+    public required string Volume { get; init; }
+
+    /// <summary>What is wrong with it.</summary>
+    public string? Message { get; init; }
+}

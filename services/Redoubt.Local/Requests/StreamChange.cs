@@ -1,0 +1,100 @@
+using Redoubt.Control.Streams;
+
+namespace Redoubt.Local.Requests;
+
+/// <summary>What may change in a stream. A null member stays as it is.</summary>
+internal sealed record StreamChange
+{
+    /// <summary>The <see cref="Sasl"/> that turns it off.</summary>
+    public const string NoSasl = "none";
+
+    /// <summary>Empty: all tables.</summary>
+    public IReadOnlyList<string>? Tables { get; init; }
+
+    public bool? SkipTruncates { get; init; }
+
+    public bool? PublishViaPartitionRoot { get; init; }
+
+    /// <summary>They are added to the stream's, which may not be served yet.</summary>
+    public IReadOnlyDictionary<string, string>? SnapshotRequests { get; init; }
+
+    public IReadOnlyList<string>? Brokers { get; init; }
+
+    public int? Partitions { get; init; }
+
+    public int? ReplicationFactor { get; init; }
+
+    public int? MaxEventBytes { get; init; }
+
+    public bool? Tls { get; init; }
+
+    /// <summary>A mechanism, or <see cref="NoSasl"/>.</summary>
+    public string? Sasl { get; init; }
+
+    /// <summary>Contents of the files that <see cref="KafkaTarget"/> names; others stay.</summary>
+    public IReadOnlyDictionary<string, string>? Secrets { get; init; }
+
+    /// <summary>The format of <see cref="StreamFormats"/> that a supervisor must know, or it would ignore a member.</summary>
+    internal int Format =>
+        this is { SkipTruncates: null, ReplicationFactor: null, PublishViaPartitionRoot: null, SnapshotRequests: null }
+            ? StreamFormats.First : 2;
+
+    /// <summary>The definition and its credentials after the change. Credentials that it no longer uses are left out.</summary>
+    /// <exception cref="CliException">The result is no valid stream.</exception>
+    public (StreamDefinition Definition, Dictionary<string, string> Secrets) ApplyTo(
+        StreamDefinition stream, IReadOnlyDictionary<string, string> stored)
+    {
+        stream = stream with
+        {
+            Tables = Tables ?? stream.Tables,
+            SkipTruncates = SkipTruncates ?? stream.SkipTruncates,
+            PublishViaPartitionRoot = PublishViaPartitionRoot ?? stream.PublishViaPartitionRoot,
+            SnapshotRequests = SnapshotRequests?.UnionBy(stream.SnapshotRequests ?? SnapshotRequests, request => request.Key).ToDictionary()
+                ?? stream.SnapshotRequests,
+        };
+        var secrets = new Dictionary<string, string>(stored);
+        if (stream.Kafka is { } kafka)
+        {
+            stream = stream with { Kafka = ApplyTo(kafka, secrets) };
+        }
+        else if (this with { Tables = null, SkipTruncates = null, PublishViaPartitionRoot = null, SnapshotRequests = null }
+            != new StreamChange())
+        {
+            throw Wrong($"Stream {stream.Name} writes to a folder; leave out the options for brokers, topics, size, TLS and SASL.");
+        }
+
+        return StreamRules.ProblemOf(stream) is { } problem ? throw Wrong($"{problem}.") : (stream, secrets);
+    }
+
+    private KafkaTarget ApplyTo(KafkaTarget kafka, Dictionary<string, string> secrets)
+    {
+        kafka = kafka with
+        {
+            Brokers = Brokers ?? kafka.Brokers,
+            Partitions = Partitions ?? kafka.Partitions,
+            ReplicationFactor = ReplicationFactor ?? kafka.ReplicationFactor,
+            MaxEventBytes = MaxEventBytes ?? kafka.MaxEventBytes,
+            Tls = Tls ?? kafka.Tls,
+            SaslMechanism = Sasl == NoSasl ? null : Sasl ?? kafka.SaslMechanism,
+        };
+        string[] forTls = [KafkaTarget.AuthoritiesFile, KafkaTarget.CertificateFile, KafkaTarget.KeyFile];
+        string[] forSasl = [KafkaTarget.UserFile, KafkaTarget.PasswordFile];
+        foreach (string unused in (kafka.Tls ? [] : forTls).Concat(kafka.SaslMechanism is null ? forSasl : []))
+        {
+            secrets.Remove(unused);
+        }
+
+        foreach (var (file, text) in Secrets ?? new Dictionary<string, string>())
+        {
+            secrets[file] = (kafka.Tls && forTls.Contains(file)) || (kafka.SaslMechanism is not null && forSasl.Contains(file)) ? text
+                : throw Wrong(forTls.Contains(file)
+                    ? "Certificates are used only with TLS; leave out --tls off."
+                    : $"A user and a password are used only with SASL; add --sasl {string.Join('|', KafkaTarget.SaslMechanisms)}.");
+        }
+
+        return kafka.SaslMechanism is null || forSasl.All(secrets.ContainsKey) ? kafka
+            : throw Wrong("SASL needs a user and a password; give --user, and --password-file or REDOUBT_KAFKA_PASSWORD.");
+    }
+
+    private static CliException Wrong(string sentence) => new(sentence, CliException.WrongUsage);
+}

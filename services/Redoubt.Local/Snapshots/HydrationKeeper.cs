@@ -1,0 +1,141 @@
+using Redoubt.Control.Origins;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Snapshots;
+
+/// <summary>While a cluster copies pages of the one that it is made from: tells its storage processes where that one is, and lets it go when all of them have all.</summary>
+/// <param name="paths">Of the cluster.</param>
+/// <param name="spec">What it is.</param>
+/// <param name="status">How it is.</param>
+/// <param name="log">Where it is said.</param>
+internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func<Task<ClusterStatus>> status, LogFile log)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private string? _said;
+
+    /// <summary>Until it is done, or cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        using var timer = new PeriodicTimer(LookEvery);
+        try
+        {
+            while (spec.RestoredFrom is { } from && await timer.WaitForNextTickAsync(cancellation))
+            {
+                try
+                {
+                    var storage = (await status()).Processes.Where(p => p.Role == ProcessRoles.Storage).ToList();
+                    if (storage.All(p => p is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null && s.State == SegmentStates.Complete)))
+                    {
+                        await LetGoAsync(from, cancellation);
+                        return;
+                    }
+
+                    await FollowAsync(from, cancellation);
+                }
+                catch (Exception e) when (e is CliException or IOException)
+                {
+                    Say(e.Message);
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The cluster stops.
+        }
+    }
+
+    /// <summary>Ends a cluster's need of its source, when the cluster is destroyed before it was whole.</summary>
+    public static async Task LetGoAsync(ClusterSpec spec, CancellationToken cancellation)
+    {
+        if (spec.RestoredFrom is { } from && await ReleaseAsync(spec.Name, from, isCopied: false, cancellation) is { } problem && from.Branch is null)
+        {
+            await Console.Error.WriteLineAsync($"{from.Cluster} keeps the versions of its snapshot for {spec.Name} until ./redoubt snapshot delete {from.PinName} {new ClusterPaths(from.Folder!).Options(from.Cluster)} ({problem}).");
+        }
+    }
+
+    private async Task FollowAsync(RestoredFrom from, CancellationToken cancellation)
+    {
+        if (from.Origin is VolumeOrigin.Snapshot { Holder: { } folder } && await ControlClient.TryAskAsync(new ClusterPaths(folder), new ControlRequest("status"), cancellation) is { Status: { } source })
+        {
+            RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => p.Endpoint!));
+        }
+    }
+
+    private async Task LetGoAsync(RestoredFrom from, CancellationToken cancellation)
+    {
+        while (await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem)
+        {
+            Say($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
+            await Task.Delay(LookEvery, cancellation);
+        }
+
+        (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
+        log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster no longer needs its source");
+    }
+
+    /// <returns>Why not; null: it is done, or the source is gone.</returns>
+    private static async Task<string?> ReleaseAsync(string name, RestoredFrom from, bool isCopied, CancellationToken cancellation)
+    {
+        if (from.Origin is not VolumeOrigin.Snapshot { Holder: { } folder })
+        {
+            return null;
+        }
+
+        var source = new ClusterPaths(folder);
+        if (ClusterSpec.Load(source.Spec)?.Volume != from.ClusterVolume)
+        {
+            return null;
+        }
+
+        try
+        {
+            if (from.Branch is not null)
+            {
+                await ReleaseBranchAsync(source, name, from, isCopied, cancellation);
+                return null;
+            }
+
+            using var client = await SnapshotClient.OpenAsync(source, cancellation);
+            if ((await client.ListAsync(cancellation)).Any(s => s.Name == from.PinName))
+            {
+                await client.DeleteAsync(from.PinName!, cancellation);
+            }
+
+            RestoreFiles.Unregister(source, name);
+            return null;
+        }
+        catch (CliException e)
+        {
+            return e.Message;
+        }
+    }
+
+    /// <summary>A branch is closed while a cluster is registered as its copy: until it is deleted, or the copy is given up.</summary>
+    private static async Task ReleaseBranchAsync(ClusterPaths source, string name, RestoredFrom from, bool isCopied, CancellationToken cancellation)
+    {
+        if (RestoreFiles.CopiedBy(source, name)?.Pin != from.Pin)
+        {
+            return;
+        }
+
+        if (!isCopied)
+        {
+            RestoreFiles.Unregister(source, name);
+        }
+
+        var request = new BranchRequest(isCopied ? BranchVerb.EndDetach : BranchVerb.AbortDetach, from.Volume.ToString("D")) { Copy = name };
+        _ = await BranchCalls.AskAsync(source, request, cancellation);
+        RestoreFiles.Unregister(source, name);
+    }
+
+    private void Say(string words)
+    {
+        if (words != _said)
+        {
+            log.Note(_said = words);
+        }
+    }
+}

@@ -1,0 +1,329 @@
+using System.ComponentModel;
+using Npgsql;
+using Redoubt.Control.Streams;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Local.Streams;
+
+/// <summary>The change streams of a running cluster. Every change is stored first, so that the next supervisor completes it.</summary>
+internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
+{
+    private static readonly TimeSpan DropInterval = TimeSpan.FromMilliseconds(100);
+    private readonly SemaphoreSlim _gate = new(1);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly List<Task> _deletions = [];
+    private volatile IReadOnlyList<StreamProcesses> _streams = [];
+
+    /// <summary>The processes of all streams.</summary>
+    public IEnumerable<ManagedProcess> Processes => _streams.SelectMany(stream => new[] { stream.Stream, stream.Reader });
+
+    /// <summary>Starts the stored streams. One whose file cannot be read is listed as stopped.</summary>
+    public Task StartAsync() => AloneAsync(async () =>
+    {
+        host.Folder.DeleteLeftovers();
+        foreach (var record in host.Folder.Names().Select(host.Folder.TryRead).OfType<StreamRecord>())
+        {
+            await RunAsync(record);
+        }
+
+        return null;
+    });
+
+    /// <exception cref="CliException">It is refused, or has failed.</exception>
+    public async Task<StreamAnswer> HandleAsync(StreamRequest request)
+    {
+        if (request.Verb == StreamVerb.List)
+        {
+            var running = await Task.WhenAll(_streams.Select(stream => stream.DescribeAsync()));
+            return new StreamAnswer(WithUnreadable(running), Format: StreamFormats.Current);
+        }
+
+        try
+        {
+            var change = request.Change ?? new StreamChange();
+            return new StreamAnswer([], await AloneAsync(() => request.Verb switch
+            {
+                StreamVerb.Check => CheckAsync(change.ApplyTo(request.Definition!, new Dictionary<string, string>()).Definition),
+                StreamVerb.Create => CreateAsync(request.Definition!, change),
+                StreamVerb.Update => UpdateAsync(request.Name!, change),
+                _ => DeleteAsync(request.Name!, request.Definition?.Id),
+            }));
+        }
+        catch (NpgsqlException e)
+        {
+            throw new CliException($"The primary has failed to answer ({e.Message}); run the command again.");
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or Win32Exception)
+        {
+            throw new CliException(e.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new CliException($"{host.Spec().Name} is stopping; start it again, and see ./redoubt stream list {host.Options}");
+        }
+    }
+
+    /// <summary>Adds the streams and their processes to a status. They have no part in its phase.</summary>
+    public async Task<ClusterStatus> AddToAsync(ClusterStatus status)
+    {
+        var running = await Task.WhenAll(_streams.Select(stream => stream.StatusAsync()));
+        return WithUnreadable(running.Select(stream => stream.Listed)) is [_, ..] all
+            ? status with { Streams = all, Processes = [.. status.Processes, .. running.SelectMany(stream => stream.Members)] }
+            : status;
+    }
+
+    /// <summary>Gives the streams the addresses that the gateway and storage have now.</summary>
+    public Task FollowClusterAsync() => AloneAsync(async () =>
+    {
+        await Task.WhenAll(_streams.Select(stream => stream.FollowClusterAsync()));
+        return null;
+    });
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _gate.WaitAsync();
+        await Task.WhenAll(_deletions);
+        await Task.WhenAll(_streams.Select(stream => stream.DisposeAsync().AsTask()));
+        _streams = [];
+    }
+
+    private async Task<string?> AloneAsync(Func<Task<string?>> work)
+    {
+        await _gate.WaitAsync(_stop.Token);
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    private List<StreamListing> WithUnreadable(IEnumerable<StreamListing> running)
+    {
+        var all = running.ToList();
+        foreach (string name in host.Folder.Names().Except(all.Select(stream => stream.Name)).ToList())
+        {
+            try
+            {
+                all.Add(host.Folder.Describe(name, "Its processes have not been started."));
+            }
+            catch (IOException)
+            {
+                // It has just been deleted.
+            }
+        }
+
+        return [.. all.OrderBy(stream => stream.Name, StringComparer.Ordinal)];
+    }
+
+    /// <returns>What will be restarted; null: nothing.</returns>
+    private async Task<string?> CheckAsync(StreamDefinition stream)
+    {
+        var spec = host.Stored;
+        if (host.Spec().Follows is { } followed)
+        {
+            throw new CliException($"{spec.Name} follows {followed.Place}, and only a primary has streams; "
+                + $"./redoubt promote {host.Options} gives it one.");
+        }
+
+        if (WalLevel.IsKeptLower(spec))
+        {
+            throw new CliException($"A stream needs wal_level = logical, and the manifest of {spec.Name} sets it to replica; "
+                + "remove that parameter, and run ./redoubt up -f again.");
+        }
+
+        const string suffix = StreamProcesses.ReaderSuffix;
+        var names = host.Folder.Names();
+        if (names.Find(name => name == stream.Name || name + suffix == stream.Name || name == stream.Name + suffix) is { } taken)
+        {
+            throw new CliException(taken == stream.Name
+                ? $"{spec.Name} has a stream {taken} already; choose another name, or see ./redoubt stream status {taken} {host.Options}"
+                : $"A process of stream {stream.Name} would have the name of one of stream {taken}; choose another name.");
+        }
+
+        _ = RepositoryLayout.Service("Redoubt.Stream");
+        await RequireDestinationAsync(stream);
+        await using var primary = await host.OpenPrimaryAsync(stream.Database, _stop.Token);
+        await TableCheck.RequireAsync(primary, stream, _stop.Token);
+        await using var free = new NpgsqlCommand(
+            "SELECT count(*) < current_setting('max_replication_slots')::int FROM pg_replication_slots", primary);
+        if (await free.ExecuteScalarAsync(_stop.Token) is not true)
+        {
+            throw new CliException($"{spec.Name} has no free replication slot; drop one, or raise max_replication_slots in its manifest.");
+        }
+
+        var below = await WalLevel.BelowAsync(host, stream.Database, _stop.Token);
+        return below.Count == 0 ? null
+            : await host.Status.AskComputeAsync(host.Primary()) is { ParametersRejected: [var rejected, ..] }
+                ? throw new CliException($"A stream needs a restart of PostgreSQL, which refuses the parameter {rejected.Name}; "
+                    + "fix the manifest, and run ./redoubt up -f again.")
+            : $"A stream needs wal_level = logical, so PostgreSQL restarts once ({string.Join(", ", below.Select(p => p.Is.Name))}).";
+    }
+
+    private async Task RequireDestinationAsync(StreamDefinition stream)
+    {
+        if (_streams.FirstOrDefault(s => s.Name != stream.Name && StreamDestination.IsShared(s.Record.Definition, stream)) is { } other)
+        {
+            throw new CliException($"Stream {other.Name} writes to {StreamDestination.Show(other.Record.Definition)} already; "
+                + $"choose another {(stream.Kafka is null ? "folder" : "prefix")} with --to.");
+        }
+
+        if (stream.Kafka is { } kafka)
+        {
+            await StreamDestination.RequireReachableAsync(kafka.Brokers, _stop.Token);
+        }
+        else
+        {
+            StreamDestination.RequireWritable(stream.Folder!, host.Paths);
+        }
+    }
+
+    private async Task<string?> CreateAsync(StreamDefinition wanted, StreamChange change)
+    {
+        var (stream, secrets) = change.ApplyTo(wanted, new Dictionary<string, string>());
+        _ = await CheckAsync(stream);
+        var record = new StreamRecord(StreamRecord.CurrentFormat, stream);
+        host.Folder.DeleteLeftovers();
+        host.Folder.Add(record, secrets);
+        try
+        {
+            _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths);
+            await WalLevel.RaiseAsync(host, stream.Database, _stop.Token);
+        }
+        catch
+        {
+            Forget(stream.Name);
+            throw;
+        }
+
+        await RunAsync(record);
+        return null;
+    }
+
+    private async Task<string?> UpdateAsync(string name, StreamChange change)
+    {
+        var running = Find(name) ?? throw Missing(name);
+        var before = running.Record.IsDeleting ? throw new CliException($"Stream {name} is being deleted.") : running.Record;
+        var (stream, secrets) = change.ApplyTo(before.Definition, host.Folder.ReadSecrets(name));
+        if (change.Brokers is not null)
+        {
+            await RequireDestinationAsync(stream);
+        }
+
+        if (change.Tables is not null)
+        {
+            await using var primary = await host.OpenPrimaryAsync(stream.Database, _stop.Token);
+            await TableCheck.RequireAsync(primary, stream, _stop.Token);
+        }
+
+        if (change.SnapshotRequests?.Keys.Where(key => key != StreamDefinition.AllTables).ToList() is [_, ..] requested)
+        {
+            await using var primary = await host.OpenPrimaryAsync(stream.Database, _stop.Token);
+            await TableCheck.RequirePublishedAsync(primary, stream, requested.Select(SqlTableName.Parse), _stop.Token);
+        }
+
+        var record = before with { Definition = stream };
+        host.Folder.Write(record, secrets);
+        await running.ChangeAsync(record);
+        return null;
+    }
+
+    private async Task<string?> DeleteAsync(string name, Guid? only)
+    {
+        var running = Find(name);
+        if (only is not null && running?.Record.Definition.Id != only)
+        {
+            return null;
+        }
+
+        if (running is null)
+        {
+            if (!host.Folder.Names().Contains(name) || host.Folder.FormatOf(name) > StreamRecord.CurrentFormat)
+            {
+                throw Missing(name);
+            }
+
+            if (host.Folder.TryRead(name) is not { } repaired)
+            {
+                Forget(name);
+                return $"The file of stream {name} was damaged, so its replication slot and its publication stay. Their name begins with "
+                    + $"{StreamDefinition.SlotPrefix}; drop those that ./redoubt stream list -o json does not show.";
+            }
+
+            host.Folder.Write(repaired with { IsDeleting = true });
+            await RunAsync(repaired with { IsDeleting = true });
+            return null;
+        }
+
+        if (!running.Record.IsDeleting)
+        {
+            host.Folder.Write(running.Record with { IsDeleting = true });
+            await running.ChangeAsync(running.Record with { IsDeleting = true });
+            _deletions.Add(RemoveWhenDroppedAsync(running));
+        }
+
+        await running.StartAsync();
+        return null;
+    }
+
+    private async Task RunAsync(StreamRecord record)
+    {
+        var stream = new StreamProcesses(host, record);
+        _streams = [.. _streams, stream];
+        if (record.IsDeleting)
+        {
+            _deletions.Add(RemoveWhenDroppedAsync(stream));
+        }
+
+        await stream.StartAsync();
+    }
+
+    private async Task RemoveWhenDroppedAsync(StreamProcesses stream)
+    {
+        try
+        {
+            while (await stream.AskAsync() is not { State: StreamStates.Dropped })
+            {
+                await Task.Delay(DropInterval, _stop.Token);
+            }
+
+            _ = await AloneAsync(async () =>
+            {
+                await stream.DisposeAsync();
+                try
+                {
+                    Forget(stream.Name);
+                }
+                finally
+                {
+                    _streams = [.. _streams.Where(other => other != stream)];
+                }
+
+                return null;
+            });
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException or UnauthorizedAccessException or CliException)
+        {
+            // A record that is left says that the stream is being deleted: the next delete or the next supervisor completes that.
+        }
+    }
+
+    private void Forget(string name)
+    {
+        host.Folder.Remove(name);
+        _ = ClusterFiles.WriteConfiguration(host.Stored, host.Paths);
+    }
+
+    private StreamProcesses? Find(string name) => _streams.FirstOrDefault(stream => stream.Name == name);
+
+    private CliException Missing(string name) => host.Folder.Names().Contains(name)
+        ? new CliException(host.Folder.Describe(name, $"Stream {name} does not run; start the cluster again.").Message!)
+        : StreamClient.NoSuchStream(host.Paths, host.Spec().Name, name);
+}

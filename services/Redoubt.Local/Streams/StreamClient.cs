@@ -1,0 +1,172 @@
+using System.Diagnostics;
+using Redoubt.Control.Streams;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Streams;
+
+/// <summary>How commands get at a cluster's streams: asks the supervisor, and waits for the outcome.</summary>
+internal static class StreamClient
+{
+    private const string Gone = "another command has deleted it.";
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100), ProgressInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a command waits for a stream that is itself waiting.</summary>
+    private static readonly TimeSpan DestinationTimeout = TimeSpan.FromSeconds(15), DatabaseTimeout = TimeSpan.FromSeconds(90);
+
+    /// <summary>The streams, also of a cluster that does not run.</summary>
+    /// <exception cref="CliException">There is no cluster.</exception>
+    public static async Task<IReadOnlyList<StreamListing>> ListAsync(ClusterPaths paths, CancellationToken cancellation) =>
+        (await AskAsync(paths, new StreamRequest(StreamVerb.List), needsSupervisor: false, cancellation))?.Streams
+        ?? new StreamFolder(paths).DescribeAll(RequireCluster(paths).Name);
+
+    /// <summary>Creates a stream, and returns when it has its starting point. One that does not get there is deleted again.</summary>
+    /// <param name="paths">The cluster.</param>
+    /// <param name="stream">What it publishes, and where.</param>
+    /// <param name="cancellation">Gives up, and deletes it.</param>
+    /// <param name="change">Further settings, and the credentials.</param>
+    /// <param name="say">Gets lines of progress.</param>
+    /// <exception cref="CliException">It is refused, or has stopped.</exception>
+    public static async Task<StreamListing> CreateAsync(
+        ClusterPaths paths, StreamDefinition stream, CancellationToken cancellation,
+        StreamChange? change = null, Action<string>? say = null)
+    {
+        await RequireFormatAsync(paths, Math.Max(StreamFormats.Of(stream), change?.Format ?? StreamFormats.First), cancellation);
+        var request = new StreamRequest(StreamVerb.Check, stream.Name, stream, change);
+        if ((await AskAsync(paths, request, cancellation)).Notice is { } restart)
+        {
+            say?.Invoke(restart);
+        }
+
+        string? newFolder = stream.Folder is { } folder && !Path.Exists(folder) ? folder : null;
+
+        // The supervisor would go on without us, and the deletion must come after it.
+        _ = await AskAsync(paths, request with { Verb = StreamVerb.Create }, CancellationToken.None);
+        try
+        {
+            var made = await WaitAsync(paths, stream.Name, s => s.HasStartingPoint, say, cancellation);
+            return made is { HasStartingPoint: true } ? made
+                : throw new CliException($"Stream {stream.Name} was not created: {made?.Message ?? Gone}");
+        }
+        catch (Exception e) when (e is CliException or OperationCanceledException)
+        {
+            try
+            {
+                await DeleteAsync(paths, request with { Verb = StreamVerb.Delete, Change = null }, say, CancellationToken.None);
+                StreamDestination.RemoveIfUnused(newFolder);
+            }
+            catch (CliException left)
+            {
+                throw new CliException(e is CliException && e.Message != left.Message ? $"{e.Message} {left.Message}" : left.Message);
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Changes a stream, and returns when it runs again and its new tables have their starting point.</summary>
+    /// <exception cref="CliException">It is refused; or it is changed, and does not run.</exception>
+    public static async Task<StreamListing> UpdateAsync(
+        ClusterPaths paths, string name, StreamChange change, Action<string>? say, CancellationToken cancellation)
+    {
+        static bool Runs(StreamListing? s) => s is { HasStartingPoint: true, State: StreamStates.Snapshotting or StreamStates.Streaming };
+        await RequireFormatAsync(paths, change.Format, cancellation);
+        _ = await AskAsync(paths, new StreamRequest(StreamVerb.Update, name, Change: change), cancellation);
+        var changed = await WaitAsync(paths, name, Runs, say, cancellation);
+        return Runs(changed) ? changed!
+            : throw new CliException($"Stream {name} is updated, but does not run: {changed?.Message ?? Gone}");
+    }
+
+    /// <summary>Deletes a stream, and returns when its slot, publication and pin are gone. Its events stay.</summary>
+    /// <exception cref="CliException">There is none, or the deletion has begun and cannot be completed now.</exception>
+    public static Task DeleteAsync(ClusterPaths paths, string name, CancellationToken cancellation, Action<string>? say = null) =>
+        DeleteAsync(paths, new StreamRequest(StreamVerb.Delete, name), say, cancellation);
+
+    /// <exception cref="CliException">There is no cluster.</exception>
+    public static ClusterSpec RequireCluster(ClusterPaths paths) =>
+        ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder}; make one with ./redoubt up");
+
+    public static CliException NoSuchStream(ClusterPaths paths, string cluster, string name) =>
+        new($"{cluster} has no stream {name}; ./redoubt stream list {paths.Options(cluster)} lists its streams.");
+
+    private static async Task DeleteAsync(ClusterPaths paths, StreamRequest request, Action<string>? say, CancellationToken cancellation)
+    {
+        if ((await AskAsync(paths, request, cancellation)).Notice is { } notice)
+        {
+            await Console.Error.WriteLineAsync(notice);
+        }
+
+        // In any other state, it is a new stream of the same name.
+        var left = await WaitAsync(paths, request.Name!, s => s.State != StreamListing.Deleting, say, cancellation);
+        if (left is { State: StreamListing.Deleting })
+        {
+            throw new CliException($"Stream {left.Name} publishes no more, and is deleted as soon as its slot can be dropped: "
+                + (left.Message ?? "its process does not answer."));
+        }
+    }
+
+    /// <returns>The stream when it is as wanted, or when waiting longer is of no use; null: it is gone.</returns>
+    private static async Task<StreamListing?> WaitAsync(
+        ClusterPaths paths, string name, Func<StreamListing, bool> isDone, Action<string>? say, CancellationToken cancellation)
+    {
+        var (waiting, quiet) = (new Stopwatch(), Stopwatch.StartNew());
+        for (string? said = null; ; await Task.Delay(PollInterval, cancellation))
+        {
+            var answer = await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation);
+            var stream = answer.Streams.FirstOrDefault(s => s.Name == name);
+            if (stream is null || isDone(stream) || stream.State is StreamStates.Stopped or StreamListing.Down)
+            {
+                return stream;
+            }
+
+            // Between its attempts a waiting stream is starting again, so the time counts from the first.
+            if (stream.State is StreamStates.Waiting or StreamListing.Deleting)
+            {
+                waiting.Start();
+                if (waiting.Elapsed > (stream.Reason == StreamReasons.DestinationUnavailable ? DestinationTimeout : DatabaseTimeout))
+                {
+                    return stream;
+                }
+            }
+
+            if (stream.Summary != said && quiet.Elapsed > ProgressInterval)
+            {
+                say?.Invoke($"  {said = stream.Summary}");
+                quiet.Restart();
+            }
+        }
+    }
+
+    /// <summary>The supervisor of an earlier release would ignore the options that it does not know.</summary>
+    private static async Task RequireFormatAsync(ClusterPaths paths, int format, CancellationToken cancellation)
+    {
+        if (format > StreamFormats.First
+            && format > ((await AskAsync(paths, new StreamRequest(StreamVerb.List), cancellation)).Format ?? StreamFormats.First))
+        {
+            string name = RequireCluster(paths).Name, options = paths.Options(name);
+            throw new CliException(
+                $"{name} was started by a release without these options; run ./redoubt down {options}, then ./redoubt up {options}");
+        }
+    }
+
+    private static async Task<StreamAnswer> AskAsync(ClusterPaths paths, StreamRequest request, CancellationToken cancellation) =>
+        (await AskAsync(paths, request, needsSupervisor: true, cancellation))!;
+
+    private static async Task<StreamAnswer?> AskAsync(
+        ClusterPaths paths, StreamRequest request, bool needsSupervisor, CancellationToken cancellation)
+    {
+        try
+        {
+            // An earlier release takes an unknown command for a drill, and looks at its target first.
+            var asked = new ControlRequest("stream", "zone-a", Stream: request);
+            return needsSupervisor ? (await ControlClient.AskAsync(paths, asked, cancellation)).Streams
+                : (await ControlClient.TryAskAsync(paths, asked, cancellation))?.Streams;
+        }
+        catch (CliException e) when (e.Message == "There is no drill 'stream'.")
+        {
+            string name = paths.TryLoad()?.Name ?? "demo", options = paths.Options(name);
+            throw new CliException(
+                $"{name} was started by a release without streams; run ./redoubt down {options}, then ./redoubt up {options}");
+        }
+    }
+}

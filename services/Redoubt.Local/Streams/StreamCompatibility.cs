@@ -1,0 +1,66 @@
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+
+namespace Redoubt.Local.Streams;
+
+/// <summary>What <c>up -f</c> and an in-place restore must do about a cluster's streams.</summary>
+internal static class StreamCompatibility
+{
+    private const string Kind = "ChangeStream";
+
+    /// <summary>Refuses a manifest that has a stream, or that would stop the cluster's.</summary>
+    /// <exception cref="CliException">It does.</exception>
+    public static void Require(Manifest manifest, ClusterSpec spec, ClusterPaths paths)
+    {
+        if (manifest.Others.FirstOrDefault(other => other.Split(' ')[0].Equals(Kind, StringComparison.OrdinalIgnoreCase)) is { } stream)
+        {
+            throw new CliException(
+                $"{manifest.File}: up -f does not apply {stream}; remove it from the file, "
+                + "and make the stream with ./redoubt stream create when the cluster runs.",
+                CliException.WrongUsage);
+        }
+
+        if (WalLevel.IsKeptLower(spec) && new StreamFolder(paths).Names() is [var first, ..])
+        {
+            throw manifest.Refusal(
+                "spec.postgres.parameters.wal_level",
+                $"stream {first} needs wal_level = logical; remove the parameter, or first run ./redoubt stream delete {first}");
+        }
+    }
+
+    /// <summary>Gives the cluster that an in-place restore has prepared the streams of the one that it is about to replace.</summary>
+    public static void Copy(ClusterPaths current, ClusterPaths prepared)
+    {
+        var (from, to) = (new StreamFolder(current), new StreamFolder(prepared));
+        foreach (var record in from.Names().Select(from.TryRead).OfType<StreamRecord>())
+        {
+            to.Add(record, from.ReadSecrets(record.Definition.Name));
+        }
+    }
+
+    /// <summary>
+    /// After that replacement, events inside the folder follow their streams, which learn from the position there that the volume has
+    /// changed. The previous cluster drops the streams' slots when it is started: two clusters must not share a destination.
+    /// </summary>
+    /// <param name="previous">The cluster that was put aside.</param>
+    /// <param name="restored">The one in its place, not started yet.</param>
+    public static void HandOver(ClusterPaths previous, ClusterPaths restored)
+    {
+        var from = new StreamFolder(previous);
+        foreach (var record in from.Names().Select(from.TryRead).OfType<StreamRecord>())
+        {
+            from.Write(record with { IsDeleting = true });
+            if (record.Definition.Folder is { } folder && StreamDestination.EntryIn(restored, folder) is { } entry
+                && Directory.Exists(previous.Process(entry)))
+            {
+                Directory.Move(previous.Process(entry), restored.Process(entry));
+            }
+
+            if (!record.IsDeleting)
+            {
+                Console.WriteLine($"Stream {record.Definition.Name} stops, because its destination has changes that the restore undoes; "
+                    + "delete it, and create one with another destination.");
+            }
+        }
+    }
+}

@@ -1,0 +1,237 @@
+using Redoubt.Control.Environments;
+using Redoubt.Control.Status;
+using Redoubt.Control.Streams;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Local.Streams;
+
+/// <summary>The two processes of a stream, <c>stream-NAME</c> and <c>stream-NAME-reader</c>. One caller changes them at a time.</summary>
+internal sealed class StreamProcesses : IAsyncDisposable
+{
+    public const string StreamRole = "stream", ReaderRole = "reader";
+
+    /// <summary>What the name of a reader ends with.</summary>
+    public const string ReaderSuffix = "-reader";
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+    private readonly StreamHost _host;
+    private readonly int[] _ports = FreePorts.Take(2);
+    private readonly LogFile _streamLog, _readerLog;
+    private volatile StreamRecord _record;
+
+    /// <summary>A process that is stopped is so for a moment, or for good, and by no drill.</summary>
+    private volatile bool _isChanging = true;
+
+    /// <exception cref="CliException">The stream's program is not built.</exception>
+    public StreamProcesses(StreamHost host, StreamRecord record)
+    {
+        (_host, _record) = (host, record);
+        var (stream, reader) = (DefineStream(record), DefineReader());
+        (_streamLog, _readerLog) = (new LogFile(host.Paths.LogOf(stream.Name)), new LogFile(host.Paths.LogOf(reader.Name)));
+        Stream = new ManagedProcess(stream, host.Spawner, _streamLog);
+        Reader = new ManagedProcess(reader, host.Spawner, _readerLog);
+    }
+
+    /// <summary>What the stream's process runs with.</summary>
+    public StreamRecord Record => _record;
+
+    public string Name => _record.Definition.Name;
+
+    public ManagedProcess Stream { get; }
+
+    public ManagedProcess Reader { get; }
+
+    private string ReaderFolder => Path.Combine(_host.Folder.Of(Name), ReaderRole);
+
+    private string ReaderSocket => ReaderSocketPath.For(ReaderFolder);
+
+    public async Task StartAsync()
+    {
+        await Reader.StartAsync();
+        await Stream.StartAsync();
+        _isChanging = false;
+    }
+
+    /// <summary>Restarts the stream's process with another record, or with other credentials.</summary>
+    public Task ChangeAsync(StreamRecord record) => RestartAsync(Stream, DefineStream(record), () => _record = record);
+
+    /// <summary>Restarts a process that has an outdated address of the gateway or of storage.</summary>
+    public async Task FollowClusterAsync()
+    {
+        foreach (var (process, wanted) in new[] { (Stream, DefineStream(_record)), (Reader, DefineReader()) })
+        {
+            if (new[] { Variables.StreamGateway, Variables.Segments }
+                .Any(name => process.Is.Environment.GetValueOrDefault(name) != wanted.Environment.GetValueOrDefault(name)))
+            {
+                await RestartAsync(process, wanted);
+            }
+        }
+    }
+
+    /// <summary>What the stream's process says; null: it does not answer.</summary>
+    public async Task<ChangeStreamReport?> AskAsync()
+    {
+        var report = await _host.Status.AskStreamAsync(Stream);
+        if (report is not null)
+        {
+            Stream.MarkReady();
+        }
+
+        return report;
+    }
+
+    /// <summary>The stream as it is now.</summary>
+    public async Task<StreamListing> DescribeAsync()
+    {
+        // The record first: a report is never of an earlier one.
+        var record = _record;
+        var report = await AskAsync();
+        string? absence = report?.State is null ? await AbsenceAsync(Stream)
+            : report.Reason == StreamReasons.DatabaseUnavailable ? await AbsenceAsync(Reader) : null;
+        string state = report?.State ?? (absence is null ? StreamStates.Starting : StreamListing.Down);
+        var listed = StreamListing.Of(record, state, absence ?? NullIfEmpty(report?.Message));
+        return listed with
+        {
+            Reason = NullIfEmpty(report?.Reason),
+            Position = NullIfEmpty(report?.Position),
+            LagBytes = report?.LagBytes,
+            LagSeconds = report?.LagSeconds,
+            Events = report?.Events ?? 0,
+            SlotUsed = report?.SlotUsed,
+            SlotWarning = NullIfEmpty(report?.SlotWarning),
+            Tables = report?.Tables is { } tables && (tables.Count > 0 || report.Position is not null) ? tables : listed.Tables,
+            Pid = Stream.Pid,
+            ReaderPid = Reader.Pid,
+            Metrics = $"http://{Stream.Is.Http}/metrics",
+        };
+    }
+
+    /// <summary>The stream, and its processes for the cluster's status.</summary>
+    public async Task<(StreamListing Listed, ClusterStatus.Member[] Members)> StatusAsync()
+    {
+        var reader = _host.Status.DescribeAsync(Reader);
+        var listed = await DescribeAsync();
+        var stream = new ClusterStatus.Member
+        {
+            Name = Stream.Is.Name,
+            Role = StreamRole,
+            Pid = listed.Pid,
+            State = listed.State switch
+            {
+                StreamStates.Streaming => ProcessStates.Ready,
+                StreamStates.Stopped => ProcessStates.Failed,
+                StreamListing.Down => Stream.State == ProcessStates.Stopped ? ProcessStates.Stopped : ProcessStates.Failed,
+                var other => other.ToLowerInvariant(),
+            },
+            Message = listed.State is StreamStates.Streaming ? null : listed.Reason ?? listed.Message,
+            Restarts = Stream.Restarts,
+            DataDir = Stream.Is.DataDir,
+            Metrics = listed.Metrics,
+        };
+
+        // What a reader makes of the parameters says nothing about the primary's.
+        return (listed, [stream, await reader with { ParametersHash = null, ParametersRejected = null, ParameterWarnings = null }]);
+    }
+
+    /// <summary>Stops both: the stream first, which would otherwise report that its reader is gone.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _isChanging = true;
+        await Stream.StopAsync(StopTimeout);
+        await Reader.StopAsync(StopTimeout);
+        _streamLog.Dispose();
+        _readerLog.Dispose();
+        try
+        {
+            // In shared memory, where others can make a link of that name: this call does not follow it.
+            if (Path.GetDirectoryName(ReaderSocket) is { } sockets && sockets != ReaderFolder)
+            {
+                Directory.Delete(sockets, recursive: true);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The reader has not made it.
+        }
+    }
+
+    private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
+
+    /// <summary>A process that a drill has stopped stays stopped; one that has given up gets another chance.</summary>
+    private async Task RestartAsync(ManagedProcess process, ManagedProcess.Definition wanted, Action? stopped = null)
+    {
+        bool starts = await process.IsKeptAliveAsync() || process.State != ProcessStates.Stopped;
+        _isChanging = true;
+        try
+        {
+            await process.StopAsync(StopTimeout);
+            process.Become(wanted);
+            stopped?.Invoke();
+            await (starts ? process.StartAsync() : Task.CompletedTask);
+        }
+        finally
+        {
+            _isChanging = false;
+        }
+    }
+
+    /// <summary>Why a process does not run and will not by itself; null: it does, or will.</summary>
+    private async Task<string?> AbsenceAsync(ManagedProcess process) =>
+        process.Failure is { } failure
+            ? $"{process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_host.Paths.LogOf(process.Is.Name)}."
+        : process.State == ProcessStates.Stopped && !_isChanging && !await process.IsKeptAliveAsync()
+            ? $"{process.Is.Name} is stopped; start it with ./redoubt drill start {process.Is.Name} {_host.Options}"
+        : null;
+
+    private ManagedProcess.Definition DefineStream(StreamRecord record)
+    {
+        // Empty, not null: the user's own environment may have such variables.
+        var settings = new StreamEnvironment
+        {
+            Definition = record.Definition,
+            Primary = $"127.0.0.1:{_host.Primary().Is.Environment[Variables.Port]}",
+            Gateway = _host.Gateway()?.Is.Environment[Variables.Listen] ?? "",
+            SuperuserPasswordFile = "",
+            ServerTlsDir = "",
+            ReaderSocket = ReaderSocket,
+            KafkaSecretsDir = record.Definition.Kafka is null ? "" : _host.Folder.SecretsOf(Name),
+            HttpListen = $"127.0.0.1:{_ports[0]}",
+            Drop = record.IsDeleting,
+        };
+
+        // Not the settings of the other processes: they delay the optimizing compiler, and a stream begins with its heaviest work.
+        var environment = new Dictionary<string, string>(settings.ToVariables())
+        {
+            ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
+            ["DOTNET_TieredPGO"] = "0",
+            ["DOTNET_TC_CallCountingDelayMs"] = "64",
+            ["DOTNET_GCgen0MaxBudget"] = "1000000",
+            ["MALLOC_ARENA_MAX"] = "2",
+        };
+        return new ManagedProcess.Definition(
+            $"stream-{Name}", StreamRole, null, Path.Combine(_host.Folder.Of(Name), StreamRole), settings.HttpListen, null,
+            RepositoryLayout.Service("Redoubt.Stream"), [], environment);
+    }
+
+    private ManagedProcess.Definition DefineReader()
+    {
+        var primary = _host.Primary().Is;
+        string name = $"stream-{Name}{ReaderSuffix}", http = $"127.0.0.1:{_ports[1]}";
+        var environment = new Dictionary<string, string>(primary.Environment)
+        {
+            [Variables.Name] = name,
+            [Variables.Role] = ProcessRoles.Replica,
+            [Variables.ReaderSocket] = ReaderSocket,
+            [Variables.DataDir] = ReaderFolder,
+            [Variables.HttpListen] = http,
+            [Variables.AsOf] = "",
+            [Variables.Follow] = "",
+            [Variables.FollowVolume] = "",
+            [Variables.FollowKeyFile] = "",
+            [Variables.GatewayFile] = "",
+        };
+        return primary with { Name = name, Role = ReaderRole, DataDir = ReaderFolder, Http = http, Environment = environment };
+    }
+}

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Npgsql;
+using Redoubt.Control.Status;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+
+namespace Redoubt.Local.Streams;
+
+/// <summary><c>wal_level = logical</c>, which a cluster has as long as it has a stream.</summary>
+internal static class WalLevel
+{
+    private const string Parameter = "wal_level", Logical = "logical";
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60), StartTimeout = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Whether the user has chosen a level at which nothing can be decoded.</summary>
+    public static bool IsKeptLower(ClusterSpec spec) =>
+        spec.Parameters.Any(given => IsLevel(given.Key) && !given.Value.Equals(Logical, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The computes that must restart to get the level: replicas first, because any of them may become the primary.</summary>
+    /// <exception cref="CliException">The primary takes no session.</exception>
+    public static async Task<List<ManagedProcess>> BelowAsync(StreamHost host, string database, CancellationToken cancellation)
+    {
+        var below = new List<ManagedProcess>();
+        foreach (var replica in host.Replicas().Where(replica => replica.Is.AsOf is null))
+        {
+            await using var session = StreamHost.ConnectionTo(replica, database);
+            try
+            {
+                await session.OpenAsync(cancellation);
+                below.AddRange(await IsLogicalAsync(session, cancellation) ? [] : [replica]);
+            }
+            catch (NpgsqlException)
+            {
+                // One that is starting may have read the parameters before; one that is stopped reads them when it starts.
+                below.AddRange(await replica.IsKeptAliveAsync() ? [replica] : []);
+            }
+        }
+
+        await using var primary = await host.OpenPrimaryAsync(database, cancellation);
+        return await IsLogicalAsync(primary, cancellation) ? below : [.. below, host.Primary()];
+    }
+
+    /// <summary>Restarts those computes cleanly, after the parameters file has got the level.</summary>
+    /// <exception cref="CliException">The primary does not come back with it.</exception>
+    public static async Task RaiseAsync(StreamHost host, string database, CancellationToken cancellation)
+    {
+        await host.Changing.WaitAsync(cancellation);
+        try
+        {
+            foreach (var compute in await BelowAsync(host, database, cancellation))
+            {
+                compute.Note("restarting for wal_level = logical, which a change stream needs");
+                await compute.StopAsync(StopTimeout);
+                cancellation.ThrowIfCancellationRequested();
+                await compute.StartAsync();
+                await WaitUntilReadyAsync(host, compute, compute == host.Primary() ? StartTimeout : StopTimeout, cancellation);
+            }
+
+            await using var primary = await host.OpenPrimaryAsync(database, cancellation);
+            if (!await IsLogicalAsync(primary, cancellation))
+            {
+                throw new CliException($"The primary has restarted without wal_level = logical; see ./redoubt status {host.Options}");
+            }
+        }
+        finally
+        {
+            host.Changing.Release();
+        }
+    }
+
+    private static bool IsLevel(string name) => name.Equals(Parameter, StringComparison.OrdinalIgnoreCase);
+
+    private static async Task<bool> IsLogicalAsync(NpgsqlConnection session, CancellationToken cancellation)
+    {
+        await using var show = new NpgsqlCommand($"SHOW {Parameter}", session);
+        return await show.ExecuteScalarAsync(cancellation) is Logical;
+    }
+
+    /// <summary>Also returns when it will not be ready: a stream needs no replica, and a session with the primary says why.</summary>
+    private static async Task WaitUntilReadyAsync(StreamHost host, ManagedProcess compute, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        while (await host.Status.SaysAsync(compute) is not (_, ProcessStates.Ready or ProcessStates.Sleeping or ProcessStates.Failed)
+            && clock.Elapsed < timeout && compute.Failure is null && await compute.IsKeptAliveAsync())
+        {
+            await Task.Delay(PollInterval, cancellation);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
+using Redoubt.Processes;
+
+namespace Redoubt.Local.Supervision;
+
+/// <summary>Ends the supervisor of a cluster from another process.</summary>
+internal static class ClusterStop
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(100);
+
+    /// <summary>Stops a cluster, and deletes it when that is asked for.</summary>
+    public static async Task<int> RunAsync(ClusterPaths paths, bool destroy, bool force, CancellationToken cancellation)
+    {
+        var spec = !destroy ? null : force ? paths.TryLoad() : ClusterSpec.Load(paths.Spec);
+        string? name = paths.TryLoad()?.Name ?? (File.Exists(paths.Spec) ? $"The cluster in {paths.Folder}" : null);
+        if (spec is not null && !force && RestoreFiles.Needing(paths, spec) is { Count: > 0 } needing)
+        {
+            string other = needing[0];
+            throw new CliException(
+                $"{string.Join(", ", needing)} still cop{(needing.Count == 1 ? "ies" : "y")} pages from {spec.Name}: "
+                + $"wait until ./redoubt status {RestoreFiles.FolderOf(paths, other).Options(other)} no longer reports copying, "
+                + $"or destroy {other} first; --force destroys {spec.Name} anyway.");
+        }
+
+        var status = (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation))?.Status;
+        if (status?.SupervisorPid is { } pid)
+        {
+            await ControlClient.TryAskAsync(paths, new ControlRequest("down"), cancellation);
+            var clock = Stopwatch.StartNew();
+            while (ProcessTree.IsAlive(pid) && IsHeld(paths.Lock))
+            {
+                if (clock.Elapsed > Deadline)
+                {
+                    throw new CliException(
+                        $"The supervisor (process {pid}) did not stop within {Deadline.TotalSeconds:0} s; see {paths.Logs}.");
+                }
+
+                await Task.Delay(20, cancellation);
+            }
+        }
+
+        if (status?.Processes.FirstOrDefault(p => p.Role == "primary")?.Message is { } waiting
+            && waiting.StartsWith("waiting for a quorum", StringComparison.Ordinal))
+        {
+            await Console.Error.WriteLineAsync(
+                $"No write quorum answered: the commits that waited for one were not acknowledged ({waiting}).");
+        }
+
+        if (spec is not null)
+        {
+            await HydrationKeeper.LetGoAsync(spec, cancellation);
+        }
+
+        if (destroy && Directory.Exists(paths.Folder))
+        {
+            if (!File.Exists(paths.Spec) && Directory.EnumerateFileSystemEntries(paths.Folder).Any())
+            {
+                throw new CliException($"{paths.Folder} holds no cluster.json, so it is not deleted; remove it by hand if it is yours.");
+            }
+
+            var (mounts, foreign) = ClusterFolder.Destroy(paths);
+            foreach (string mount in mounts)
+            {
+                await Console.Error.WriteLineAsync($"{mount} is a mount point: it stays, empty.");
+            }
+
+            if (foreign.Count > 0)
+            {
+                await Console.Error.WriteLineAsync(
+                    $"{paths.Folder} stays, with files that Redoubt did not create: "
+                    + $"{string.Join(", ", foreign.Take(10))}{(foreign.Count > 10 ? ", …" : ".")}");
+            }
+        }
+
+        Console.WriteLine((name ?? status?.Name) is not { } known ? $"There is no cluster in {paths.Folder}; ./redoubt list lists them."
+            : destroy ? $"{known} is {(status is null ? "" : "stopped and ")}deleted."
+            : status is null ? $"{known} is stopped already."
+            : $"{known} is stopped; its data is kept.");
+        return 0;
+    }
+
+    private static bool IsHeld(string file)
+    {
+        try
+        {
+            using var held = new FileStream(file, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+            return false;
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
+}

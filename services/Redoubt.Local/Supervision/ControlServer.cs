@@ -1,0 +1,105 @@
+using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Supervision;
+
+/// <summary>The supervisor's unix socket: one JSON line asked, one answered.</summary>
+internal sealed class ControlServer : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Supervisor _supervisor;
+    private readonly Socket _listener;
+    private readonly string _path;
+    private readonly Task _accepting;
+
+    public ControlServer(Supervisor supervisor, string path)
+    {
+        _supervisor = supervisor;
+        _path = path;
+        File.Delete(path);
+        _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        _listener.Bind(new UnixDomainSocketEndPoint(path));
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        _listener.Listen(512);
+        _accepting = AcceptAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        File.Delete(_path);
+        await _stop.CancelAsync();
+        _listener.Dispose();
+        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private async Task AcceptAsync()
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            var connection = await _listener.AcceptAsync(_stop.Token);
+            _ = Task.Run(() => AnswerAsync(connection));
+        }
+    }
+
+    private async Task AnswerAsync(Socket connection)
+    {
+        await using var stream = new NetworkStream(connection, ownsSocket: true);
+        using var reader = new StreamReader(stream, leaveOpen: true);
+        await using var writer = new StreamWriter(stream) { AutoFlush = true };
+        ControlAnswer answer;
+        try
+        {
+            var request = JsonSerializer.Deserialize(await reader.ReadLineAsync(_stop.Token) ?? "", ControlJson.Line.ControlRequest)!;
+            answer = request.Command switch
+            {
+                "status" => new ControlAnswer(null, 0, await _supervisor.StatusAsync(), null),
+                "starting" => new ControlAnswer(null, 0, await _supervisor.StartingAsync(_stop.Token), null),
+                "down" => Down(),
+                "replica add" => new ControlAnswer(null, 0, null, await _supervisor.AddReplicaAsync(request.Target)),
+                "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
+                "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
+                "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync()),
+                "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "")),
+                "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
+                "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
+                "wake" => await DoneAsync(_supervisor.WakeAsync()),
+                "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!)),
+                "stream" => new ControlAnswer(null, 0, null, null, Streams: await _supervisor.Streams.HandleAsync(request.Stream!)),
+                "reload" => new ControlAnswer(null, 0, null, _supervisor.Reload()),
+                _ => new ControlAnswer(null, 0, null, await _supervisor.DrillAsync(request.Command, request.Target ?? "", request.Amount)),
+            };
+        }
+        catch (CliException e)
+        {
+            answer = new ControlAnswer(e.Message, e.ExitCode, null, null);
+        }
+        catch (Exception e) when (e is JsonException or IOException or OperationCanceledException)
+        {
+            answer = new ControlAnswer(e.Message, CliException.Failed, null, null);
+        }
+
+        try
+        {
+            await writer.WriteLineAsync(JsonSerializer.Serialize(answer, ControlJson.Line.ControlAnswer));
+        }
+        catch (IOException)
+        {
+            // The caller went away.
+        }
+    }
+
+    private static async Task<ControlAnswer> DoneAsync(Task work)
+    {
+        await work;
+        return new ControlAnswer(null, 0, null, "done");
+    }
+
+    private ControlAnswer Down()
+    {
+        _supervisor.RequestStop();
+        return new ControlAnswer(null, 0, null, "stopping");
+    }
+}

@@ -1,0 +1,170 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using Grpc.Net.Client;
+using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.Tls;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Local.Supervision;
+
+/// <summary>
+/// The issuer of a local cluster's configurations (docs/decisions/0115). Storage is asked from the start of a process until every
+/// running one is a member, and seldom after that.
+/// </summary>
+/// <param name="spec">What the cluster is.</param>
+/// <param name="paths">Where it is.</param>
+/// <param name="storage">The storage process of each copy, and one that is to replace one of them.</param>
+/// <param name="log">Gets each configuration, and failures.</param>
+internal sealed class LocalIssuer(
+    ClusterSpec spec, ClusterPaths paths, Func<(IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor)> storage, LogFile log)
+{
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>For so long after a start or a new configuration, every tick is a round.</summary>
+    private static readonly TimeSpan FastFor = TimeSpan.FromSeconds(3);
+
+    /// <summary>A copy may find out at any time that it has lost a branch's folder, or that its disk was put back.</summary>
+    private static readonly TimeSpan SettledPoll = TimeSpan.FromSeconds(30);
+
+    /// <summary>A copy that is down does not see how far the others come, so the record has to (docs/decisions/0155).</summary>
+    private static readonly TimeSpan DegradedPoll = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<string, GrpcChannel> _channels = [];
+    private readonly Stopwatch _sinceChange = new();
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
+    private TlsIdentity? _identity;
+    private TaskCompletionSource<List<ManagedProcess>>? _wanted;
+
+    /// <summary>A process has been started, stopped or cut off. Once all are members, the issuer only polls until then.</summary>
+    public void Resume() => _changes.Writer.TryWrite(true);
+
+    /// <summary>Runs a round, and tells whether the process is a member then. Other disks of its copy may be erased if so.</summary>
+    public async Task<bool> IsMemberAsync(ManagedProcess process, CancellationToken cancellation)
+    {
+        var mine = new TaskCompletionSource<List<ManagedProcess>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var round = Interlocked.CompareExchange(ref _wanted, mine, null) ?? mine;
+        Resume();
+        return (await round.Task.WaitAsync(cancellation)).Contains(process);
+    }
+
+    /// <summary>Issues until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        string volume = spec.Volume.ToString("D"), said = "";
+        var issuer = new ConfigurationIssuer(
+            volume, VolumeShape.ForCopies(spec.Copies, spec.Groups), new ConfigurationFile(paths.Membership, volume))
+        {
+            Issued = configuration =>
+            {
+                _sinceChange.Restart();
+                log.Note(configuration.Describe());
+            },
+        };
+        var sinceRound = Stopwatch.StartNew();
+        int?[] seen = [];
+        bool isSettled = false;
+        while (!cancellation.IsCancellationRequested)
+        {
+            var asked = Interlocked.Exchange(ref _wanted, null);
+            var (copies, successor) = storage();
+            int?[] pids = [.. copies.Select(p => p.Pid), successor?.Pid];
+            if (!pids.SequenceEqual(seen))
+            {
+                (seen, isSettled) = (pids, false);
+                _sinceChange.Restart();
+            }
+
+            var poll = copies.Any(p => p.Pid is null) ? DegradedPoll : SettledPoll;
+            isSettled &= sinceRound.Elapsed < poll;
+            List<ManagedProcess> members = [];
+            try
+            {
+                if (asked is not null || (!isSettled && (_sinceChange.Elapsed < FastFor || sinceRound.Elapsed > SlowPoll)))
+                {
+                    (members, isSettled) = await RoundAsync(issuer, copies, successor, cancellation);
+                    sinceRound.Restart();
+                }
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                break;
+            }
+            catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or CliException)
+            {
+                sinceRound.Restart();
+                if (e.Message != said)
+                {
+                    log.Note($"{paths.Membership}: {said = e.Message}");
+                }
+            }
+
+            asked?.SetResult(members);
+            await Task.Delay(Tick, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isSettled && _sinceChange.Elapsed > FastFor)
+            {
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+                timeout.CancelAfter(poll);
+                await ((Task)_changes.Reader.ReadAsync(timeout.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                isSettled = false;
+                if (!timeout.IsCancellationRequested)
+                {
+                    _sinceChange.Restart();
+                }
+            }
+        }
+
+        foreach (var channel in _channels.Values)
+        {
+            channel.Dispose();
+        }
+    }
+
+    private async Task<(List<ManagedProcess> Members, bool IsSettled)> RoundAsync(
+        ConfigurationIssuer issuer, IReadOnlyList<ManagedProcess> copies, ManagedProcess? successor, CancellationToken cancellation)
+    {
+        List<ManagedProcess> wanted = [.. copies.Select(p => p.Is.Name == successor?.Is.Name ? successor : p)];
+        var targets = new List<StorageTarget>();
+        bool isStarting = false;
+        for (int copy = 0; copy < wanted.Count; copy++)
+        {
+            if (wanted[copy] != copies[copy])
+            {
+                targets.Add(TargetOf(copies[copy], copy) with { IsLeaving = true });
+            }
+
+            // A refused connection costs a starting cluster far less here than in gRPC.
+            if (await StatusReader.IsListeningAsync(wanted[copy]))
+            {
+                targets.Add(TargetOf(wanted[copy], copy));
+            }
+            else
+            {
+                isStarting |= wanted[copy].Pid is not null;
+            }
+        }
+
+        var round = await issuer.StepAsync(targets, mayCreate: !File.Exists(paths.VolumeMarker), cancellation);
+        return ([.. wanted.Where((_, copy) => round.Members[copy])], round.IsSettled && !isStarting);
+    }
+
+    private StorageTarget TargetOf(ManagedProcess process, int copy)
+    {
+        string endpoint = process.Is.Endpoint!;
+        if (!_channels.TryGetValue(endpoint, out var channel))
+        {
+            _channels[endpoint] = channel = GrpcChannel.ForAddress(endpoint, new GrpcChannelOptions
+            {
+                HttpHandler = TlsIdentity.Use(new SocketsHttpHandler { UseProxy = false }, _identity ??= paths.Identity(spec)),
+                DisposeHttpClient = true,
+                InitialReconnectBackoff = Tick,
+                MaxReconnectBackoff = SlowPoll,
+            });
+        }
+
+        return new StorageTarget(copy, new SegmentService.SegmentServiceClient(channel)) { Address = endpoint };
+    }
+}

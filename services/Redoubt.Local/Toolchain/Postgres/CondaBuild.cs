@@ -1,0 +1,44 @@
+using System.ComponentModel;
+
+namespace Redoubt.Local.Toolchain.Postgres;
+
+/// <summary>conda-forge's PostgreSQL: the server, the contrib modules, the client programs, lz4 and zstd.</summary>
+internal static class CondaBuild
+{
+    private const int LinesOfReason = 4;
+    private const int LongestReason = 500;
+
+    /// <summary>Creates an environment with the newest minor release of a major version.</summary>
+    /// <exception cref="CliException">micromamba failed; the message has its reason.</exception>
+    public static async Task InstallAsync(string micromamba, int major, string prefix, CancellationToken cancellation)
+    {
+        string[] arguments =
+        [
+            "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge",
+            $"postgresql={major}", "lz4-c", "zstd",
+        ];
+        ToolResult result;
+        try
+        {
+            result = await Tool.RunAsync(micromamba, arguments, cancellation: cancellation);
+        }
+        catch (Win32Exception e)
+        {
+            result = new ToolResult(-1, "", e.Message);
+        }
+
+        if (result.ExitCode != 0)
+        {
+            throw new CliException($"micromamba could not install PostgreSQL {major} from conda-forge ({Reason(result)}); "
+                + $"fix that, install PostgreSQL {major}, or set REDOUBT_PG_BIN.");
+        }
+    }
+
+    private static string Reason(ToolResult result)
+    {
+        string[] lines = (string.IsNullOrWhiteSpace(result.Error) ? result.Output : result.Error)
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        string reason = lines.Length == 0 ? $"exit status {result.ExitCode}" : string.Join(" ", lines.TakeLast(LinesOfReason));
+        return reason.Length > LongestReason ? "…" + reason[^LongestReason..] : reason;
+    }
+}

@@ -1,0 +1,105 @@
+namespace Redoubt.Local.Toolchain.Postgres;
+
+/// <summary>
+/// The place of one downloaded build. Each attempt gets a folder of its own, which never moves, because a conda environment has its path
+/// compiled in. A link names the attempt that was completed.
+/// </summary>
+/// <param name="parent">Holds the attempts, the link and a lock file.</param>
+/// <param name="name">Name of the link.</param>
+internal sealed class InstallFolder(string parent, string name)
+{
+    /// <summary>EWOULDBLOCK, as .NET reports a file that another process has locked.</summary>
+    private const int Locked = 11;
+
+    private static readonly TimeSpan LockPause = TimeSpan.FromMilliseconds(100);
+
+    private string Link => Path.Combine(parent, name);
+
+    /// <summary>The folder of programs; null until an installation is complete, and after its parent was moved.</summary>
+    public string? Bin => new FileInfo(Link).LinkTarget is { } prefix
+        && PostgresFolders.HasServer(Path.Combine(prefix, "bin")) ? Path.Combine(prefix, "bin") : null;
+
+    /// <summary>Installs unless that is done. Of concurrent callers one installs, and the others wait for it.</summary>
+    /// <param name="install">Creates the folder that it is given, with <c>bin/postgres</c>.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <returns>The folder of programs.</returns>
+    /// <exception cref="CliException">The installation failed, and left nothing behind.</exception>
+    public async Task<string> EnsureAsync(Func<string, Task> install, CancellationToken cancellation)
+    {
+        if (Bin is { } installed)
+        {
+            return installed;
+        }
+
+        try
+        {
+            await using var held = await LockAsync(cancellation);
+            return Bin ?? await InstallAsync(install, cancellation);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(
+                $"PostgreSQL cannot be installed in {parent} ({e.Message.TrimEnd('.')}); set REDOUBT_HOME to a writable folder.");
+        }
+    }
+
+    private async Task<FileStream> LockAsync(CancellationToken cancellation)
+    {
+        File.SetUnixFileMode(Directory.CreateDirectory(parent).FullName, (UnixFileMode)0b111_101_101);
+        while (true)
+        {
+            try
+            {
+                return new FileStream(Link + ".lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            }
+            catch (IOException e) when (e.HResult == Locked)
+            {
+                await Task.Delay(LockPause, cancellation);
+            }
+        }
+    }
+
+    private async Task<string> InstallAsync(Func<string, Task> install, CancellationToken cancellation)
+    {
+        File.Delete(Link);
+        DeleteAttempts();
+        string prefix = $"{Link}.{Guid.NewGuid().ToString("N")[..8]}", bin = Path.Combine(prefix, "bin");
+        try
+        {
+            await install(prefix);
+            if (!PostgresFolders.HasServer(bin))
+            {
+                throw new CliException($"The download of {name} has no postgres and initdb; install PostgreSQL, or set REDOUBT_PG_BIN.");
+            }
+
+            // PostgreSQL may run as another user, whatever the umask was.
+            if (await Tool.RunAsync("chmod", ["-R", "a+rX", prefix], cancellation: cancellation) is { ExitCode: not 0 } failed)
+            {
+                throw new IOException(failed.LastLine);
+            }
+
+            File.CreateSymbolicLink(Link, prefix);
+            return bin;
+        }
+        catch
+        {
+            DeleteAttempts();
+            throw;
+        }
+    }
+
+    private void DeleteAttempts()
+    {
+        foreach (string attempt in Directory.GetDirectories(parent, name + ".????????"))
+        {
+            try
+            {
+                Directory.Delete(attempt, recursive: true);
+            }
+            catch (IOException)
+            {
+                // The installer of a killed command may still write there. Nothing reads that folder.
+            }
+        }
+    }
+}

@@ -1,0 +1,173 @@
+using System.Globalization;
+using Redoubt.Archive.Targets;
+using Redoubt.Control.Origins;
+using Redoubt.Control.Resources;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using Redoubt.Local.Requests;
+using Redoubt.Local.Snapshots;
+using Redoubt.Local.Toolchain;
+using Redoubt.Wal;
+
+namespace Redoubt.Local.Up;
+
+/// <summary>Makes a new local cluster from what its manifest's <c>spec.bootstrap</c> names: an archive, a snapshot or nothing.</summary>
+internal static class ManifestBootstrap
+{
+    /// <summary>Lets <c>--archive-key</c> serve for an encrypted source, and only for that unless the cluster encrypts too.</summary>
+    /// <exception cref="CliException">There is a key for a source, and no source.</exception>
+    public static UpRequest AssignKeys(UpRequest request) => request switch
+    {
+        { RestoreKey: not null, Manifest: null or { Spec.Bootstrap.Restore: null } } => throw new CliException(
+            "--restore-key has no effect without spec.bootstrap.restore in a manifest; leave it out.", CliException.WrongUsage),
+        { RestoreKey: null, Manifest.Spec: { Bootstrap.Restore.ObjectStore.EncryptionSecretName: not null } spec } => request with
+        {
+            RestoreKey = request.ArchiveKey,
+            ArchiveKey = request.Archive is not (null or "none")
+                || (request.Archive is null && spec.ObjectStore?.EncryptionSecretName is not null)
+                ? request.ArchiveKey : null,
+        },
+        _ => request,
+    };
+
+    /// <summary>Writes what the cluster needs to start from its source.</summary>
+    /// <returns>The spec with its source.</returns>
+    /// <exception cref="CliException">The folder is in use, or the source cannot be had or does not fit; nothing is made then.</exception>
+    public static async Task<ClusterSpec> PrepareAsync(
+        ClusterSpec spec, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        ClusterFolder.RequireUnused(paths);
+        return VolumeOrigin.Of(request.Manifest?.Spec.Bootstrap ?? new BootstrapSpec()) switch
+        {
+            VolumeOrigin.Archive archive => await RestoreAsync(spec, archive.Source, request, paths, cancellation),
+            VolumeOrigin.Following following => await RestoreAsync(spec, following.Source, request, paths, cancellation),
+            VolumeOrigin.Snapshot { IsOfBranch: true } => throw request.Manifest!.Refusal(
+                "spec.bootstrap.branch", "only Kubernetes supports spec.bootstrap.branch; run ./redoubt branch detach"),
+            VolumeOrigin.Snapshot snapshot => await CopyAsync(spec, snapshot.Name, request, paths, cancellation),
+            _ => spec,
+        };
+    }
+
+    /// <summary>What <c>spec.bootstrap.restore</c> asks for.</summary>
+    /// <exception cref="CliException">Its key is not given, or its time does not exist.</exception>
+    public static RestoreRequest RequestOf(RestoreSpec source, UpRequest request)
+    {
+        const string Path = "spec.bootstrap.restore";
+        var manifest = request.Manifest!;
+        if (source.ObjectStore.EncryptionSecretName is not null && request.RestoreKey is null)
+        {
+            throw manifest.Refusal(
+                Path + ".objectStore.encryptionSecretName",
+                $"the archive of {Path} is encrypted, and there are no Secrets here; name the key's file with --restore-key");
+        }
+
+        var time = default(DateTimeOffset);
+        if (source.Time is not null && !DateTimeOffset.TryParse(source.Time, CultureInfo.InvariantCulture, out time))
+        {
+            throw manifest.Refusal(Path + ".time", $"{Path}.time is {source.Time}, which does not exist; correct it");
+        }
+
+        RecoveryTarget target = source switch
+        {
+            { Follow: true } => new RecoveryTarget.Standby(),
+            { Lsn: { } lsn } => new RecoveryTarget.AtLsn(Lsn.Parse(lsn)),
+            { Time: not null } => new RecoveryTarget.AtTime(time),
+            _ => new RecoveryTarget.Latest(),
+        };
+        var asked = new RestoreRequest(source.ObjectStore.Locator(credentials: null), request.RestoreKey, target);
+        return Fitted(asked with { Volume = source.VolumeId is { } id ? Guid.Parse(id) : null }, request);
+    }
+
+    /// <summary>A restore whose archive must have the version and the groups that the options or the manifest name.</summary>
+    public static RestoreRequest Fitted(RestoreRequest restore, UpRequest request) => restore with
+    {
+        Postgres = request.Postgres ?? request.Manifest!.Number("spec.postgres.version"),
+        Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups"),
+    };
+
+    /// <summary>A cluster that a manifest describes, with what it takes over from the cluster whose snapshot it begins with.</summary>
+    /// <exception cref="CliException">The manifest names another major version.</exception>
+    public static ClusterSpec Inheriting(ClusterSpec spec, ClusterSpec of, UpRequest request)
+    {
+        ArchiveRestore.RequireSame("PostgreSQL", request.Postgres ?? request.Manifest!.Number("spec.postgres.version"), of.Postgres);
+        return spec with
+        {
+            Postgres = of.Postgres,
+            Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups") ?? of.Groups,
+            WithoutTls = request.Tls is null ? of.WithoutTls : spec.WithoutTls,
+            AppDatabase = spec.AppDatabase ?? of.AppDatabase,
+            AppUser = spec.AppUser ?? of.AppUser,
+        };
+    }
+
+    private static async Task<ClusterSpec> RestoreAsync(
+        ClusterSpec spec, RestoreSpec source, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        const string Path = "spec.bootstrap.restore";
+        var (manifest, asked) = (request.Manifest!, RequestOf(source, request));
+        try
+        {
+            var (archive, point) = await ArchiveRestore.FindAsync(asked, cancellation);
+            using (archive)
+            {
+                spec = ArchiveRestore.Of(spec, archive, point, asked.Follows) with { Copies = spec.Copies };
+                spec.Validate();
+                ArchiveRestore.Write(paths, spec, archive, point);
+                return spec;
+            }
+        }
+        catch (CliException e)
+        {
+            throw Within(manifest, Path, e);
+        }
+    }
+
+    /// <summary>The clusters of the home and beside the new one stand for a namespace.</summary>
+    private static async Task<ClusterSpec> CopyAsync(
+        ClusterSpec spec, string snapshot, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
+    {
+        const string Path = "spec.bootstrap.snapshot";
+        var manifest = request.Manifest!;
+        var holders = new List<(ClusterPaths Paths, ClusterSpec Spec)>();
+        foreach (var neighbour in new[] { RepositoryLayout.Home, System.IO.Path.GetDirectoryName(paths.Folder) }.Distinct()
+            .Where(Directory.Exists)
+            .SelectMany(parent => Directory.EnumerateDirectories(parent!)).Select(folder => new ClusterPaths(folder))
+            .Where(other => File.Exists(other.Spec)))
+        {
+            if (await ControlClient.TryAskAsync(neighbour, new ControlRequest("status"), cancellation) is { Status: not null })
+            {
+                using var client = await SnapshotClient.OpenAsync(neighbour, cancellation);
+                if ((await client.ListAsync(cancellation)).Any(found => found.Name == snapshot))
+                {
+                    holders.Add((neighbour, ClusterSpec.Load(neighbour.Spec)!));
+                }
+            }
+        }
+
+        if (holders is not [var (source, of)])
+        {
+            string shown = ManifestNode.Show(snapshot);
+            throw manifest.Refusal(
+                Path,
+                $"{Path}: " + (holders.Count == 0
+                    ? $"no cluster that runs here has the snapshot {shown}; start the one that has it"
+                    : $"{string.Join(" and ", holders.Select(holder => holder.Spec.Name))} have a snapshot {shown}; stop all but one")
+                + $", or use ./redoubt snapshot restore {shown} --name CLUSTER --as {spec.Name} (from an archive: ./redoubt restore)");
+        }
+
+        try
+        {
+            spec = Inheriting(spec, of, request);
+            Console.WriteLine($"Restoring the snapshot {snapshot} of {of.Name}");
+            return await SnapshotRestore.PrepareAsync(source, snapshot, spec, paths, cancellation);
+        }
+        catch (CliException e)
+        {
+            throw Within(manifest, Path, e);
+        }
+    }
+
+    private static CliException Within(Manifest manifest, string path, CliException failure) =>
+        new(manifest.Refusal(path, $"{path}: {failure.Message}").Message, failure.ExitCode);
+}

@@ -1,0 +1,70 @@
+using Redoubt.Archive.Targets;
+using Redoubt.Local.Archives;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+
+namespace Redoubt.Local.Up;
+
+/// <summary><c>restore -f</c>: the manifest describes the new cluster, and the options count before its <c>spec.bootstrap</c>.</summary>
+internal static class RestoreWithManifest
+{
+    /// <summary>The cluster as the manifest describes it, without its source. Says where it will differ from the manifest.</summary>
+    /// <param name="request">With a manifest.</param>
+    /// <param name="option">What names the source in place of <c>spec.bootstrap</c>; null: nothing does.</param>
+    /// <exception cref="CliException">The manifest cannot be applied.</exception>
+    public static ClusterSpec Describe(UpRequest request, string? option)
+    {
+        var manifest = request.Manifest!;
+        var spec = DesiredSpec.Of(null, request with { IsRestored = true });
+        var replaced = ((string[])["spec.bootstrap.restore", "spec.bootstrap.snapshot"])
+            .Where(path => option is not null && manifest.Has(path))
+            .Select(path => $"{path} is not applied: {option} takes precedence.");
+        foreach (string notice in ManifestNotices.Of(manifest, null, spec).Concat(replaced))
+        {
+            Console.Error.WriteLine(notice);
+        }
+
+        return spec;
+    }
+
+    /// <summary><c>--archive-key</c> is the source's, and the new cluster's if the manifest encrypts its archive.</summary>
+    /// <param name="request">With the options as they are given; <c>--restore-key none</c> says that the source is not encrypted.</param>
+    /// <param name="isSourceNamed"><c>--from</c> is given.</param>
+    public static UpRequest AssignKeys(UpRequest request, bool isSourceNamed)
+    {
+        var spec = request.Manifest!.Spec;
+        bool encrypts = spec.ObjectStore?.EncryptionSecretName is not null;
+        bool isSourcePlain = encrypts && !isSourceNamed && spec.Bootstrap.Restore?.ObjectStore.EncryptionSecretName is null;
+        return request with
+        {
+            RestoreKey = request.RestoreKey == "none" ? null : request.RestoreKey ?? (isSourcePlain ? null : request.ArchiveKey),
+            ArchiveKey = encrypts || request.RestoreKey is not null ? request.ArchiveKey : null,
+        };
+    }
+
+    /// <summary>The source: <c>--from</c>, else <c>spec.bootstrap.restore</c>.</summary>
+    /// <param name="request">With a manifest, after <see cref="AssignKeys"/>.</param>
+    /// <param name="from">The option.</param>
+    /// <param name="target">What the options name; null: nothing.</param>
+    /// <exception cref="CliException">Neither names an archive.</exception>
+    public static RestoreRequest SourceOf(UpRequest request, string? from, RecoveryTarget? target)
+    {
+        Manifest manifest = request.Manifest!;
+        if (from is not null)
+        {
+            return ManifestBootstrap.Fitted(new RestoreRequest(from, request.RestoreKey, target ?? new RecoveryTarget.Latest()), request);
+        }
+
+        var declared = ManifestBootstrap.RequestOf(
+            manifest.Spec.Bootstrap.Restore
+                ?? throw new CliException(
+                    $"Name the archive with --from, or in spec.bootstrap.restore of {manifest.File}.", CliException.WrongUsage),
+            request);
+        if (target is not null && declared.Target is not RecoveryTarget.Latest)
+        {
+            Console.Error.WriteLine("The recovery target in spec.bootstrap.restore is not applied: the option takes precedence.");
+        }
+
+        return declared with { Target = target ?? declared.Target };
+    }
+}

@@ -1,0 +1,132 @@
+using System.Diagnostics;
+using Redoubt.Control.Values;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Up;
+
+/// <summary><c>up</c> on a cluster that runs: applies what can change now, and names what waits for its next start.</summary>
+internal static class RunningCluster
+{
+    private static readonly TimeSpan ReloadTimeout = TimeSpan.FromSeconds(30);
+
+    /// <returns>The status afterwards.</returns>
+    /// <exception cref="CliException">A replica does not start, or the primary does not read its new files.</exception>
+    public static async Task<ClusterStatus> ApplyAsync(
+        ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        Console.WriteLine($"{spec.Name} is running already.");
+        bool reloads = spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
+        if (reloads || spec with { Parameters = before.Parameters, Replicas = before.Replicas } != before)
+        {
+            var now = ClusterSpec.Load(paths.Spec)!;
+            (spec.WithRuntimeStateOf(now) with { RestoredFrom = now.RestoredFrom }).Save(paths.Spec);
+        }
+
+        string hash = ClusterFiles.WriteConfiguration(spec, paths);
+        if (spec.Gateway is not null || before.Gateway is not null)
+        {
+            await ApplyGatewayAsync(before, spec, paths, cancellation);
+        }
+
+        if (before.Gateway is not null && (reloads || spec.Declared != before.Declared))
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), cancellation);
+        }
+
+        if (reloads)
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
+            if ((await WaitUntilJudgedAsync(paths, hash, cancellation)).Processes.All(p => p.ParametersRejected is null or []))
+            {
+                Console.WriteLine("Its parameters are reloaded; those that need a restart take effect with "
+                    + (spec.Gateway is null ? "./redoubt drill kill compute" : "./redoubt sleep") + ", or down and up.");
+            }
+        }
+
+        Describe(before, spec, paths);
+        foreach (var request in before.Replicas.Skip(spec.Replicas.Count)
+            .Select(replica => new ControlRequest("replica remove", replica.Name))
+            .Concat(spec.Replicas.Skip(before.Replicas.Count).Select(_ => new ControlRequest("replica add"))))
+        {
+            Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
+        }
+
+        return await ControlClient.StatusAsync(paths, cancellation);
+    }
+
+    private static async Task ApplyGatewayAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    {
+        try
+        {
+            _ = await ControlClient.AskAsync(paths, new ControlRequest("gateway", Gateway: spec.Gateway), cancellation);
+        }
+        catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
+        {
+            string options = paths.Options(spec.Name);
+            throw new CliException(
+                $"{spec.Name} was started by a release without gateways; run ./redoubt down {options}, then ./redoubt up {options}");
+        }
+
+        if ((spec.Gateway is null) != (before.Gateway is null))
+        {
+            Console.WriteLine(spec.Gateway is null ? "Its gateway is stopped." : "Its gateway is started.");
+        }
+
+        if (spec.Gateway is { } gateway && gateway.SleepAfterMs != before.Gateway?.SleepAfterMs)
+        {
+            Console.WriteLine(gateway.SleepAfterMs is { } ms
+                ? $"It sleeps when it has been idle for {Duration.Format(TimeSpan.FromMilliseconds(ms))}."
+                : "It no longer goes to sleep by itself.");
+        }
+    }
+
+    private static void Describe(ClusterSpec before, ClusterSpec spec, ClusterPaths paths)
+    {
+        if (spec.Declared != before.Declared)
+        {
+            Console.WriteLine(
+                "Its roles, databases and extensions follow the manifest within seconds; ./redoubt status reports any failure.");
+        }
+
+        if (spec.CacheSizeMb != before.CacheSizeMb)
+        {
+            string size = spec.CacheSizeMb == 0 ? "what is free on the disk" : $"{spec.CacheSizeMb} MiB";
+            Console.WriteLine($"Its caches grow or shrink to {size} within seconds.");
+        }
+
+        (bool Changed, string What)[] atStart =
+        [
+            (spec.Port != before.Port, $"--port {spec.Port}"),
+            ((spec.Gateway?.Port - before.Gateway?.Port) is not (null or 0), $"--gateway-port {spec.Gateway?.Port}"),
+            (spec.WithoutTls != before.WithoutTls, $"--tls {(spec.WithoutTls ? "off" : "on")}"),
+            ((spec.Archive, spec.ArchiveKey, spec.ArchiveHours) != (before.Archive, before.ArchiveKey, before.ArchiveHours), "the archive"),
+            (spec.PrefetchMb != before.PrefetchMb, "spec.compute.prefetchMemory"),
+        ];
+        if (string.Join(", ", atStart.Where(setting => setting.Changed).Select(setting => setting.What)) is [_, ..] waiting)
+        {
+            string options = paths.Options(spec.Name);
+            Console.WriteLine(
+                $"This takes effect when it is started again ({waiting}): ./redoubt down {options}, then ./redoubt up {options}");
+        }
+    }
+
+    private static async Task<ClusterStatus> WaitUntilJudgedAsync(ClusterPaths paths, string hash, CancellationToken cancellation)
+    {
+        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(50, cancellation))
+        {
+            var status = await ControlClient.StatusAsync(paths, cancellation);
+            if (status.Processes.Any(p => p.ParametersHash == hash))
+            {
+                return status;
+            }
+
+            if (clock.Elapsed > ReloadTimeout)
+            {
+                throw new CliException(
+                    $"The parameters are written, but compute has not read them within {ReloadTimeout.TotalSeconds:0} s "
+                    + $"({status.Message ?? status.Phase}); see ./redoubt status.");
+            }
+        }
+    }
+}

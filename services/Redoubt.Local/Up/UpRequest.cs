@@ -1,0 +1,43 @@
+using Redoubt.Local.Manifests;
+
+namespace Redoubt.Local.Up;
+
+/// <summary>What <c>up</c> is given. Null means not given; an option counts before the manifest.</summary>
+/// <param name="Name">Of a cluster that is new.</param>
+internal sealed record UpRequest(string Name)
+{
+    public int? Postgres { get; init; }
+
+    public int? Copies { get; init; }
+
+    public int? Groups { get; init; }
+
+    public int? Replicas { get; init; }
+
+    public int? Port { get; init; }
+
+    public bool? Tls { get; init; }
+
+    public bool? Gateway { get; init; }
+
+    public int? GatewayPort { get; init; }
+
+    /// <summary>A duration, or <c>never</c>.</summary>
+    public string? SleepAfter { get; init; }
+
+    /// <summary>A URL, or <c>none</c>.</summary>
+    public string? Archive { get; init; }
+
+    /// <summary>File with the key of the cluster's own archive.</summary>
+    public string? ArchiveKey { get; init; }
+
+    public int? RetentionHours { get; init; }
+
+    /// <summary>File with the key of the archive in <c>spec.bootstrap.restore</c>.</summary>
+    public string? RestoreKey { get; init; }
+
+    /// <summary>A new cluster begins with an archive or a snapshot, whatever the manifest's <c>spec.bootstrap</c> says.</summary>
+    public bool IsRestored { get; init; }
+
+    public Manifest? Manifest { get; init; }
+}

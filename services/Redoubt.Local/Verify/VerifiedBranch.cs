@@ -1,0 +1,53 @@
+using Npgsql;
+using Redoubt.Control.Status;
+using Redoubt.Local.Branches;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
+
+namespace Redoubt.Local.Verify;
+
+/// <summary>A branch in the terms of a cluster, for <see cref="ClusterVerifier"/>. It stays awake until this is disposed.</summary>
+/// <param name="Status">The cluster's storage, with the branch's compute as the primary.</param>
+/// <param name="Volume">The branch's.</param>
+/// <param name="Session">Keeps it awake.</param>
+internal sealed record VerifiedBranch(ClusterStatus Status, Guid Volume, NpgsqlConnection Session) : IAsyncDisposable
+{
+    /// <exception cref="CliException">There is no such branch, or it does not start.</exception>
+    public static async Task<VerifiedBranch> OpenAsync(ClusterPaths paths, string name, CancellationToken cancellation)
+    {
+        var start = new BranchRequest(BranchVerb.Start, name);
+        string uri = (await BranchCalls.AskAsync(paths, start, cancellation)).Branches[0].Uri;
+        var session = new NpgsqlConnection(BranchUri.ConnectionString(uri));
+        try
+        {
+            // A session that listens cannot be moved, so the branch cannot sleep.
+            await session.OpenAsync(cancellation);
+            await using var listen = new NpgsqlCommand("LISTEN redoubt_verify", session);
+            await listen.ExecuteNonQueryAsync(cancellation);
+            var answer = await BranchCalls.AskAsync(paths, start, cancellation);
+            var cluster = await ControlClient.StatusAsync(paths, cancellation);
+            var status = cluster with
+            {
+                Endpoints = new ClusterStatus.Addresses(answer.Compute!.Uri, []),
+                Processes =
+                [
+                    answer.Compute with { Role = ProcessRoles.Primary, Uri = null },
+                    .. cluster.Processes.Where(p => p.Role == ProcessRoles.Storage),
+                ],
+            };
+            return new VerifiedBranch(status, Guid.Parse(answer.Branches[0].Volume), session);
+        }
+        catch (Exception e)
+        {
+            await session.DisposeAsync();
+            if (e is NpgsqlException)
+            {
+                throw new CliException($"Branch {name} accepts no session ({e.Message}); see ./redoubt branch list.");
+            }
+
+            throw;
+        }
+    }
+
+    public ValueTask DisposeAsync() => Session.DisposeAsync();
+}

@@ -1,0 +1,36 @@
+using System.Diagnostics;
+using Redoubt.Tools.Bench.Usage;
+
+namespace Redoubt.Tools.Bench.Cold;
+
+/// <summary>What the cluster used in an interval.</summary>
+/// <param name="Seconds">Its length.</param>
+/// <param name="StorageUs">CPU time of all storage processes.</param>
+/// <param name="AgentUs">CPU time of the agent.</param>
+/// <param name="PostgresUs">CPU time of all of PostgreSQL's processes.</param>
+/// <param name="Pages">The agent's counters.</param>
+internal sealed record ReadCost(double Seconds, double StorageUs, double AgentUs, double PostgresUs, PageCounters Pages)
+{
+    /// <summary>CPU time of all three.</summary>
+    public double TotalUs => StorageUs + AgentUs + PostgresUs;
+
+    /// <summary>Begins an interval.</summary>
+    /// <returns>What ends it.</returns>
+    public static async Task<Func<Task<ReadCost>>> BeginAsync(BenchCluster cluster, CancellationToken cancellation)
+    {
+        var roots = await cluster.ProcessesAsync();
+        HashSet<int> nobody = [];
+        var pages = await cluster.PagesAsync(cancellation);
+        var usage = UsageSnapshot.Take(roots, nobody);
+        long began = Stopwatch.GetTimestamp();
+        return async () =>
+        {
+            // In the same order as above, so that counters and CPU times cover equally long intervals under load.
+            double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            var counted = await cluster.PagesAsync(cancellation) - pages;
+            var used = UsageSnapshot.Between(usage, UsageSnapshot.Take(roots, nobody));
+            double Us(string role) => used.GetValueOrDefault(role).CpuSeconds * 1e6;
+            return new ReadCost(seconds, Us(Roles.Storage), Us(Roles.Agent), Us(Roles.Backends) + Us(Roles.OtherPostgres), counted);
+        };
+    }
+}

@@ -1,0 +1,27 @@
+namespace Redoubt.Tools.Bench.Cold;
+
+/// <summary>Follows the throughput of a new compute, second by second, until it stays at a target.</summary>
+/// <param name="targetTps">What counts as warm.</param>
+/// <param name="stay">So many seconds in a row must reach it.</param>
+internal sealed class WarmingCurve(double targetTps, int stay)
+{
+    private int _streak;
+    private double _streakBegan;
+
+    /// <summary>Throughput of the first second.</summary>
+    public double? FirstTps { get; private set; }
+
+    /// <summary>When the first of those seconds ended; null until they are complete.</summary>
+    public double? WarmAt => _streak >= stay ? _streakBegan : null;
+
+    /// <summary>Takes the second that ended at that time.</summary>
+    public void Add(double atSeconds, double tps)
+    {
+        FirstTps ??= tps;
+        _streak = tps >= targetTps ? _streak + 1 : 0;
+        if (_streak == 1)
+        {
+            _streakBegan = atSeconds;
+        }
+    }
+}

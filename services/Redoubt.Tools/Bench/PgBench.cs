@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Npgsql;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
+
+namespace Redoubt.Tools.Bench;
+
+/// <summary>PostgreSQL's own pgbench against one server.</summary>
+internal sealed partial class PgBench
+{
+    private readonly string _program;
+    private readonly Dictionary<string, string> _environment;
+
+    /// <param name="connectionString">Npgsql's, to the database it works in.</param>
+    /// <exception cref="CliException">pgbench is not installed.</exception>
+    public PgBench(string connectionString)
+    {
+        _program = PostgresBinaries.RequireClient("pgbench");
+        var parts = new NpgsqlConnectionStringBuilder(connectionString);
+        _environment = new Dictionary<string, string>
+        {
+            ["PGHOST"] = parts.Host!, ["PGPORT"] = $"{parts.Port}", ["PGUSER"] = parts.Username!, ["PGDATABASE"] = parts.Database!, ["PGSSLMODE"] = parts.SslMode == SslMode.Require ? "require" : "disable",
+        };
+    }
+
+    /// <summary>Makes and fills its tables: 100,000 accounts a scale. The rows come by COPY, which logs a page at a time; made by the server each would be a record.</summary>
+    /// <param name="scale">How many times those.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <param name="fillFactor">How full pages get, in percent: with 10 there are ten times as many.</param>
+    public Task InitializeAsync(int scale, CancellationToken cancellation, int fillFactor = 100) =>
+        RunAsync(["-i", "-q", "-I", "dtgvp", "-F", $"{fillFactor}", "-s", $"{scale}"], cancellation);
+
+    /// <summary>Runs its TPC-B-like transactions.</summary>
+    public async Task<Result> TransactionsAsync(int clients, int seconds, CancellationToken cancellation) => Parse(await RunAsync(Transactions(clients, seconds), cancellation));
+
+    /// <summary>Runs its select-only transactions with a protocol: <c>simple</c>, <c>extended</c> or <c>prepared</c>.</summary>
+    public async Task<Result> SelectAsync(int clients, int seconds, string protocol, CancellationToken cancellation) =>
+        Parse(await RunAsync([.. Transactions(clients, seconds, protocol), "-S"], cancellation));
+
+    /// <summary>Changes single rows by their key, at random, each in a transaction of its own.</summary>
+    /// <param name="clients">How many write.</param>
+    /// <param name="seconds">How long.</param>
+    /// <param name="rate">Writes a second, all clients together; 0: as many as there can be.</param>
+    /// <param name="scale">That its tables were made with.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public Task<Result> WriteRowsAsync(int clients, int seconds, int rate, int scale, CancellationToken cancellation) => RunScriptAsync(
+        $"\\set aid random(1, {scale * 100_000L})\nUPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid;\n",
+        [.. Transactions(clients, seconds), .. rate > 0 ? ["-R", $"{rate}"] : Array.Empty<string>()], cancellation);
+
+    /// <summary>Reads single rows by their key, at random among the first ones.</summary>
+    public Task<Result> ReadRowsAsync(int clients, int seconds, int rows, CancellationToken cancellation) =>
+        RunScriptAsync($"\\set aid random(1, {rows})\nSELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n", Transactions(clients, seconds), cancellation);
+
+    /// <summary>Starts its TPC-B-like transactions, to be watched while they run.</summary>
+    public PgBenchRun Start(int clients, int seconds) => new(_program, [.. Transactions(clients, seconds), "-P", "1"], _environment);
+
+    /// <summary>Starts reading single rows by their key, at random among those of the first units of the scale, to be watched.</summary>
+    public PgBenchRun StartReading(int clients, int seconds, int scale) =>
+        new(_program, [.. Transactions(clients, seconds), "-S", "-D", $"scale={scale}", "-P", "1"], _environment);
+
+    /// <summary>The figures it prints at its end.</summary>
+    public static Result Parse(string output)
+    {
+        var tps = Tps().Match(output);
+        var done = Done().Match(output);
+        return tps.Success && done.Success
+            ? new Result(double.Parse(tps.Groups[1].Value, CultureInfo.InvariantCulture), long.Parse(done.Groups[1].Value, CultureInfo.InvariantCulture))
+            : throw new CliException($"pgbench printed no figures: {output.Trim()}");
+    }
+
+    private static string[] Transactions(int clients, int seconds, string protocol = "prepared") => ["-n", "-M", protocol, "-c", $"{clients}", "-j", $"{Math.Min(clients, 2)}", "-T", $"{seconds}"];
+
+    private async Task<Result> RunScriptAsync(string text, string[] arguments, CancellationToken cancellation)
+    {
+        string script = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(script, text, cancellation);
+            return Parse(await RunAsync([.. arguments, "-f", script], cancellation));
+        }
+        finally
+        {
+            File.Delete(script);
+        }
+    }
+
+    private async Task<string> RunAsync(string[] arguments, CancellationToken cancellation)
+    {
+        var run = await Tool.RunAsync(_program, arguments, environment: _environment, cancellation: cancellation);
+        string? reason = run.Error.Split('\n').FirstOrDefault(l => l.Contains("ERROR:", StringComparison.Ordinal) || l.Contains("error:", StringComparison.Ordinal));
+        return run.ExitCode == 0 ? run.Output : throw new CliException($"pgbench failed: {reason ?? run.LastLine}");
+    }
+
+    /// <summary>What a run did.</summary>
+    internal readonly record struct Result(double Tps, long Transactions);
+
+    [GeneratedRegex(@"tps = ([0-9.]+) \(without initial")]
+    private static partial Regex Tps();
+
+    [GeneratedRegex(@"transactions actually processed: (\d+)")]
+    private static partial Regex Done();
+}

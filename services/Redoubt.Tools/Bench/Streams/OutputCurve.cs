@@ -1,0 +1,41 @@
+using System.Diagnostics;
+
+namespace Redoubt.Tools.Bench.Streams;
+
+/// <summary>How much a consumer had put out at which time.</summary>
+/// <param name="Points">Seconds since the start and the amount, at each growth.</param>
+internal sealed record OutputCurve(IReadOnlyList<(double Seconds, long Amount)> Points)
+{
+    /// <summary>The share of the output that counts as start-up.</summary>
+    private const double StartUp = 0.1;
+
+    /// <summary>False if the output came in one piece, or nearly so; then <see cref="Rate"/> includes the start-up.</summary>
+    public bool ExcludesStartUp => First.Amount > 0;
+
+    private (double Seconds, long Amount) First => Points.SkipLast(1).FirstOrDefault(p => p.Amount >= StartUp * Points[^1].Amount);
+
+    /// <summary>Reads an amount that begins at 0 every few milliseconds, until the work is done.</summary>
+    public static async Task<OutputCurve> RecordAsync(Func<long> amount, Func<Task> work, CancellationToken cancellation)
+    {
+        List<(double, long)> points = [];
+        var clock = Stopwatch.StartNew();
+        var working = work();
+        for (long last = 0; ; await Task.Delay(5, cancellation))
+        {
+            bool isDone = working.IsCompleted;
+            if (amount() is var now && now > last)
+            {
+                points.Add((clock.Elapsed.TotalSeconds, last = now));
+            }
+
+            if (isDone)
+            {
+                await working;
+                return new OutputCurve(points);
+            }
+        }
+    }
+
+    /// <summary>Rows a second after the start-up, if the whole output is so many rows of like size.</summary>
+    public double Rate(long rows) => rows * (1 - ((double)First.Amount / Points[^1].Amount)) / (Points[^1].Seconds - First.Seconds);
+}

@@ -1,0 +1,145 @@
+using System.Globalization;
+using Npgsql;
+using Redoubt.Control.Status;
+using Redoubt.Local;
+using Redoubt.Tools.Bench.Usage;
+using Redoubt.Wal;
+
+namespace Redoubt.Tools.Bench.Streams;
+
+/// <summary>
+/// pgbench on four clusters with the same data, in turns. Each primary's CPU time is counted over all turns, the others' included,
+/// so that what it does after its own turn counts too: autovacuum, decoding, advancing the slot.
+/// </summary>
+internal static class PrimaryCostBench
+{
+    private const int Clients = 8;
+    private const int Scale = 8;
+    private const string Peer = "wal_level = replica";
+    private const string ReadSlot = "baseline";
+    private const string IdleSlot = "unread";
+
+    public static async Task RunAsync(BenchReport report, BenchOptions options, int rounds, CancellationToken cancellation)
+    {
+        options.Say("cost: loading four clusters");
+        var logical = StreamBench.WithWalLevel(options);
+        await using var plain = await BenchCluster.StartAsync(StreamBench.WithWalLevel(options, "replica"), cancellation);
+        await using var unread = await BenchCluster.StartAsync(logical, cancellation, suffix: "-logical");
+        await using var streamed = await BenchCluster.StartAsync(logical, cancellation, suffix: "-streamed");
+        await using var decoding = await BenchCluster.StartAsync(logical, cancellation, suffix: "-decoding");
+        Side[] sides =
+        [
+            new(Peer, plain), new("wal_level = logical", unread), new("with a stream", streamed),
+            new($"with {RecvLogical.Program}", decoding),
+        ];
+        await Task.WhenAll(sides.Select(side => LoadAsync(side.Cluster, cancellation)));
+        await using var stream = new BenchStream(streamed);
+        await stream.CreateAsync(cancellation);
+        await stream.CatchUpAsync(cancellation);
+        await RecvLogical.PublishAsync(decoding, cancellation);
+        await RecvLogical.CreateSlotAsync(decoding, ReadSlot, cancellation);
+        using var baseline = new RecvLogical(decoding, ReadSlot);
+        options.Say("cost: warm-up");
+        foreach (var side in sides)
+        {
+            await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, Math.Min(options.Seconds, 2), cancellation);
+        }
+
+        var end = await stream.CatchUpAsync(cancellation);
+        await RecvLogical.CreateSlotAsync(decoding, IdleSlot, cancellation);
+        long eventsBefore = (await stream.StatusAsync(cancellation)).Events;
+        await Task.WhenAll(sides.Select(side => side.BeginAsync(cancellation)));
+        for (int round = 0; round < rounds; round++)
+        {
+            options.Say($"cost: round {round + 1} of {rounds}, {options.Seconds} s on each cluster");
+            foreach (var side in round % 2 == 0 ? sides : Enumerable.Reverse(sides))
+            {
+                side.Turns.Add(await new PgBench(side.Cluster.ConnectionString).TransactionsAsync(Clients, options.Seconds, cancellation));
+                end = side.Cluster == streamed ? await stream.CatchUpAsync(cancellation) : end;
+            }
+        }
+
+        await AwaitSlotAsync(streamed, end, cancellation);
+        var costs = await Task.WhenAll(sides.Select(side => side.EndAsync(cancellation)));
+
+        // A transaction of pgbench updates three rows and inserts one. An update that adds 0 is published too.
+        long events = (await stream.StatusAsync(cancellation)).Events - eventsBefore;
+        if (events != 4 * sides[2].Transactions || baseline.WrittenBytes() == 0)
+        {
+            throw new CliException($"The stream published {events} events for {sides[2].Transactions} transactions, "
+                + $"and {RecvLogical.Program} {baseline.WrittenBytes()} bytes; report this as a bug.");
+        }
+
+        foreach (var (side, cost) in sides.Zip(costs).Skip(1))
+        {
+            report.Add($"{side.Name}: {Clients} clients", "tps", side.Tps, sides[0].Tps, Peer);
+            report.Add($"{side.Name}: the primary's CPU time per transaction", "µs", cost.CpuMicroseconds, costs[0].CpuMicroseconds, Peer);
+            report.Add($"{side.Name}: WAL per transaction", "bytes", cost.WalBytes, costs[0].WalBytes, Peer);
+        }
+
+        double advance = await AdvanceAsync(decoding, cancellation) / sides[3].Transactions;
+        report.Add("advancing a slot: CPU time per transaction", "µs", advance, costs[0].CpuMicroseconds, $"a transaction with {Peer}");
+        report.Notes.Add("The stream and its reader share this machine's cores with the primary, so tps overstates their cost to it; "
+            + "compare the primary's CPU time.");
+    }
+
+    private static async Task LoadAsync(BenchCluster cluster, CancellationToken cancellation)
+    {
+        await new PgBench(cluster.ConnectionString).InitializeAsync(Scale, cancellation);
+        await BenchSql.ExecuteAsync(cluster.ConnectionString, "ALTER TABLE pgbench_history REPLICA IDENTITY FULL", cancellation);
+        await cluster.SettleAsync(cancellation);
+    }
+
+    /// <summary>Waits in one session, which costs the primary next to nothing, until the stream has advanced its slot.</summary>
+    private static async Task AwaitSlotAsync(BenchCluster cluster, Lsn end, CancellationToken cancellation)
+    {
+        await using var connection = new NpgsqlConnection(cluster.ConnectionString);
+        await connection.OpenAsync(cancellation);
+        await using var command = new NpgsqlCommand(
+            $"SELECT bool_and(confirmed_flush_lsn >= '{end}') FROM pg_replication_slots", connection);
+        await StreamBench.UntilAsync(
+            async () => await command.ExecuteScalarAsync(cancellation) is true, "the slot to advance", cancellation);
+    }
+
+    /// <summary>The CPU time, in µs, of one backend that moves the unread slot over all turns.</summary>
+    private static async Task<double> AdvanceAsync(BenchCluster cluster, CancellationToken cancellation)
+    {
+        await using var connection = new NpgsqlConnection(cluster.ConnectionString);
+        await connection.OpenAsync(cancellation);
+        double Used() =>
+            double.Parse(File.ReadAllText($"/proc/{connection.ProcessID}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
+        double before = Used();
+        await using var command = new NpgsqlCommand(
+            $"SELECT pg_replication_slot_advance('{IdleSlot}', pg_current_wal_flush_lsn())", connection);
+        await command.ExecuteNonQueryAsync(cancellation);
+        return (Used() - before) / 1000;
+    }
+
+    private sealed record Side(string Name, BenchCluster Cluster)
+    {
+        private (UsageSnapshot Usage, long LogEnd) _begin;
+
+        public List<PgBench.Result> Turns { get; } = [];
+
+        public long Transactions => Turns.Sum(turn => turn.Transactions);
+
+        public double Tps => Turns.Average(turn => turn.Tps);
+
+        public async Task BeginAsync(CancellationToken cancellation) => _begin = await LookAsync(cancellation);
+
+        /// <summary>What the agent and its PostgreSQL have used for each transaction.</summary>
+        public async Task<(double CpuMicroseconds, double WalBytes)> EndAsync(CancellationToken cancellation)
+        {
+            var (usage, logEnd) = await LookAsync(cancellation);
+            double seconds = UsageSnapshot.Between(_begin.Usage, usage).Values.Sum(role => role.CpuSeconds);
+            return (seconds * 1e6 / Transactions, (double)(logEnd - _begin.LogEnd) / Transactions);
+        }
+
+        private async Task<(UsageSnapshot Usage, long LogEnd)> LookAsync(CancellationToken cancellation)
+        {
+            int agent = Cluster.Status.Processes.First(p => p.Role == ProcessRoles.Primary).Pid!.Value;
+            var usage = UsageSnapshot.Take([new ProcessRoot(agent, Roles.OfCompute)], new HashSet<int>());
+            return (usage, await BenchSql.LogEndAsync(Cluster.ConnectionString, cancellation));
+        }
+    }
+}
