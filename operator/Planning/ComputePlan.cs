@@ -1,12 +1,14 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Environments;
+using Redoubt.Control.Replicas;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Operator.Planning.Sleep;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Computes;
 
 namespace Redoubt.Operator.Planning;
 
@@ -135,7 +137,7 @@ internal static class ComputePlan
             told = new PlannedEvent(true, ended.Ended()?.ExitCode == 3 ? "ComputeFenced" : "ComputeEnded", $"{PlannedEvent.Capital(how)} and is replaced");
         }
 
-        Succeed(draft, images, attempt, why, 0, told);
+        HandOver(draft, Handover.Primary.Gone, null, images, attempt, why, 0, told);
     }
 
     /// <returns>False when the pod stays the primary for now.</returns>
@@ -145,30 +147,8 @@ internal static class ComputePlan
         var why = $"it replaces {current.Metadata.Name}";
         var silences = reason.Reason == SilencePlan.Reason ? SilencePlan.Count(draft, current) + 1 : 0;
         images = reason.Reason == "ComputeImageFailed" ? ImageFallback.Choose(draft) : images;
-        if (!reason.Warning && SessionDrainPlan.GoesFirst(draft, current))
-        {
-            if (ReplicaPlan.Successor(draft) is { } next && !HandoverPlan.Prepare(draft, next))
-            {
-                return false;
-            }
-
-            draft.DeletePod(current, reason.Message, told);
-            if (draft.IsDeletionRefused(current))
-            {
-                return false;
-            }
-        }
-        else if (ReplicaPlan.Successor(draft) is not { } replica)
-        {
-            // First, as the new pod may need its place in a quota or on a node.
-            draft.DeletePod(current, reason.Message, told);
-            Start(draft, images, 0, why, silences);
-        }
-        else if (reason.Warning || draft.IsDown(current))
-        {
-            Succeed(draft, images, 0, why, silences, told);
-        }
-        else if (!HandoverPlan.Prepare(draft, replica) || !HandoverPlan.Promote(draft, replica, why, silences, told))
+        var state = reason.Warning || draft.IsDown(current) ? Handover.Primary.Failed : Handover.Primary.Serving;
+        if (!HandOver(draft, state, (current, reason.Message), images, 0, why, silences, told))
         {
             return false;
         }
@@ -178,22 +158,57 @@ internal static class ComputePlan
     }
 
     /// <summary>A replica goes on with all its pages and needs no node, image or volume; a new pod begins with none.</summary>
-    private static void Succeed(PlanDraft draft, ComputeImages images, int attempt, string why, int silences, PlannedEvent? told = null)
+    /// <returns>False when the old pod stays the primary for now.</returns>
+    private static bool HandOver(
+        PlanDraft draft, Handover.Primary state, (V1Pod Pod, string Why)? old, ComputeImages images, int attempt, string why, int silences,
+        PlannedEvent? told)
     {
-        if (ReplicaPlan.Successor(draft) is not { } replica)
+        var replica = ReplicaPlan.Successor(draft);
+        long turn = draft.ComputeGeneration + 1;
+        var steps = Handover.Plan(HandoverPlan.View(draft, state, old?.Pod, replica));
+        foreach (var step in steps)
         {
-            Start(draft, images, attempt, why, silences, told);
+            switch (step)
+            {
+                case Handover.Step.Prepare:
+                    HandoverPlan.Order(draft, replica!, new AgentOrder(AgentOrder.Prepare));
+                    break;
+                case Handover.Step.AwaitPrepared:
+                    draft.Activities.Add($"Waiting until {replica!.Metadata.Name} can become the primary");
+                    return false;
+                case Handover.Step.StopPrimary:
+                    // Before a new pod, which may need its place in a quota or on a node.
+                    draft.DeletePod(old!.Value.Pod, old.Value.Why, told!);
+                    break;
+                case Handover.Step.StartPrimary:
+                    Start(draft, images, attempt, why, silences, old is null ? told : null);
+                    return true;
+                case Handover.Step.Record:
+                    HandoverPlan.Record(draft, replica!, turn, why, silences, told);
+                    break;
+                case Handover.Step.Promote when draft.ReportOf(replica!)?.Compute?.OrderNonce is not null:
+                    draft.Steps.Add(new PlanStep.Order(replica!, new AgentOrder(AgentOrder.Promote, turn)) { IfPreviousDone = true });
+                    break;
+            }
         }
-        else if (HandoverPlan.Promote(draft, replica, why, silences, told))
+
+        if (state == Handover.Primary.Serving)
+        {
+            return steps is [Handover.Step.StopPrimary] ? !draft.IsDeletionRefused(old!.Value.Pod) : HandoverPlan.Refused(draft) is null;
+        }
+
+        if (HandoverPlan.Refused(draft) is not { } refusal)
         {
             RemoveEnded(draft, keepNewest: true);
         }
-        else if (HandoverPlan.Refused(draft) is { IsTold: true })
+        else if (refusal.IsTold)
         {
             // The server may take a new pod where it refuses to change one. Its generation counts when the next plan sees it.
-            draft.Create(Build(draft, draft.ComputeGeneration + 1, images, attempt, silences), why, told is null ? [Started] : [told, Started]);
+            draft.Create(Build(draft, turn, images, attempt, silences), why, told is null ? [Started] : [told, Started]);
             draft.Steps[^1] = draft.Steps[^1] with { IfPreviousDone = false };
         }
+
+        return true;
     }
 
     private static void Start(PlanDraft draft, ComputeImages images, int attempt, string why, int silences, PlannedEvent? told = null)

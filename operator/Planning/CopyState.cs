@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Status;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning;
 
@@ -28,6 +29,10 @@ public sealed record CopyState(
 
     /// <summary>Whether every segment that it holds has everything up to the volume durable LSN.</summary>
     public bool IsComplete(int groups) => IsReady && Enumerable.Range(0, groups).All(SegmentIsComplete);
+
+    /// <summary>As workflows see it.</summary>
+    internal CopyView View(int groups) => new(
+        Name, IsReady, IsComplete(groups), Enumerable.Range(0, groups).Any(g => Segment(g)?.Hydrating is not null), Report?.Storage?.Branches?.Incomplete > 0);
 
     /// <summary>Whether the segment of one group is complete, by its own word and the writer's.</summary>
     private bool SegmentIsComplete(int group) => Segment(group)?.State == SegmentStates.Complete && !Lagging.Contains(group);

@@ -1,5 +1,6 @@
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
+using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
@@ -44,11 +45,23 @@ internal static class FollowPlan
             }
         }
 
-        if (draft.Spec.Promote == "Now" || (draft.Spec.Promote is not null && report?.Follow?.Superseded is null && IsComplete(draft, report)))
+        var view = new StandbyPromotion.View(
+            draft.Spec.Promote is not null, draft.Spec.Promote == "Now", report?.Follow?.Superseded is not null,
+            draft.Restore?.Until is { } until ? Lsn.Parse(until) : null, Lsn.TryParse(report?.Vdl, out var here) ? here : null);
+        switch (StandbyPromotion.Plan(view))
         {
-            draft.Restore = draft.Restore!.With(r => r.Follows = false);
-            draft.Event("Promoted", $"The standby cluster stops following {place} and is promoted, with WAL up to {report?.Vdl ?? draft.OldStatus.Vdl}");
-            draft.CheckAgain(TimeSpan.Zero);
+            case [StandbyPromotion.Step.FindEnd]:
+                FindEnd(draft);
+                break;
+            case [StandbyPromotion.Step.AwaitReplay]:
+                draft.Activities.Add($"Waiting for WAL up to {view.End} before the cluster is promoted; current LSN: {report?.Vdl ?? "unknown"}. spec.promote: Now skips the wait");
+                draft.CheckAgain(TimeSpan.FromMilliseconds(500));
+                break;
+            case [StandbyPromotion.Step.Record]:
+                draft.Restore = draft.Restore!.With(r => r.Follows = false);
+                draft.Event("Promoted", $"The standby cluster stops following {place} and is promoted, with WAL up to {report?.Vdl ?? draft.OldStatus.Vdl}");
+                draft.CheckAgain(TimeSpan.Zero);
+                break;
         }
     }
 
@@ -61,33 +74,17 @@ internal static class FollowPlan
 
     private static ComputeReport? Report(PlanDraft draft) => draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary)?.Compute;
 
-    /// <summary>Whether all is here that was archived when the promotion was asked for.</summary>
-    private static bool IsComplete(PlanDraft draft, ComputeReport? report)
+    private static void FindEnd(PlanDraft draft)
     {
-        if (draft.Restore!.Until is not { } until)
+        var end = FinderPlan.Find(draft, new RestoreSpec { ObjectStore = draft.Origin.Store!, VolumeId = draft.Restore!.VolumeId }, blocks: false);
+        if (end?.Superseded is { } warning)
         {
-            var archive = new RestoreSpec { ObjectStore = draft.Origin.Store!, VolumeId = draft.Restore.VolumeId };
-            var end = FinderPlan.Find(draft, archive, blocks: false);
-            if (end?.Superseded is { } warning)
-            {
-                TellSuperseded(draft, warning);
-            }
-            else if (end is not null)
-            {
-                draft.Restore = draft.Restore.With(r => r.Until = end.Lsn);
-                draft.CheckAgain(TimeSpan.Zero);
-            }
-
-            return false;
+            TellSuperseded(draft, warning);
         }
-
-        if (Lsn.TryParse(report?.Vdl, out var here) && here >= Lsn.Parse(until))
+        else if (end is not null)
         {
-            return true;
+            draft.Restore = draft.Restore.With(r => r.Until = end.Lsn);
+            draft.CheckAgain(TimeSpan.Zero);
         }
-
-        draft.Activities.Add($"Waiting for WAL up to {until} before the cluster is promoted; current LSN: {report?.Vdl ?? "unknown"}. spec.promote: Now skips the wait");
-        draft.CheckAgain(TimeSpan.FromMilliseconds(500));
-        return false;
     }
 }

@@ -8,6 +8,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Restores;
 using Redoubt.Processes;
 
 namespace Redoubt.Operator.Planning;
@@ -152,9 +153,11 @@ internal static class InPlacePlan
             draft.DeletePod(pod, What(decided));
         }
 
-        if (running.Count > 0)
+        var before = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Metadata.Name == decided.Before);
+        var kept = before?.Status is { Phase: SnapshotPhases.Ready } ready && ready.VolumeId == draft.VolumeId ? ready : null;
+        var steps = InPlace.Plan(new(IsRecorded: true, running.Count > 0, kept is not null));
+        if (steps is [InPlace.Step.StopComputes])
         {
-            // What it still commits must be in the snapshot, so its end is waited for, on a lost node too.
             draft.Activities.Insert(0, $"{What(decided)}: stopping PostgreSQL");
             foreach (var pod in running.Where(p => draft.NodeTrouble(p) is not null))
             {
@@ -165,10 +168,9 @@ internal static class InPlacePlan
         }
 
         draft.Activities.Insert(0, $"{What(decided)}: saving the current state as DatabaseSnapshot {decided.Before}");
-        var before = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Metadata.Name == decided.Before);
-        if (before?.Status is { Phase: SnapshotPhases.Ready } kept && kept.VolumeId == draft.VolumeId)
+        if (steps is [InPlace.Step.Switch])
         {
-            return Switch(draft, decided.Groups is null ? decided : decided.With(d => (d.Lsn, d.Time, d.Pin) = (kept.Lsn!, kept.Time, kept.Pin)));
+            return Switch(draft, decided.Groups is null ? decided : decided.With(d => (d.Lsn, d.Time, d.Pin) = (kept!.Lsn!, kept.Time, kept.Pin)));
         }
 
         if (before is null && draft.Snapshot.Snapshots is not null)
@@ -231,10 +233,14 @@ internal static class InPlacePlan
     /// <summary>Why the cluster cannot be put back now; null: nothing is in the way.</summary>
     private static string? Hindrance(PlanDraft draft) =>
         draft.Snapshot.Snapshots is null ? "its snapshots cannot be listed; check that the CRD databasesnapshots.redoubt.dev is installed"
-        : draft.IsFollowing ? "it is a standby cluster; promote it first"
-        : !draft.WasOpened ? "it has no database yet"
-        : draft.Restore is { Copied: false } ? "it is still copying pages from its restore source; wait until status.restore.copied is true"
-        : BranchHostPlan.AgainstAnotherVolume(draft) ?? BranchHostPlan.AgainstDeciding(draft);
+        : InPlace.Against(draft.IsFollowing, draft.WasOpened, draft.Restore is { Copied: false }, BranchHostPlan.AgainstAnotherVolume(draft) is not null) switch
+        {
+            InPlace.Obstacle.Standby => "it is a standby cluster; promote it first",
+            InPlace.Obstacle.NoDatabase => "it has no database yet",
+            InPlace.Obstacle.StillCopying => "it is still copying pages from its restore source; wait until status.restore.copied is true",
+            InPlace.Obstacle.Branches => BranchHostPlan.AgainstAnotherVolume(draft),
+            _ => BranchHostPlan.AgainstDeciding(draft),
+        };
 
     private static RestoreStatus? InArchive(PlanDraft draft, RestoreToSpec wanted)
     {

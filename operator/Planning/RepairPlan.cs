@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning;
 
@@ -18,17 +19,13 @@ internal static class RepairPlan
     /// <summary>A node that went out of the API may come back, with its disk.</summary>
     private static readonly TimeSpan NodePatience = TimeSpan.FromMinutes(5);
 
-    /// <summary>
-    /// Whether a copy may be taken away together with its volume: a write quorum of the others is complete, and if it serves, all of them are. One that does not serve
-    /// takes nothing with it that those have not.
-    /// </summary>
-    public static bool MayGo(PlanDraft draft, CopyState copy)
+    /// <summary>Whether a copy may be taken away together with its volume.</summary>
+    public static bool MayGo(PlanDraft draft, CopyState copy) => !draft.CopyGoes && CopyReplacement.Plan(new(
+        CopyReplacement.Stage.Wanted, copy.View(draft.Groups), [.. draft.Copies.Where(c => c != copy).Select(c => c.View(draft.Groups))], draft.Shape.WriteQuorum, HasRoomBeside: false)) switch
     {
-        var others = draft.Copies.Where(c => c.Index != copy.Index).ToList();
-        int complete = others.Count(c => c.IsComplete(draft.Groups));
-        return !draft.CopyGoes && draft.Shape.Copies > 1 && complete >= (copy.IsReady ? others.Count : draft.Shape.WriteQuorum)
-            && (!copy.IsReady || !BranchHostPlan.AwaitsOthers(draft, copy));
-    }
+        [CopyReplacement.Step.AwaitBranches] => !BranchHostPlan.AwaitsOthers(draft, copy),
+        var steps => steps is [CopyReplacement.Step.Retire],
+    };
 
     /// <summary>Notes on a claim where its pod runs. Kubernetes does not for volumes that exist beforehand, as <c>local</c> ones do, nor when a pod moves.</summary>
     public static V1PersistentVolumeClaim WithNode(V1PersistentVolumeClaim wanted, CopyState copy)

@@ -4,6 +4,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Restores;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
@@ -66,7 +67,8 @@ internal static class RestorePlan
             return false;
         }
 
-        if (!draft.Restore.Copied && draft.Copies.All(c => c.IsComplete(draft.Groups) && Enumerable.Range(0, draft.Groups).All(g => c.Segment(g)!.Hydrating is null)))
+        // The record also releases the source: its snapshot is kept for those clusters that lack it.
+        if (Hydration.Plan(new(draft.Restore.Copied, [.. draft.Copies.Select(c => c.View(draft.Groups))])) is [.., Hydration.Step.Record])
         {
             draft.Restore = draft.Restore.With(r => r.Copied = true);
             draft.Event("Restored", draft.IsFollowing ? $"All pages are copied; the cluster keeps following {SourceOf(draft)}" : $"All pages are copied; the cluster no longer needs {SourceOf(draft)}");

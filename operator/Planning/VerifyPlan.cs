@@ -3,6 +3,7 @@ using Cronos;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Operator.Planning.Builders;
+using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning;
@@ -107,49 +108,38 @@ public sealed record VerifyPlan(VerifyStatus? Status)
 
     private static VerifyPlan Continue(VerifyView view, VerifyStatus status, DatabaseCluster? scratch)
     {
-        if (scratch is null && status.Phase == VerifyPhases.Starting)
-        {
-            return Start(view, status);
-        }
-
-        if (scratch is not { Metadata.DeletionTimestamp: null })
-        {
-            return Finish(view, status, null, "its scratch cluster was deleted before it was restored");
-        }
-
-        var restore = scratch.Status?.Restore;
-        if (Lsn.TryParse(restore?.Lsn, out var target) && Lsn.TryParse(status.ExpectedLsn, out var expected) && target < expected)
-        {
-            return Finish(view, status, restore, $"the archive can be restored up to {target} only, and had reached {expected} before");
-        }
-
-        var conditions = scratch.Status?.Conditions ?? [];
+        var (restore, conditions) = (scratch?.Status?.Restore, scratch?.Status?.Conditions ?? []);
         bool isReady = conditions.Any(c => c is { Type: ConditionTypes.Ready, Status: "True" });
-        if (isReady && restore is { Copied: true, Lsn.Length: > 0 })
-        {
-            return Finish(view, status, restore, null);
-        }
 
         // These reasons also occur while a restore makes progress.
         var blocked = isReady ? null : conditions.FirstOrDefault(c => c is
         {
             Type: ConditionTypes.Degraded, Status: "True", Reason: not ("SegmentsIncomplete" or "NotReady" or "Placement" or "CopySlow"),
         });
-        if (blocked is not null && view.Now - blocked.LastTransitionTime >= BlockedTimeout)
-        {
-            return Finish(view, status, restore, $"{scratch.Metadata.Name} did not start: {blocked.Message}");
-        }
-
         var timeout = TimeoutOf(view.Source!);
-        if (view.Now - status.StartTime >= timeout)
+        var test = new RestoreTest.View(
+            scratch is null && status.Phase == VerifyPhases.Starting ? RestoreTest.Scratch.Wanted
+            : scratch is { Metadata.DeletionTimestamp: null } ? RestoreTest.Scratch.Exists : RestoreTest.Scratch.Lost,
+            isReady, restore is { Copied: true, Lsn.Length: > 0 }, view.Now - blocked?.LastTransitionTime >= BlockedTimeout,
+            view.Now - status.StartTime >= timeout, Lsn.TryParse(restore?.Lsn, out var target) ? target : null,
+            Lsn.TryParse(status.ExpectedLsn, out var expected) ? expected : null);
+        return RestoreTest.Plan(test).Single() switch
         {
-            string state = scratch.Status?.Message ?? "no status";
-            return Finish(
-                view, status, restore, $"it took longer than {Duration.Format(timeout)} (spec.objectStore.verifyTimeout); last: {state}");
-        }
+            RestoreTest.Step.Create => Start(view, status),
+            RestoreTest.Step.Pass => Finish(view, status, restore, null),
+            RestoreTest.Step.FailLost => Finish(view, status, null, "its scratch cluster was deleted before it was restored"),
+            RestoreTest.Step.FailShort => Fail($"the archive can be restored up to {target} only, and had reached {expected} before"),
+            RestoreTest.Step.FailBlocked => Fail($"{scratch!.Metadata.Name} did not start: {blocked!.Message}"),
+            RestoreTest.Step.FailOverdue => Fail($"it took longer than {Duration.Format(timeout)} (spec.objectStore.verifyTimeout); "
+                + $"last: {scratch!.Status?.Message ?? "no status"}"),
+            _ => new VerifyPlan(status with
+            {
+                Phase = VerifyPhases.Running,
+                Message = $"The archive is being restored into the scratch cluster {scratch!.Metadata.Name}",
+            }),
+        };
 
-        string message = $"The archive is being restored into the scratch cluster {scratch.Metadata.Name}";
-        return new VerifyPlan(status with { Phase = VerifyPhases.Running, Message = message });
+        VerifyPlan Fail(string why) => Finish(view, status, restore, why);
     }
 
     /// <param name="view">What is observed.</param>

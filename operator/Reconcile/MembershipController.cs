@@ -8,7 +8,6 @@ using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
-using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile;
@@ -103,14 +102,12 @@ public sealed class MembershipController(
         CancellationToken cancel)
     {
         var key = ObjectKey.Of(cluster);
-        string secret = Names.TlsSecret(key.Name, generation);
-        var certificates = caches.Secrets.Get(key with { Name = secret }) ?? throw new TlsFilesException($"Secret {secret} is missing");
-        using var channels = new StorageChannels(volume, pods, certificates);
+        using var storage = StoragePods.Open(caches, cluster, (generation, volume));
         List<StorageTarget> targets =
         [
-            .. channels.All.Select(c => new StorageTarget(
-                int.Parse(c.Pod.Metadata.Label(Names.IndexLabel)!, CultureInfo.InvariantCulture),
-                new SegmentService.SegmentServiceClient(c.Channel))),
+            .. pods.Where(p => p.Status?.PodIP is [_, ..]).Select(p => new StorageTarget(
+                int.Parse(p.Metadata.Label(Names.IndexLabel)!, CultureInfo.InvariantCulture),
+                new SegmentService.SegmentServiceClient(storage.ChannelTo(StoragePods.EndpointOf(p))))),
         ];
         var issued = new List<VolumeConfiguration>();
         var shape = VolumeShape.ForCopies(cluster.Spec.Storage.Copies, ClaimBuilder.GroupsOf(claim) ?? cluster.Spec.Storage.Groups);

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
-using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Reconcile;
 
@@ -167,14 +167,10 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
         var left = missing.ToList();
         try
         {
-            int generation = Names.StorageGeneration(view.Cluster);
-            string secret = Names.TlsSecret(key.Name, generation);
-            var certificates = caches.Secrets.Get(new ObjectKey(key.Namespace, secret)) ?? throw new TlsFilesException($"Secret {secret} is missing");
-            using var storage = new SnapshotStorage(
-                volume, caches.Pods.OwnedBy(key).Where(p => p.Role() == Names.Storage && Names.StorageGeneration(key.Name, p.Metadata.Name) == generation), certificates);
+            using var storage = StoragePods.Open(caches, view.Cluster);
             foreach (var snapshot in missing)
             {
-                var made = await storage.CreateAsync(Names.StoredSnapshot(snapshot), $"DatabaseSnapshot {snapshot.Metadata.Name}", cancel);
+                var made = (await storage.CallAsync(volume, new StorageCall.TakeSnapshot(volume, Names.StoredSnapshot(snapshot), $"DatabaseSnapshot {snapshot.Metadata.Name}"), cancel)).Snapshot!;
                 await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.Taken(snapshot, made, volume, view.Now), cancel);
                 left.Remove(snapshot);
             }
@@ -183,18 +179,17 @@ public sealed class SnapshotController(OperatorOptions options, KubeApi api, Obj
             compared[key] = volume;
             var names = snapshots.OwnedBy(key).Select(Names.StoredSnapshot).ToHashSet();
             var needed = caches.Clusters.All.SelectMany(c => new[] { c.Status?.Restore, c.Status?.Restoring }).Where(r => r is { Copied: false, Pin: not null }).Select(r => r!.Pin).ToHashSet();
-            foreach (var orphan in (await storage.ListAsync(cancel)).Where(s => s.Name.StartsWith(Names.StoredSnapshotPrefix, StringComparison.Ordinal) && !names.Contains(s.Name) && !needed.Contains(s.Id)))
+            foreach (var orphan in (await storage.ListSnapshotsAsync(volume, cancel)).Where(s => s.Name.StartsWith(Names.StoredSnapshotPrefix, StringComparison.Ordinal) && !names.Contains(s.Name) && !needed.Contains(s.Id)))
             {
-                await storage.DeleteAsync(orphan.Name, cancel);
+                await storage.DeleteSnapshotAsync(volume, orphan.Name, cancel);
             }
         }
-        catch (Exception e) when (e is RpcException or TlsFilesException)
+        catch (RpcException e)
         {
             compared.TryRemove(key, out _);
-            string why = e is RpcException rpc ? rpc.Reason() : e.Message;
             foreach (var snapshot in left)
             {
-                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, $"Storage of {key.Name} cannot take the snapshot yet: {why}", view.Now), cancel);
+                await TellAsync<DatabaseSnapshot>(ObjectKey.Of(snapshot), snapshot.Status, SnapshotPhases.WaitsFor(snapshot, $"Storage of {key.Name} cannot take the snapshot yet: {e.Reason()}", view.Now), cancel);
             }
 
             throw;

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Branches;
 

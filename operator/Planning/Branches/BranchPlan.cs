@@ -1,4 +1,5 @@
 using Redoubt.Control.Resources;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Branches;
 

@@ -5,13 +5,11 @@ using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Branches;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>
-/// A branch has a pod from when a client waits for it until it has slept for a while. No pod is replaced for its own sake: whatever ends
-/// one, the next starts when a client waits again, and its epoch fences the old.
-/// </summary>
+/// <summary><see cref="BranchDemand"/> on Kubernetes.</summary>
 internal static class BranchPodPlan
 {
     /// <summary>A pod that has never answered a gateway or the operator is given up after so long.</summary>
@@ -65,13 +63,17 @@ internal static class BranchPodPlan
             draft.DeletePod(pod, "the branch has no use for it");
         }
 
+        var demand = new BranchDemand.View(
+            mayRun, current is not null, draft.View.IsWanted || (current is null && DetachPlan.AwaitsScripts(draft)),
+            Report(draft, current) is { IsReachable: true } report ? report.Compute : null,
+            BranchBuilder.Delay(draft.Spec.Compute.ReleasePodAfter));
         if (current is not null)
         {
-            Keep(draft, current);
+            Keep(draft, current, demand);
         }
         else if (mayRun)
         {
-            Start(draft, newest + 1, ended);
+            Start(draft, newest + 1, ended, isWanted: BranchDemand.Plan(demand) is [BranchDemand.Step.Start]);
         }
     }
 
@@ -91,9 +93,8 @@ internal static class BranchPodPlan
     private static string HashOf(IReadOnlyDictionary<string, string> files) =>
         PodParts.Hash(string.Join('\0', files.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => f.Value)));
 
-    private static void Start(BranchDraft draft, long generation, V1Pod? ended)
+    private static void Start(BranchDraft draft, long generation, V1Pod? ended, bool isWanted)
     {
-        bool isWanted = draft.View.IsWanted || DetachPlan.AwaitsScripts(draft);
         int attempt = 0;
         if (ended is not null)
         {
@@ -131,7 +132,7 @@ internal static class BranchPodPlan
         draft.Steps.Add(new PlanStep.Create(pod, "a client waits for the branch") { IfPreviousDone = true });
     }
 
-    private static void Keep(BranchDraft draft, V1Pod pod)
+    private static void Keep(BranchDraft draft, V1Pod pod, BranchDemand.View demand)
     {
         var (report, cluster) = (Report(draft, pod), BranchBuilder.AsCluster(draft.Branch, draft.Cluster));
         var files = BranchSecretsPlan.PutFiles(draft, draft.Status.VolumeId!, cluster);
@@ -163,9 +164,9 @@ internal static class BranchPodPlan
         {
             draft.Problems.Add(new Problem("ComputeFails", $"{PlannedEvent.Capital(failure).TrimEnd('.')}: see kubectl logs {pod.Name()}"));
         }
-        else if (report is { IsReachable: true, Compute: { State: ProcessStates.Sleeping, SleepingMs: { } ms } })
+        else if (demand.ReleaseIn is { } left)
         {
-            Release(draft, pod, TimeSpan.FromMilliseconds(ms));
+            Release(draft, pod, demand, left);
         }
     }
 
@@ -201,16 +202,11 @@ internal static class BranchPodPlan
         return draft.View.SilentNodes.Contains(node);
     }
 
-    private static void Release(BranchDraft draft, V1Pod pod, TimeSpan slept)
+    private static void Release(BranchDraft draft, V1Pod pod, BranchDemand.View demand, TimeSpan left)
     {
-        if (BranchBuilder.Delay(draft.Spec.Compute.ReleasePodAfter) is not { } delay)
-        {
-            return;
-        }
-
         // The report may be seconds old, and no event tells that it has grown.
-        draft.Waits(Durations.Max(delay - slept, AskAgain));
-        if (slept >= delay && !draft.View.IsWanted)
+        draft.Waits(Durations.Max(left, AskAgain));
+        if (BranchDemand.Plan(demand) is [BranchDemand.Step.Release])
         {
             draft.Steps.Add(new PlanStep.ConfirmAsleep(pod));
             draft.Steps.Add(new PlanStep.Delete(ResourceType.Pods, ObjectKey.Of(pod), pod.Metadata.Uid, null, "the branch sleeps")

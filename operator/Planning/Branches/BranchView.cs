@@ -1,5 +1,6 @@
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 

@@ -1,11 +1,10 @@
 using Redoubt.Control.Resources;
+using Redoubt.Orchestration.Branches;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>
-/// Gives a cluster with <c>spec.bootstrap.branch</c> the branch's last state: the scripts run, clients are turned away, the pod ends, and
-/// a snapshot is taken. The branch stays closed while that cluster exists, so no commit is left behind in it.
-/// </summary>
+/// <summary><see cref="Detach"/> on Kubernetes, for a cluster with <c>spec.bootstrap.branch</c>.</summary>
 internal static class DetachPlan
 {
     /// <summary>The cluster that still needs the branch's pages; null: none does.</summary>
@@ -22,62 +21,53 @@ internal static class DetachPlan
             return;
         }
 
-        string? cluster = Copies(draft).FirstOrDefault()?.Metadata.Name;
-        if (draft.Status.Detach is not { } detach)
+        var (cluster, detach) = (Copies(draft).FirstOrDefault()?.Metadata.Name, draft.Status.Detach);
+        if (detach is null && (draft.Status is not { Refusal: null, Next: null } || NextVolumePlan.IsCalledFor(draft)))
         {
-            if (cluster is not null && draft.Status is { Refusal: null, Next: null } && !NextVolumePlan.IsCalledFor(draft))
-            {
-                Begin(draft, cluster);
-            }
-
             return;
         }
 
-        if (cluster is null)
+        var pod = draft.Pods.FirstOrDefault(p => !p.IsTerminal());
+        var copy = cluster is null ? Detach.Copy.Gone : Reader(draft) is null ? Detach.Copy.Complete : Detach.Copy.Copying;
+        switch (Detach.Plan(new(copy, AwaitsScripts(draft), detach is not null, pod is not null, detach?.Pin is not null)))
         {
-            Abandon(draft, new StorageCall.DropSnapshot(volume, detach.Snapshot));
-            return;
+            case [Detach.Step.RunScripts]:
+                draft.NotReady(BranchPhases.Detaching, "Detaching", "Running the branch's scripts");
+                break;
+            case [Detach.Step.Close]:
+                draft.Status = draft.Status with { Detach = new DetachStatus { Snapshot = "detach-" + draft.View.NewId() } };
+                draft.NotReady(BranchPhases.Detaching, "Detaching", "Stopping PostgreSQL");
+                draft.Events.Add(new PlannedEvent(false, "Detaching", $"The branch stops, and becomes DatabaseCluster {cluster}"));
+                break;
+            case [Detach.Step.StopCompute]:
+                // The refusal ends it.
+                draft.NotReady(BranchPhases.Detaching, "Detaching", $"Waiting until Pod {pod!.Metadata.Name} has terminated");
+                break;
+            case [Detach.Step.TakeSnapshot]:
+                Take(draft, detach!, new StorageCall.TakeSnapshot(volume, detach!.Snapshot, "a cluster that is detached"));
+                break;
+            case [Detach.Step.Finish]:
+                draft.NotReady(
+                    BranchPhases.Detached, "Detached", $"DatabaseCluster {cluster} has all of the branch's data: delete the branch");
+                break;
+            case [Detach.Step.Reopen]:
+                Abandon(draft, new StorageCall.DropSnapshot(volume, detach!.Snapshot));
+                break;
         }
 
-        draft.Refuse($"it is detached into the cluster {cluster}");
-        if (detach.Pin is null)
+        if (cluster is not null && draft.Status.Detach is not null)
         {
-            Take(draft, detach, new StorageCall.TakeSnapshot(volume, detach.Snapshot));
+            draft.Refuse($"it is detached into the cluster {cluster}");
+            draft.NotReady(BranchPhases.Detaching, "Detaching", $"DatabaseCluster {Reader(draft)} is copying the branch's pages");
         }
-
-        if (Reader(draft) is { } reader)
-        {
-            draft.NotReady(BranchPhases.Detaching, "Detaching", $"DatabaseCluster {reader} is copying the branch's pages");
-        }
-
-        draft.NotReady(BranchPhases.Detached, "Detached", $"DatabaseCluster {cluster} has all of the branch's data: delete the branch");
     }
 
     private static IEnumerable<DatabaseCluster> Copies(BranchDraft draft) => draft.View.Copies.Where(
         c => c.Metadata.DeletionTimestamp is null && (c.Status?.Restore is not { } restore || restore.VolumeId == draft.Status.VolumeId));
 
-    private static void Begin(BranchDraft draft, string cluster)
-    {
-        if (AwaitsScripts(draft))
-        {
-            draft.NotReady(BranchPhases.Detaching, "Detaching", "Running the branch's scripts");
-            return;
-        }
-
-        draft.Status = draft.Status with { Detach = new DetachStatus { Snapshot = "detach-" + draft.View.NewId() } };
-        draft.Refuse($"it is detached into the cluster {cluster}");
-        draft.NotReady(BranchPhases.Detaching, "Detaching", "Stopping PostgreSQL");
-        draft.Events.Add(new PlannedEvent(false, "Detaching", $"The branch stops, and becomes DatabaseCluster {cluster}"));
-    }
-
     private static void Take(BranchDraft draft, DetachStatus detach, StorageCall.TakeSnapshot call)
     {
-        if (draft.Pods.FirstOrDefault(p => !p.IsTerminal()) is { } pod)
-        {
-            // What it still commits must be in the snapshot, so its end is waited for, on a lost node too.
-            draft.NotReady(BranchPhases.Detaching, "Detaching", $"Waiting until Pod {pod.Metadata.Name} has terminated");
-        }
-        else if (draft.ResultOf(call)?.Snapshot is { } taken)
+        if (draft.ResultOf(call)?.Snapshot is { } taken)
         {
             draft.Status = draft.Status with { Detach = detach with { Pin = taken.Id, Lsn = new Wal.Lsn(taken.Lsn).ToString() } };
         }

@@ -1,18 +1,16 @@
 using System.Globalization;
 using System.Text.Json;
-using Grpc.Core;
 using k8s.Models;
 using Redoubt.Control.Branches;
 using Redoubt.Control.Resources;
+using Redoubt.Orchestration.Branches;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Operator.Planning.Branches;
 
-/// <summary>
-/// Creates or resets a branch in three plans: the new volume's id goes into the status, its scripts into a Secret, and then storage is
-/// asked. So a volume is never made twice, and never without its scripts.
-/// </summary>
+/// <summary><see cref="BranchCreation"/> on Kubernetes: the volume's id goes into the status, and its scripts into a Secret.</summary>
 internal static class NextVolumePlan
 {
     /// <summary>For what the caches have.</summary>
@@ -61,13 +59,36 @@ internal static class NextVolumePlan
             Reset = IsCalledFor(draft) ? draft.Spec.Reset : recorded!.Reset,
             Scripts = (parent?.Scripts ?? 0) + (draft.Spec.Script is null ? 0 : 1),
         };
-        bool isSpent = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }))?.Code
-            == StatusCode.Aborted;
-        bool isRecorded = next == recorded && !isSpent;
-        draft.Status = draft.Status with { Next = isRecorded ? next : next with { VolumeId = draft.View.NewId() } };
-        if (isRecorded && HasScripts(draft, next))
+        draft.Status = draft.Status with { Next = next };
+        var result = draft.ResultOf(new StorageCall.Create(new CreateBranchRequest { Volume = next.VolumeId }));
+        bool hasScripts = next == recorded && ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId))) is not null;
+        foreach (var step in BranchCreation.Plan(new(IsWanted: true, next == recorded, hasScripts, result)))
         {
-            Create(draft, next);
+            switch (step)
+            {
+                case BranchCreation.Step.RecordVolume:
+                    draft.Status = draft.Status with { Next = next with { VolumeId = draft.View.NewId() } };
+                    break;
+                case BranchCreation.Step.RecordScripts:
+                    RecordScripts(draft, next);
+                    break;
+                case BranchCreation.Step.Create:
+                    Create(draft, next);
+                    break;
+                case BranchCreation.Step.ReportOpen when draft.Status.VolumeId is not null:
+                    draft.NotReady(
+                        Phase(draft), "NoStorage",
+                        "The outcome of the reset is open, and the operator repeats it; what is written to the branch meanwhile will be "
+                        + $"discarded. Storage has not decided: {result!.Error}");
+                    break;
+                case var _ when result!.IsTransient:
+                    draft.NotReady(Phase(draft), "NoStorage", $"{Phase(draft)} the branch, which storage cannot do yet: {result.Error}");
+                    break;
+                default:
+                    string failed = draft.Status.CreatedAt is null ? "CreateFailed" : "ResetFailed";
+                    draft.Fail(BranchPhases.Failed, failed, $"Storage refuses the branch{Outcome(draft)}: {result.Error}");
+                    break;
+            }
         }
 
         draft.NotReady(Phase(draft), Phase(draft), $"{Phase(draft)} the branch");
@@ -140,15 +161,8 @@ internal static class NextVolumePlan
         _ => null,
     };
 
-    /// <summary>Puts the scripts into the volume's Secret.</summary>
-    /// <returns>Whether they were there already.</returns>
-    private static bool HasScripts(BranchDraft draft, NextVolumeStatus next)
+    private static void RecordScripts(BranchDraft draft, NextVolumeStatus next)
     {
-        if (ScriptsIn(draft.Secret(BranchNames.VolumeSecret(draft.Name, next.VolumeId))) is not null)
-        {
-            return true;
-        }
-
         List<BranchScript> scripts = [];
         if (draft.View.Parent is { Status.Scripts: > 0 } parent)
         {
@@ -157,7 +171,7 @@ internal static class NextVolumePlan
             {
                 draft.Fail(BranchPhases.Waiting, "ScriptsLost", $"The scripts of the parent are gone with Secret {name}: reset the parent");
                 draft.Waits(LookAgain);
-                return false;
+                return;
             }
 
             scripts.AddRange(inherited.Scripts);
@@ -171,12 +185,12 @@ internal static class NextVolumePlan
             {
                 draft.Fail(BranchPhases.Failed, "ScriptInvalid", $"spec.script cannot be used for the branch{Outcome(draft)}: {problem}");
                 draft.Waits(own.Sql is null ? ReadAgain : null);
-                return false;
+                return;
             }
 
             if (text is null)
             {
-                return false;
+                return;
             }
 
             scripts.Add(new BranchScript(next.VolumeId, own.Database ?? draft.Cluster.Spec.Database.Name, text));
@@ -184,7 +198,6 @@ internal static class NextVolumePlan
 
         var files = new Dictionary<string, string> { [BranchBuilder.ScriptsKey] = new BranchScripts(scripts).ToJson() };
         draft.Put(BranchBuilder.Files(draft.Branch, next.VolumeId, files));
-        return false;
     }
 
     private static void Create(BranchDraft draft, NextVolumeStatus next)
@@ -220,22 +233,7 @@ internal static class NextVolumePlan
             request.UnixUs = (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         }
 
-        switch (draft.Ask(new StorageCall.Create(request)))
-        {
-            case { IsOpen: true } result when draft.Status.VolumeId is not null:
-                draft.NotReady(
-                    Phase(draft), "NoStorage",
-                    "The outcome of the reset is open, and the operator repeats it; what is written to the branch meanwhile will be "
-                    + $"discarded. Storage has not decided: {result.Error}");
-                break;
-            case { IsTransient: true } result:
-                draft.NotReady(Phase(draft), "NoStorage", $"{Phase(draft)} the branch, which storage cannot do yet: {result.Error}");
-                break;
-            case { Error: { } error }:
-                string reason = draft.Status.CreatedAt is null ? "CreateFailed" : "ResetFailed";
-                draft.Fail(BranchPhases.Failed, reason, $"Storage refuses the branch{Outcome(draft)}: {error}");
-                break;
-        }
+        draft.Ask(new StorageCall.Create(request));
     }
 
     private static string Outcome(BranchDraft draft) =>

@@ -1,13 +1,13 @@
 using System.Globalization;
 using k8s.Models;
 using Redoubt.Control.Replicas;
-using Redoubt.Control.Status;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Computes;
 
 namespace Redoubt.Operator.Planning.Failover;
 
 /// <summary>
-/// How a replica becomes the primary. Its label is written first, and is all that an operator needs to go on after a restart. An order
+/// <see cref="Handover"/> on Kubernetes. The record is the replica's label, all that an operator needs to go on after a restart. An order
 /// tells the agent at once; an agent that takes none sees the label through its kubelet. The old primary is deleted, and writers are
 /// led to the new one, only when the agent has begun.
 /// </summary>
@@ -21,31 +21,24 @@ internal static class HandoverPlan
     /// <summary>Whether the API server refused the label of a promotion when it was last asked.</summary>
     public static Refusal? Refused(PlanDraft draft) => draft.Snapshot.Refusals.FirstOrDefault(r => r.Subject == Refusal.Promotion);
 
-    /// <summary>Asks a replica to get ready while the primary still serves.</summary>
-    /// <returns>Whether it is ready.</returns>
-    public static bool Prepare(PlanDraft draft, V1Pod replica)
+    public static Handover.View View(PlanDraft draft, Handover.Primary state, V1Pod? old, V1Pod? replica)
     {
-        var report = draft.ReportOf(replica) is { IsReachable: true } answer ? answer.Compute : null;
-        if (report is { OrderNonce: null } or { Promotion: PromotionStates.Prepared } || Refused(draft) is not null)
-        {
-            return true;
-        }
-
-        if (report is { Promotion: null })
-        {
-            draft.Steps.Add(new PlanStep.Order(replica, new AgentOrder(AgentOrder.Prepare)));
-            draft.CheckAgain(OrderAgain);
-        }
-
-        draft.Activities.Add($"Waiting until {replica.Metadata.Name} can become the primary");
-        return false;
+        var report = replica is not null && draft.ReportOf(replica) is { IsReachable: true } answer ? answer.Compute : null;
+        return new Handover.View(
+            state, replica is not null, report, StopsFirst: old is not null && MayHaveSessions(draft, old),
+            CanPrepare: report is not { OrderNonce: null } && Refused(draft) is null);
     }
 
-    /// <summary>Makes a replica the next primary.</summary>
-    /// <returns>False while the API server refuses that; then no generation is counted.</returns>
-    public static bool Promote(PlanDraft draft, V1Pod replica, string why, int silences, PlannedEvent? told)
+    /// <summary>Sends an order that the next plan may have to repeat.</summary>
+    public static void Order(PlanDraft draft, V1Pod pod, AgentOrder order)
     {
-        long turn = draft.ComputeGeneration + 1;
+        draft.Steps.Add(new PlanStep.Order(pod, order));
+        draft.CheckAgain(OrderAgain);
+    }
+
+    /// <summary>Makes a replica the next primary. No generation is counted while the API server refuses that.</summary>
+    public static void Record(PlanDraft draft, V1Pod replica, long turn, string why, int silences, PlannedEvent? told)
+    {
         var promoted = new PlannedEvent(false, "ReplicaPromoted", "A replica becomes the primary");
         draft.Steps.Add(new PlanStep.MarkPod(
             ObjectKey.Of(replica),
@@ -60,30 +53,20 @@ internal static class HandoverPlan
         {
             Told = told is null ? [promoted] : [told, promoted],
         });
-        if (draft.ReportOf(replica)?.Compute?.OrderNonce is not null)
+        if (Refused(draft) is null)
         {
-            draft.Steps.Add(new PlanStep.Order(replica, new AgentOrder(AgentOrder.Promote, turn)) { IfPreviousDone = true });
+            (draft.ComputeGeneration, draft.Primary, draft.ChosenComputeImages) = (turn, replica.Metadata.Name, ComputeImages.Of(replica));
         }
-
-        if (Refused(draft) is not null)
-        {
-            return false;
-        }
-
-        draft.ComputeGeneration = turn;
-        draft.Primary = replica.Metadata.Name;
-        draft.ChosenComputeImages = ComputeImages.Of(replica);
-        return true;
     }
 
     /// <summary>Repeats the order to a pod that has the primary's label and has not begun.</summary>
     public static void Remind(PlanDraft draft, V1Pod primary)
     {
-        if (IsPending(draft, primary) && primary.Metadata.Label(Names.FollowLabel) != "yes"
-            && draft.ReportOf(primary) is { IsReachable: true, Compute.OrderNonce: not null })
+        if (!draft.IsFollowing && primary.Metadata.Label(Names.FollowLabel) != "yes"
+            && draft.ReportOf(primary) is { IsReachable: true, Compute: { OrderNonce: not null } report }
+            && Handover.Plan(new(Handover.Primary.Gone, HasSuccessor: true, report, IsRecorded: true)) is [Handover.Step.Promote, ..])
         {
-            draft.Steps.Add(new PlanStep.Order(primary, new AgentOrder(AgentOrder.Promote, Names.Turn(draft.Name, primary))));
-            draft.CheckAgain(OrderAgain);
+            Order(draft, primary, new AgentOrder(AgentOrder.Promote, Names.Turn(draft.Name, primary)));
         }
     }
 
@@ -92,7 +75,7 @@ internal static class HandoverPlan
     {
         _ when pod.Role() == Names.Replica => true,
         null => PromotedAt(pod) is { } promoted && !draft.WasServing(pod) && !HasBegunUnseen(draft, pod, promoted),
-        var report => report is { Role: ProcessRoles.Replica, Promotion: not PromotionStates.Promoting },
+        var report => Handover.IsPending(report),
     };
 
     /// <summary>The old primary, as long as it serves and its successor has not begun; otherwise null.</summary>
@@ -128,6 +111,10 @@ internal static class HandoverPlan
 
         return !draft.Waits(promoted + LabelDelay - draft.Snapshot.Now);
     }
+
+    /// <summary>Whether the pod may have sessions to save, and a kubelet that would tell it to.</summary>
+    private static bool MayHaveSessions(PlanDraft draft, V1Pod primary) =>
+        draft.Spec.GatewayInForce() is not null && !draft.IsFollowing && draft.NodeTrouble(primary) is null;
 
     private static V1Pod? Primary(PlanDraft draft) => draft.Snapshot.Pods.FirstOrDefault(p => p.Metadata.Name == draft.Primary);
 }

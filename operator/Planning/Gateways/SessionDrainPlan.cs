@@ -13,10 +13,6 @@ internal static class SessionDrainPlan
     /// <summary>For an agent that does not say that it stops. One that does writes a checkpoint first, and has its grace period.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(12);
 
-    /// <summary>Whether the pod may have sessions to save, and a kubelet that would tell it to.</summary>
-    public static bool GoesFirst(PlanDraft draft, V1Pod primary) =>
-        draft.Spec.GatewayInForce() is not null && !draft.IsFollowing && !draft.IsDown(primary) && draft.NodeTrouble(primary) is null;
-
     /// <summary>Whether the successor waits for a primary that has been deleted or evicted, by whomever.</summary>
     public static bool IsAwaited(PlanDraft draft)
     {

@@ -3,6 +3,7 @@ using Redoubt.Control.Replicas;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Failover;
+using Redoubt.Orchestration.Computes;
 
 namespace Redoubt.Operator.Planning.Sleep;
 
@@ -23,8 +24,7 @@ internal static class SleepPlan
         bool isNeeded = pod is not null && IsAsleep(draft, pod) && IsNeeded(draft);
         if (isNeeded)
         {
-            Order(draft, pod!, AgentOrder.Wake);
-            draft.CheckAgain(OrderAgain);
+            Pass(draft, pod, new(SleepRequest.Goal.Wake, IsAsleep: true, IsAwake: false));
         }
 
         if (draft.Spec.GatewayInForce() is null)
@@ -91,21 +91,41 @@ internal static class SleepPlan
     public static bool IsAskedToWake(PlanDraft draft) =>
         Request(draft, SleepStatus.WakeAnnotation) is { } request && request != draft.OldStatus.Sleep?.WakeRequest;
 
-    /// <summary>A wake request is done when the primary serves. A sleep request is passed on once: the agent may refuse it.</summary>
     private static SleepStatus Requests(PlanDraft draft, V1Pod? pod, SleepStatus status)
     {
         bool isAwake = pod is not null && draft.ReportOf(pod) is { IsReachable: true, Compute.State: ProcessStates.Ready };
-        if (isAwake && IsAskedToWake(draft))
+        if (IsAskedToWake(draft) && Pass(draft, pod, new(SleepRequest.Goal.Wake, IsAsleep: false, isAwake)))
         {
-            // Restarts the idle time of a primary that was awake already.
-            Order(draft, pod!, AgentOrder.Wake);
             return status with { WakeRequest = Request(draft, SleepStatus.WakeAnnotation) };
         }
 
         return Request(draft, SleepStatus.SleepAnnotation) is { } request && request != status.SleepRequest
-            && (status.Since is not null || draft.IsFollowing || (isAwake && Order(draft, pod!, AgentOrder.Sleep)))
+            && (draft.IsFollowing || Pass(draft, pod, new(SleepRequest.Goal.Sleep, status.Since is not null, isAwake)))
             ? status with { SleepRequest = request }
             : status;
+    }
+
+    /// <returns>Whether the request is handled.</returns>
+    private static bool Pass(PlanDraft draft, V1Pod? pod, SleepRequest.View view)
+    {
+        foreach (var step in SleepRequest.Plan(view))
+        {
+            switch (step)
+            {
+                case SleepRequest.Step.OrderSleep when !Order(draft, pod!, AgentOrder.Sleep):
+                    return false;
+                case SleepRequest.Step.OrderWake:
+                    Order(draft, pod!, AgentOrder.Wake);
+                    break;
+                case SleepRequest.Step.Await when view.IsAsleep:
+                    draft.CheckAgain(OrderAgain);
+                    break;
+                case SleepRequest.Step.Record:
+                    return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>The agent notices changed files by itself. A replica that does not start in time wakes nothing more.</summary>

@@ -3,6 +3,7 @@ using k8s.Models;
 using Redoubt.Control.Resources;
 using Redoubt.Control.Streams;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
@@ -97,13 +98,11 @@ internal static class StreamChecks
         : one.CreationTimestamp() != other.CreationTimestamp() ? one.CreationTimestamp() < other.CreationTimestamp()
         : string.CompareOrdinal(one.Name(), other.Name()) < 0;
 
-    /// <summary>Kafka does not tell '.' from '_' in a topic's name.</summary>
     private static bool Collide(ChangeStream one, ChangeStream other) => (one.Spec, other.Spec) switch
     {
         ({ Folder: { } a }, { Folder: { } b }) =>
             a.ClaimName == b.ClaimName && StreamNames.FolderPath(one) == StreamNames.FolderPath(other),
-        ({ Kafka: { } a }, { Kafka: { } b }) => one.TopicPrefix().Replace('.', '_') == other.TopicPrefix().Replace('.', '_')
-            && a.Brokers.Intersect(b.Brokers, StringComparer.OrdinalIgnoreCase).Any(),
+        ({ Kafka: { } a }, { Kafka: { } b }) => StreamLife.ShareTopics(one.TopicPrefix(), a.Brokers, other.TopicPrefix(), b.Brokers),
         _ => false,
     };
 }

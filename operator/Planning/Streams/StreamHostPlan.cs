@@ -3,6 +3,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
@@ -16,9 +17,7 @@ internal static class StreamHostPlan
         cluster.Status?.Restore is { } restore ? restore.Follows == true : cluster.Spec.Bootstrap.Restore?.Follow == true;
 
     /// <summary>Whether the user has asked for a level at which nothing can be decoded.</summary>
-    public static bool IsReplicaLevel(DatabaseClusterSpec spec) =>
-        ParameterText.Of(spec.Postgres).Good.TryGetValue(WalLevel, out string? level)
-        && !level.Equals("logical", StringComparison.OrdinalIgnoreCase);
+    public static bool IsReplicaLevel(DatabaseClusterSpec spec) => StreamLife.IsLevelTooLow(ParameterText.Of(spec.Postgres).Good);
 
     /// <summary>Whether <c>wal_level</c> is set for a stream. One that has begun overrules the spec: it would lose its slot.</summary>
     public static bool NeedsLogical(PlanDraft draft) => draft.Snapshot.WasLogicalForUnlistedStreams

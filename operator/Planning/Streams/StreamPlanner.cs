@@ -1,4 +1,4 @@
-using Redoubt.Control.Streams;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
@@ -31,7 +31,7 @@ public static class StreamPlanner
         }
 
         StreamPodPlan.Plan(draft);
-        return draft.IsDeleted && draft.Report?.State == StreamStates.Dropped
+        return StreamLife.Plan(new(draft.IsDeleted, HasProcess: true, IsCurrent: true, draft.Report?.State)) is [StreamLife.Step.Forget]
             ? Release(draft, hasFinalizer, new PlannedEvent(false, "Dropped", "The stream's slot and publication are dropped"))
             : StreamStatusPlan.Finish(draft);
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Operator.Planning.Streams;
 
@@ -81,28 +82,26 @@ internal static class StreamPodPlan
             Stop(draft, Behind, new PlannedEvent(true, "PodReplaced", $"The stream's pod is replaced: {Behind}"));
         }
 
-        if (draft.Pod is { } kept && PlanDraft.IsCurrent(kept, builder.Pod(0)))
+        bool isCurrent = draft.Pod is { } kept && PlanDraft.IsCurrent(kept, builder.Pod(0));
+        var problem = isCurrent || draft.IsDeleted ? null : StreamChecks.AgainstPod(draft, builder.Definition());
+        switch (StreamLife.Plan(new(draft.IsDeleted, draft.Pod is not null, isCurrent, draft.Report?.State, problem is not null)))
         {
-            draft.Steps.Add(new PlanStep.Apply(builder.Config()));
-            Observe(draft, kept);
-            return;
-        }
-
-        var problem = draft.IsDeleted ? null : StreamChecks.AgainstPod(draft, builder.Definition());
-        if (problem is not null)
-        {
-            draft.Waiting(problem.Reason, problem.Message + (draft.Pod is null ? "" : ". The pod keeps running as it was"));
-        }
-        else if (draft.Pod is not null)
-        {
-            const string Why = "its definition, an image or the cluster has changed";
-            PlannedEvent[] told = draft.IsDeleted ? [] : [new(false, "PodReplaced", $"The stream's pod is replaced: {Why}")];
-            Stop(draft, draft.IsDeleted ? "the stream is deleted" : Why, told);
-            draft.Starting("Stopping the previous pod");
-        }
-        else
-        {
-            Start(draft, builder);
+            case [StreamLife.Step.Hold]:
+                draft.Waiting(problem!.Reason, problem.Message + (draft.Pod is null ? "" : ". The pod keeps running as it was"));
+                break;
+            case [StreamLife.Step.Stop]:
+                const string Why = "its definition, an image or the cluster has changed";
+                PlannedEvent[] told = draft.IsDeleted ? [] : [new(false, "PodReplaced", $"The stream's pod is replaced: {Why}")];
+                Stop(draft, draft.IsDeleted ? "the stream is deleted" : Why, told);
+                draft.Starting("Stopping the previous pod");
+                break;
+            case [StreamLife.Step.Start]:
+                Start(draft, builder);
+                break;
+            default:
+                draft.Steps.Add(new PlanStep.Apply(builder.Config()));
+                Observe(draft, draft.Pod!);
+                break;
         }
     }
 
@@ -124,7 +123,6 @@ internal static class StreamPodPlan
         var (view, isFolder) = (draft.View, draft.Stream.Spec.Folder is not null && !draft.IsDeleted);
         foreach (var old in view.Pods.Where(p => !p.IsTerminal()))
         {
-            // Two processes would fence each other in turn, and an old one could make the slot again after it was dropped.
             string? trouble = draft.NodeTrouble(old);
             if (isFolder && trouble is not null)
             {

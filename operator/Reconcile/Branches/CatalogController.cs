@@ -3,6 +3,7 @@ using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile.Branches;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Branches;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Operator.Reconcile.Branches;

@@ -3,7 +3,7 @@ using Grpc.Core;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
-using Redoubt.Protocol;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Operator.Reconcile.Branches;
 
@@ -45,7 +45,7 @@ internal sealed class StorageCalls(IBranchStorage storage, BranchCatalogs catalo
         catch (RpcException e) when (!cancel.IsCancellationRequested)
         {
             // It may have been carried out, or have failed for an outdated list.
-            result = new CallResult(call.Subject, e.StatusCode, e.Reason());
+            result = CallResult.Of(call, e);
             refresh(host);
         }
 

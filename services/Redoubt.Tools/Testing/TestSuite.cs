@@ -16,7 +16,7 @@ internal sealed record TestSuite(string Name, string Folder)
     private static readonly string[] Untimed =
     [
         EndToEnd, "Redoubt.Verify.Tests", "Redoubt.Simulation.Tests", "Redoubt.Wal.Tests", "Redoubt.Protocol.Tests",
-        "Redoubt.Control.Tests", "Redoubt.Docs.Tests",
+        "Redoubt.Control.Tests", "Redoubt.Orchestration.Tests", "Redoubt.Docs.Tests",
     ];
 
     private static readonly string[] Order =

@@ -10,6 +10,7 @@ using Redoubt.Operator.Reconcile.Branches;
 using Redoubt.Operator.Runtime;
 using Redoubt.Operator.Tests.Gateways;
 using Redoubt.Operator.Tests.Plans;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 

@@ -7,6 +7,7 @@ using Redoubt.Operator.Planning;
 using Redoubt.Operator.Planning.Branches;
 using Redoubt.Operator.Runtime;
 using Redoubt.Operator.Tests.Runtime;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 

@@ -1,7 +1,8 @@
 using Grpc.Core;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 
-namespace Redoubt.Operator.Planning.Branches;
+namespace Redoubt.Orchestration.Storage;
 
 /// <summary>How a <see cref="StorageCall"/> ended.</summary>
 /// <param name="Subject">The call's.</param>
@@ -19,6 +20,13 @@ public sealed record CallResult(string Subject, StatusCode Code = StatusCode.OK,
     public bool IsOpen =>
         Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Internal or StatusCode.Unknown or StatusCode.Cancelled;
 
+    /// <summary>Whether a process has left it unanswered, and so may have carried it out whatever another one says.</summary>
+    public bool IsInDoubt { get; init; }
+
     /// <summary>Whether it may succeed without anybody's help.</summary>
     public bool IsTransient => Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.AlreadyExists;
+
+    /// <summary>The result of a call that has failed.</summary>
+    public static CallResult Of(StorageCall call, RpcException error) =>
+        new(call.Subject, error.StatusCode, error.Reason()) { IsInDoubt = error.Data.Contains(nameof(IsInDoubt)) };
 }

@@ -1,6 +1,6 @@
 using Redoubt.Protocol.V1;
 
-namespace Redoubt.Operator.Planning.Branches;
+namespace Redoubt.Orchestration.Storage;
 
 /// <summary>A request about a branch to a cluster's storage. Each may be repeated without harm.</summary>
 /// <param name="Subject">The same for every repetition.</param>
@@ -12,7 +12,7 @@ public abstract record StorageCall(string Subject)
 
     public sealed record Delete(string Volume) : StorageCall($"delete {Volume}");
 
-    public sealed record TakeSnapshot(string Volume, string Name) : StorageCall($"take {Name}");
+    public sealed record TakeSnapshot(string Volume, string Name, string NeededBy) : StorageCall($"take {Name}");
 
     public sealed record DropSnapshot(string Volume, string Name) : StorageCall($"drop {Name}");
 }

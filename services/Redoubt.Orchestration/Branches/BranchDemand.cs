@@ -1,0 +1,33 @@
+using Redoubt.Control.Status;
+
+namespace Redoubt.Orchestration.Branches;
+
+/// <summary>
+/// A branch has a compute from when a client waits for it until it has slept for a while. No compute is replaced for its own sake: whatever
+/// ends one, the next starts when a client waits again, and its epoch fences the old.
+/// </summary>
+internal static class BranchDemand
+{
+    /// <summary><see cref="Release"/> ends a compute that sleeps.</summary>
+    public enum Step { Start, Keep, Release, Stop }
+
+    public static Step[] Plan(View view) => view switch
+    {
+        { MayRun: false } => view.HasCompute ? [Step.Stop] : [],
+        { HasCompute: false } => view.IsWanted ? [Step.Start] : [],
+        { IsWanted: false, ReleaseIn.Ticks: <= 0 } => [Step.Release],
+        _ => [Step.Keep],
+    };
+
+    /// <param name="MayRun">The branch has its volume, and is not closed to clients.</param>
+    /// <param name="HasCompute">One runs or starts.</param>
+    /// <param name="IsWanted">A client waits, or the scripts have to run.</param>
+    /// <param name="Report">What the compute says now; null: it does not answer.</param>
+    /// <param name="ReleaseAfter">How long it may sleep; null: for ever.</param>
+    public sealed record View(bool MayRun, bool HasCompute, bool IsWanted, ComputeReport? Report, TimeSpan? ReleaseAfter)
+    {
+        /// <summary>Null: it does not sleep, or is never released.</summary>
+        public TimeSpan? ReleaseIn =>
+            Report is { State: ProcessStates.Sleeping, SleepingMs: { } ms } ? ReleaseAfter - TimeSpan.FromMilliseconds(ms) : null;
+    }
+}

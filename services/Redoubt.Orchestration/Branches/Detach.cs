@@ -1,0 +1,29 @@
+namespace Redoubt.Orchestration.Branches;
+
+/// <summary>
+/// Gives a new cluster a branch's last state: the scripts run, clients are turned away, the compute ends, and a snapshot is taken. The
+/// branch stays closed while that cluster exists, so no commit is left behind in it.
+/// </summary>
+internal static class Detach
+{
+    /// <summary>The cluster that is made from the branch.</summary>
+    public enum Copy { Gone, Copying, Complete }
+
+    /// <summary><see cref="Reopen"/> drops the snapshot first.</summary>
+    public enum Step { RunScripts, Close, StopCompute, TakeSnapshot, Finish, Reopen }
+
+    public static Step[] Plan(View view) => view switch
+    {
+        { Copy: Copy.Gone } => view.IsClosed ? [Step.Reopen] : [],
+
+        // The new cluster would not run them.
+        { IsClosed: false } => view.AwaitsScripts ? [Step.RunScripts] : [Step.Close],
+
+        // What the compute still commits must be in the snapshot, so its end is waited for, on a lost node too.
+        { HasSnapshot: false } => view.HasCompute ? [Step.StopCompute] : [Step.TakeSnapshot],
+        { Copy: Copy.Complete } => [Step.Finish],
+        _ => [],
+    };
+
+    public sealed record View(Copy Copy, bool AwaitsScripts, bool IsClosed, bool HasCompute, bool HasSnapshot);
+}

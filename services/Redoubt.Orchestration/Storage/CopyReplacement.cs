@@ -1,0 +1,40 @@
+namespace Redoubt.Orchestration.Storage;
+
+/// <summary>
+/// Gives a copy another disk, which is rebuilt from the others (docs/decisions/0115). The old disk goes only when that loses nothing: once
+/// a successor beside it is the member, or, where none can run beside it, while the other copies have everything.
+/// </summary>
+internal static class CopyReplacement
+{
+    /// <summary>What is recorded. <see cref="Switched"/>: the cluster is made of the holder, and the copy's other disks are left.</summary>
+    public enum Stage { None, Wanted, Started, Switched }
+
+    /// <summary><see cref="Retire"/> gives the old disk up.</summary>
+    public enum Step { Refuse, AwaitCopies, AwaitBranches, Record, StartSuccessor, AwaitMember, Switch, Retire }
+
+    public static Step[] Plan(View view) => view switch
+    {
+        { Stage: Stage.None } => [],
+        { Stage: Stage.Wanted, Others.Count: 0 } => [Step.Refuse],
+
+        // A copy that does not serve takes nothing with it that a write quorum lacks.
+        { Stage: Stage.Wanted, HasRoomBeside: false }
+            when view.Others.Count(c => c.IsComplete) < (view.Holder.Serves ? view.Others.Count : view.WriteQuorum) => [Step.AwaitCopies],
+        { Stage: Stage.Wanted } when (view.HasRoomBeside || view.Holder.Serves) && view.Others.Any(c => c.LacksBranches) =>
+            [Step.AwaitBranches],
+        { Stage: Stage.Wanted } => view.HasRoomBeside ? [Step.Record, Step.StartSuccessor] : [Step.Retire],
+        { IsMember: false } => [Step.AwaitMember],
+        { Stage: Stage.Started } => [Step.Switch],
+        { Holder.LacksBranches: true } => [Step.AwaitBranches],
+        _ => [Step.Retire],
+    };
+
+    /// <param name="Stage">How far it is.</param>
+    /// <param name="Holder">The process that the cluster has for the copy: the successor after the switch.</param>
+    /// <param name="Others">The other copies.</param>
+    /// <param name="WriteQuorum">Of the volume.</param>
+    /// <param name="HasRoomBeside">A successor can run while the old process does. A pod cannot: it has the same name.</param>
+    /// <param name="IsMember">The successor, or after the switch the holder, is the member, and a write quorum has stored that.</param>
+    public sealed record View(
+        Stage Stage, CopyView Holder, IReadOnlyList<CopyView> Others, int WriteQuorum, bool HasRoomBeside, bool IsMember = false);
+}
