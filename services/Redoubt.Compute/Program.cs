@@ -59,6 +59,8 @@ using var sleep = PosixSignalRegistration.Create((PosixSignal)SigUsr2, context =
     }
 });
 using var wake = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => status.Sleep.RequestWake());
+const int SigUrg = 23;
+using var prepare = PosixSignalRegistration.Create((PosixSignal)SigUrg, _ => status.Agent?.PrepareAsync());
 var metrics = new AgentMetrics(status, options.DataDir);
 
 // Nothing but what is named here: the usual builders read appsettings.json and watch the working directory, with all below it, for changes.

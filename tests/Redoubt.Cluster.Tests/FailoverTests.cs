@@ -138,6 +138,29 @@ public sealed class FailoverTests
         await cluster.ExecuteAsync("CREATE TABLE t ()");
     }
 
+    [Fact]
+    public async Task A_switchover_needs_a_write_quorum_and_drills_reach_whichever_process_is_the_primary()
+    {
+        await using var cluster = await ClusterTemplate.StartAsync(copies: 3, replicas: 1);
+        await cluster.Supervisor.FailoverAsync(to: null, isPlanned: true);
+        await cluster.ExecuteAsync("CREATE TABLE t AS SELECT 1 AS i");
+        Assert.Equal("partitioned replica-0", await cluster.DrillAsync("partition", "compute"));
+        Assert.Equal("healed replica-0", await cluster.DrillAsync("heal", "primary"));
+        Assert.Equal("killed replica-0", await cluster.DrillAsync("kill", "primary"));
+        await cluster.WaitForAsync("all to be back", s => s.Phase == "Ready");
+
+        await cluster.DrillAsync("stop", "zone-a");
+        await cluster.DrillAsync("stop", "zone-b");
+        await cluster.WaitForAsync("the primary to miss its quorum", s => s.Phase == "Unavailable");
+        var refusal = await Assert.ThrowsAsync<CliException>(() => cluster.Supervisor.FailoverAsync(to: null, isPlanned: true));
+
+        Assert.Contains("so the primary stays", refusal.Message, StringComparison.Ordinal);
+        await cluster.DrillAsync("start", "zone-a");
+        await cluster.DrillAsync("start", "zone-b");
+        await cluster.WaitForAsync("the same primary to serve", s => s.Phase == "Ready" && s.Processes[0].Name == "replica-0");
+        Assert.Equal(1, await cluster.QueryAsync<long>("SELECT count(*) FROM t"));
+    }
+
     [Fact, Soak]
     public async Task On_a_busy_machine_a_failover_does_not_wait_until_that_is_idle()
     {

@@ -8,7 +8,7 @@ internal static class DrillCommand
 {
     public static Command Create()
     {
-        var drill = new Command("drill", "Inject a fault. TARGET is compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or zone-a.\n\nExample: ./redoubt drill kill storage-2");
+        var drill = new Command("drill", "Inject a fault. TARGET is primary (whichever process that is), compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or zone-a.\n\nExample: ./redoubt drill kill storage-2");
         Add(drill, "kill", "Kill the target's process tree with SIGKILL. The supervisor restarts it.", "drill kill compute");
         Add(drill, "stop", "Kill the target and keep it down until drill start.", "drill stop zone-a");
         Add(drill, "start", "Start a target that drill stop stopped.", "drill start zone-a");
@@ -41,7 +41,7 @@ internal static class DrillCommand
     {
         var name = ClusterOptions.Name();
         var dir = ClusterOptions.Dir();
-        var target = new Argument<string>("TARGET") { Description = "compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or zone-a." };
+        var target = new Argument<string>("TARGET") { Description = "primary, compute, replica-N, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader or zone-a." };
         var command = new Command(kind, $"{does}\n\nExample: ./redoubt {example}") { target, name, dir };
         if (amount is not null)
         {

@@ -6,7 +6,6 @@ using Redoubt.Local;
 using Redoubt.Local.Archives;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
-using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Up;
 using Redoubt.Wal;
@@ -63,12 +62,7 @@ internal static class RestoreCommand
 
             var (target, understood) = follows ? (new RecoveryTarget.Standby(), null) : TargetOf(parsed.GetValue(lsn), parsed.GetValue(time), DateTimeOffset.UtcNow);
             var paths = puts ? ClusterOptions.Paths(parsed, name, dir, destructive: true) : ClusterPaths.Of(made!, parsed.GetValue(restoredDir));
-            var before = puts ? InPlaceRestore.Require(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths) : null;
-            if (before is not null)
-            {
-                await BranchCalls.RequireNoneAsync(paths, before.Name, "be restored in place", cancellation);
-            }
-
+            var before = puts ? await InPlaceRestore.RequireAsync(paths.TryLoad()?.Name ?? parsed.GetValue(name)!, paths, cancellation) : null;
             if (!puts)
             {
                 SnapshotRestore.RequireNew(made!, paths);

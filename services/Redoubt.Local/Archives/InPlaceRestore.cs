@@ -2,31 +2,39 @@ using System.Globalization;
 using Redoubt.Archive;
 using Redoubt.Control.Restores;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Requests;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Supervision;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Archives;
 
 /// <summary>Puts a cluster back to an earlier moment under its own name. What it is now stays, whole, as a cluster beside it that is stopped.</summary>
-internal static class InPlaceRestore
+internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, ClusterPaths kept, ClusterPaths made, Action<ClusterPaths> write) : IPlatform<InPlace.View, InPlace.Step>
 {
+    private InPlace.View _view = new(IsRecorded: false, HasComputes: true, IsKept: false);
+
     /// <summary>The cluster as it is to be made again.</summary>
     /// <exception cref="CliException">There is none, or another one is copied from it, or it still copies itself.</exception>
-    public static ClusterSpec Require(string name, ClusterPaths paths)
+    public static async Task<ClusterSpec> RequireAsync(string name, ClusterPaths paths, CancellationToken cancellation)
     {
-        var spec = ClusterSpec.Load(paths.Spec) ?? throw new CliException($"There is no cluster in {paths.Folder} to restore in place; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
-        if (spec.Follows is { } followed)
+        var spec = ClusterSpec.Load(paths.Spec);
+        switch (InPlace.Against(spec?.Follows is not null, spec is not null, spec?.RestoredFrom is not null, new BranchFolder(paths).Exists))
         {
-            throw new CliException($"{name} is a standby cluster of {followed.Place} and cannot be restored in place; name a new cluster with --as.", CliException.WrongUsage);
+            case InPlace.Obstacle.NoDatabase:
+                throw new CliException($"There is no cluster in {paths.Folder} to restore in place; leave --in-place out and name a new one with --as.", CliException.WrongUsage);
+            case InPlace.Obstacle.Standby:
+                throw new CliException($"{name} is a standby cluster of {spec!.Follows!.Place} and cannot be restored in place; name a new cluster with --as.", CliException.WrongUsage);
+            case InPlace.Obstacle.StillCopying:
+                throw new CliException($"{name} is still copying pages from its restore source; wait until ./redoubt status {paths.Options(name)} no longer reports that.");
+            case InPlace.Obstacle.Branches:
+                await BranchCalls.RequireNoneAsync(paths, name, "be restored in place", cancellation);
+                break;
         }
 
-        if (spec.RestoredFrom is not null)
-        {
-            throw new CliException($"{name} is still copying pages from its restore source; wait until ./redoubt status {paths.Options(name)} no longer reports that.");
-        }
-
-        return RestoreFiles.Needing(paths, spec) is not { Count: > 0 } needing ? spec with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
+        return RestoreFiles.Needing(paths, spec!) is not { Count: > 0 } needing ? spec! with { Folders = null, Replicas = [.. spec.Replicas.Where(r => r.AsOf is null)] }
             : throw new CliException($"{string.Join(", ", needing)} still copies pages from {name}; wait until that is done.");
     }
 
@@ -49,13 +57,7 @@ internal static class InPlaceRestore
         var made = new ClusterPaths(folder + ".new");
         try
         {
-            write(made);
-            await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
-            StreamCompatibility.Copy(paths, made);
-            Console.WriteLine($"The previous state of {name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(name)}, then ./redoubt up --name {kept} --dir {folder}");
-            Console.WriteLine($"The snapshots stay with {kept}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
-            Directory.Move(paths.Folder, folder);
-            Directory.Move(made.Folder, paths.Folder);
+            await Workflow.RunAsync(InPlace.Plan, new InPlaceRestore(before, paths, new ClusterPaths(folder), made, write), cancellation);
         }
         catch (IOException e)
         {
@@ -77,5 +79,34 @@ internal static class InPlaceRestore
         // It archives no more: what it is told from now on is nobody's past. Beside the restored cluster it is a copy.
         (ClusterSpec.Load(new ClusterPaths(folder).Spec)! with { Name = kept, Archive = null, CopyId = Guid.NewGuid() }).Save(new ClusterPaths(folder).Spec);
         StreamCompatibility.HandOver(new ClusterPaths(folder), paths);
+    }
+
+    public Task<InPlace.View> ObserveAsync(CancellationToken cancellation) => Task.FromResult(_view);
+
+    public async Task DoAsync(InPlace.Step step, CancellationToken cancellation)
+    {
+        switch (step)
+        {
+            case InPlace.Step.Record:
+                write(made);
+                _view = _view with { IsRecorded = true };
+                break;
+            case InPlace.Step.StopComputes:
+                await ClusterStop.RunAsync(paths, destroy: false, force: false, cancellation);
+                _view = _view with { HasComputes = false };
+                break;
+            case InPlace.Step.KeepPresent:
+                string name = Path.GetFileName(kept.Folder);
+                StreamCompatibility.Copy(paths, made);
+                Console.WriteLine($"The previous state of {before.Name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(before.Name)}, then ./redoubt up --name {name} --dir {kept.Folder}");
+                Console.WriteLine($"The snapshots stay with {name}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
+                Directory.Move(paths.Folder, kept.Folder);
+                _view = _view with { IsKept = true };
+                break;
+            case InPlace.Step.Switch:
+                Directory.Move(made.Folder, paths.Folder);
+                _view = _view with { IsSwitched = true };
+                break;
+        }
     }
 }

@@ -5,6 +5,8 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Supervision;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Restores;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Archives;
@@ -13,7 +15,7 @@ namespace Redoubt.Local.Archives;
 /// <c>archive check --restore</c>: restores the end of an archive into a scratch cluster with one copy, and removes it.
 /// The supervisor runs in this process, so the cluster's processes end with it.
 /// </summary>
-internal static class TestRestore
+internal sealed class TestRestore(Func<Task<Supervisor>> create) : IPlatform<RestoreTest.View, RestoreTest.Step>, IAsyncDisposable
 {
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(200);
 
@@ -22,6 +24,13 @@ internal static class TestRestore
 
     /// <summary>The same, while storage names a reason why it cannot go on.</summary>
     private static readonly TimeSpan ProblemTimeout = TimeSpan.FromMinutes(1);
+    private readonly Stopwatch _unchanged = new(), _told = Stopwatch.StartNew();
+    private readonly SeedingWatch _seeding = new();
+    private Supervisor? _supervisor;
+    private RestoreTest.Scratch _scratch;
+    private long _mostPages;
+    private string _state = "";
+    private string? _failure;
 
     /// <param name="archive">What is restored.</param>
     /// <param name="source">The cluster that writes it, whose parameters PostgreSQL gets; null: unknown.</param>
@@ -38,61 +47,62 @@ internal static class TestRestore
         await Prerequisites.PrepareAsync(spec, scratch.Paths, Console.Error.WriteLine, cancellation);
         var clock = Stopwatch.StartNew();
         ArchiveRestore.Write(scratch.Paths, spec, archive, point);
-        await using var supervisor = await Supervisor.StartAsync(spec, scratch.Paths, _ => { }, cancellation);
-        string? problem = await WaitAsync(supervisor, cancellation);
+        await using var test = new TestRestore(() => Supervisor.StartAsync(spec, scratch.Paths, _ => { }, cancellation));
+        await Workflow.RunAsync(RestoreTest.Plan, test, cancellation);
         return new TestRestoreResult(
             new Lsn(point.At).ToString(),
             point.Time == 0 ? null : ArchiveRestore.Show(point.Time),
             Math.Round(clock.Elapsed.TotalSeconds, 1),
-            problem);
+            test._failure);
     }
 
-    /// <returns>Why the restore failed; null once PostgreSQL accepts connections and storage has all pages.</returns>
-    private static async Task<string?> WaitAsync(Supervisor supervisor, CancellationToken cancellation)
+    public async Task<RestoreTest.View> ObserveAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(PollPeriod);
-        var unchanged = Stopwatch.StartNew();
-        var told = Stopwatch.StartNew();
-        var seeding = new SeedingWatch();
-        long mostPages = 0;
-        while (true)
+        if (_scratch != RestoreTest.Scratch.Exists)
         {
-            await timer.WaitForNextTickAsync(cancellation);
-            var status = await supervisor.StatusAsync();
-            var segments = status.Processes.SelectMany(process => process.Segments ?? []).ToList();
-            var copying = segments.Select(segment => segment.Hydrating).OfType<HydrationReport>().ToList();
-            if (status.Phase == ClusterPhases.Failed)
-            {
-                return status.Message ?? "a process of the scratch cluster cannot start";
-            }
+            return new(_scratch, false, false, false, false);
+        }
 
-            if (status.Phase == ClusterPhases.Ready && segments.Count > 0 && copying.Count == 0)
-            {
-                return null;
-            }
+        var status = await _supervisor!.StatusAsync();
+        var segments = status.Processes.SelectMany(process => process.Segments ?? []).ToList();
+        var copying = segments.Select(segment => segment.Hydrating).OfType<HydrationReport>().ToList();
+        long pages = copying.Sum(report => report.Pages);
+        if (_seeding.HasAdvanced(status) || pages > _mostPages || !_unchanged.IsRunning)
+        {
+            _mostPages = Math.Max(_mostPages, pages);
+            _unchanged.Restart();
+        }
 
-            long pages = copying.Sum(report => report.Pages);
-            if (seeding.HasAdvanced(status) || pages > mostPages)
-            {
-                mostPages = Math.Max(mostPages, pages);
-                unchanged.Restart();
-            }
+        string? problem = copying.Select(report => report.Problem).Concat(status.Processes.Select(process => process.Seeding?.Problem))
+            .FirstOrDefault(text => text is not null);
+        var (isReady, hasFailed) = (status.Phase == ClusterPhases.Ready, status.Phase == ClusterPhases.Failed);
+        _state = hasFailed ? status.Message ?? "a process of the scratch cluster cannot start"
+            : problem ?? (isReady ? $"{pages} of {copying.Sum(report => report.Of)} pages copied" : status.Message ?? status.Phase);
+        bool isOverdue = _unchanged.Elapsed > (problem is null ? StallTimeout : ProblemTimeout);
+        return new(_scratch, isReady, segments.Count > 0 && copying.Count == 0, hasFailed, isOverdue);
+    }
 
-            string? problem = copying.Select(report => report.Problem).Concat(status.Processes.Select(process => process.Seeding?.Problem))
-                .FirstOrDefault(text => text is not null);
-            string state = problem ?? (status.Phase == ClusterPhases.Ready
-                ? $"{pages} of {copying.Sum(report => report.Of)} pages copied"
-                : status.Message ?? status.Phase);
-            if (unchanged.Elapsed > (problem is null ? StallTimeout : ProblemTimeout))
-            {
-                return $"it made no progress for {unchanged.Elapsed.TotalMinutes:0} min: {state}";
-            }
-
-            if (told.Elapsed > TimeSpan.FromSeconds(10))
-            {
-                told.Restart();
-                await Console.Error.WriteLineAsync($"restoring: {state}");
-            }
+    public async Task DoAsync(RestoreTest.Step step, CancellationToken cancellation)
+    {
+        switch (step)
+        {
+            case RestoreTest.Step.Create:
+                (_supervisor, _scratch) = (await create(), RestoreTest.Scratch.Exists);
+                break;
+            case RestoreTest.Step.Await when _told.Elapsed > TimeSpan.FromSeconds(10):
+                _told.Restart();
+                await Console.Error.WriteLineAsync($"restoring: {_state}");
+                break;
+            case RestoreTest.Step.Await:
+                await Task.Delay(PollPeriod, cancellation);
+                break;
+            default:
+                string stalled = $"it made no progress for {_unchanged.Elapsed.TotalMinutes:0} min: {_state}";
+                _failure = step == RestoreTest.Step.Pass ? null : step == RestoreTest.Step.FailOverdue ? stalled : _state;
+                _scratch = RestoreTest.Scratch.Judged;
+                break;
         }
     }
+
+    public ValueTask DisposeAsync() => _supervisor?.DisposeAsync() ?? ValueTask.CompletedTask;
 }

@@ -1,5 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
+using Grpc.Core;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
@@ -8,7 +11,8 @@ namespace Redoubt.Local.Branches;
 /// The supervisor's copy of storage's list of branches. All changes pass through here, so storage is asked only at the start, for
 /// <c>branch list</c>, and after a change whose outcome is unknown.
 /// </summary>
-internal sealed class BranchCatalog(BranchHost host) : IDisposable
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no handle.")]
+internal sealed class BranchCatalog(BranchHost host)
 {
     /// <summary>Why a branch refuses clients while <see cref="IsUndecided"/>.</summary>
     public const string OpenReset = "the outcome of its reset is open until a write quorum of storage answers";
@@ -24,8 +28,6 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
 
     /// <summary>The list, or which of its branches are being detached, has changed.</summary>
     public event Action? Changed;
-
-    public BranchClient Client { get; } = new(host);
 
     /// <summary>False until storage has answered.</summary>
     public bool IsKnown => _all is not null;
@@ -68,7 +70,6 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
         {
             try
             {
-                _isInDoubt |= Client.IsInDoubt;
                 _detaching = host.Folder.SettleDetaching();
             }
             finally
@@ -92,13 +93,6 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
             $"{host.Spec.Name} has no branch {UserText.Quote(name)}; ./redoubt branch list {host.Options} lists them.");
     }
 
-    /// <summary>Notes a branch that storage has made or changed. The caller holds the lock.</summary>
-    public void Put(Branch branch) =>
-        _all = [.. _all!.Where(b => b.Name != branch.Name && b.Volume != branch.Volume).Append(branch).OrderBy(b => b.CreatedUnixMs)];
-
-    /// <summary>Notes a branch that storage has deleted. The caller holds the lock.</summary>
-    public void Remove(string volume) => _all = [.. _all!.Where(branch => branch.Volume != volume)];
-
     /// <summary>Closes a branch until the lock is released; from then on the new cluster's files keep it closed.</summary>
     public void MarkDetaching(string volume, string cluster)
     {
@@ -113,7 +107,39 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
         Changed?.Invoke();
     }
 
-    public void Dispose() => Client.Dispose();
+    /// <summary>Makes a call, and notes what storage has made, changed or deleted. The caller holds the lock.</summary>
+    public async Task<CallResult> CallAsync(StorageCall call)
+    {
+        try
+        {
+            var result = await host.Client.CallAsync(host.Root, call, host.Stopping);
+            if (result.Branch is { } made)
+            {
+                _all = [.. _all!.Where(b => b.Name != made.Name && b.Volume != made.Volume).Append(made).OrderBy(b => b.CreatedUnixMs)];
+            }
+            else if (call is StorageCall.Delete delete)
+            {
+                _all = [.. _all!.Where(branch => branch.Volume != delete.Volume)];
+            }
+
+            return result;
+        }
+        catch (RpcException e)
+        {
+            var result = CallResult.Of(call, e);
+            _isInDoubt |= result.IsInDoubt;
+            return result;
+        }
+    }
+
+    /// <summary>The result, unless it is a failure.</summary>
+    /// <param name="result">Of a call.</param>
+    /// <param name="whenOpen">What to tell the user if the outcome is open.</param>
+    /// <exception cref="CliException">It is.</exception>
+    public CallResult Require(CallResult result, string whenOpen) => result.Error is not { } error ? result
+        : throw (!result.IsOpen ? LocalStorage.Refusal(error) : new CliException(
+            $"The outcome is open, because too few copies of {host.Spec.Name} answer ({error}): {whenOpen}; "
+            + $"see ./redoubt status {host.Options}"));
 
     private static bool HasExpired(Branch branch) => IsPast(branch.ExpiresUnixMs);
 
@@ -122,7 +148,8 @@ internal sealed class BranchCatalog(BranchHost host) : IDisposable
     private async Task ReadAsync()
     {
         var recorded = host.Folder.Volumes.ToHashSet();
-        var reply = await Client.ListAsync([.. recorded.Except((_all ?? []).Select(branch => branch.Volume))]);
+        var unlisted = recorded.Except((_all ?? []).Select(branch => branch.Volume));
+        var reply = await host.AskAsync(host.Client.ListBranchesAsync(host.Root, unlisted, host.Stopping));
         List<Branch> all = [.. reply.Branches.Where(branch => !branch.Hidden && !HasExpired(branch))];
         foreach (var branch in all.Where(b => b.Owner == BranchRecord.PlainOwner && !recorded.Contains(b.Volume)))
         {

@@ -2,6 +2,9 @@ using Redoubt.Control.Branches;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Branches;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
@@ -11,7 +14,7 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
 {
     public async Task<Branch> CreateAsync(BranchRequest request)
     {
-        string name = request.Name!, volume = Guid.NewGuid().ToString("D");
+        string name = request.Name!;
         if (catalog.Find(name) is not null)
         {
             throw new CliException($"{host.Spec.Name} has a branch {name} already; choose another name, or start it afresh with "
@@ -22,17 +25,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
             ? null
             : await catalog.RequireAsync(from);
         var inherited = parent is null ? null : host.Folder.Require(parent);
-        BranchScript[] own = request.Script is null ? []
-            : [new(volume, request.ScriptDatabase ?? host.Stored.AppDatabase ?? "postgres", request.Script)];
-        var record = BranchRecord.New(name, volume) with
+        string database = request.ScriptDatabase ?? host.Stored.AppDatabase ?? "postgres";
+        var wanted = new CreateBranchRequest { Name = name, MaxBytes = (ulong)(request.MaxBytes ?? 0) };
+        return await MakeAsync(wanted, parent, request.At, volume => BranchRecord.New(name, volume) with
         {
             ParentLineage = inherited?.Lineage,
-            Scripts = [.. inherited?.Scripts ?? [], .. own],
+            Scripts = [.. inherited?.Scripts ?? [], .. request.Script is { } sql ? [new(volume, database, sql)] : (BranchScript[])[]],
             SleepAfterMs = request.SleepAfterMs ?? BranchRecord.DefaultSleepAfterMs,
             ExpiresUnixMs = Expiry(request) ?? 0,
-        };
-        var wanted = new CreateBranchRequest { Volume = volume, MaxBytes = (ulong)(request.MaxBytes ?? 0) };
-        return await MakeAsync(wanted, record, parent, request.At);
+        });
     }
 
     /// <summary>Gives the name a new volume of its parent. The old volume stays if that is refused.</summary>
@@ -41,15 +42,13 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         var old = RequireOpen(await catalog.RequireAsync(request.Name!));
         var record = host.Folder.Require(old);
         var parent = old.ParentVolume == host.Root ? null : ParentOf(old, record);
-        string volume = Guid.NewGuid().ToString("D");
-        var own = record.Scripts.Where(script => script.Id == old.Volume).Select(script => script with { Id = volume });
-        record = record with
+        var inherited = parent is null ? [] : host.Folder.Require(parent).Scripts;
+        var wanted = new CreateBranchRequest { Name = old.Name, MaxBytes = old.MaxBytes, Replaces = old.Volume };
+        var made = await MakeAsync(wanted, parent, request.At, volume => record with
         {
-            Scripts = [.. parent is null ? [] : host.Folder.Require(parent).Scripts, .. own],
+            Scripts = [.. inherited, .. record.Scripts.Where(s => s.Id == old.Volume).Select(script => script with { Id = volume })],
             ExpiresUnixMs = old.ExpiresUnixMs,
-        };
-        var wanted = new CreateBranchRequest { Volume = volume, MaxBytes = old.MaxBytes, Replaces = old.Volume };
-        var made = await MakeAsync(wanted, record, parent, request.At);
+        });
         await computes.StopAsync(old.Volume);
         host.Folder.Delete(old.Volume);
         return made;
@@ -60,15 +59,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         var record = host.Folder.Require(branch);
         if (request.ExpiresAfterMs is not null || request.MaxBytes is not null)
         {
-            catalog.Client.RequireQuorum();
-            branch = await catalog.Client.UpdateAsync(new UpdateBranchRequest
+            host.RequireQuorum();
+            var result = await catalog.CallAsync(new StorageCall.Update(new UpdateBranchRequest
             {
                 Root = host.Root,
                 Volume = branch.Volume,
                 ExpiresUnixMs = Expiry(request) ?? branch.ExpiresUnixMs,
                 MaxBytes = (ulong?)request.MaxBytes ?? branch.MaxBytes,
-            });
-            catalog.Put(branch);
+            }));
+            branch = catalog.Require(result, "the change may still take effect, so repeat the command").Branch!;
         }
 
         record = record with { ExpiresUnixMs = branch.ExpiresUnixMs, SleepAfterMs = request.SleepAfterMs ?? record.SleepAfterMs };
@@ -79,9 +78,9 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
 
     public async Task DeleteAsync(Branch branch)
     {
-        catalog.Client.RequireQuorum();
-        _ = await catalog.Client.DeleteAsync(branch.Volume);
-        catalog.Remove(branch.Volume);
+        host.RequireQuorum();
+        var result = await catalog.CallAsync(new StorageCall.Delete(branch.Volume));
+        _ = catalog.Require(result, "the branch may still be deleted, so do not write to it, and repeat the command");
         await computes.StopAsync(branch.Volume);
         host.Folder.Delete(branch.Volume);
         host.Folder.DeleteNamed(branch.Name);
@@ -113,39 +112,15 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
             : throw new CliException($"Branch {child.Name} cannot be reset, because its parent {child.ParentName} has been deleted; "
                 + "keep it as it is, or delete it and create it again from another parent.");
 
-    private async Task<Branch> MakeAsync(CreateBranchRequest wanted, BranchRecord record, Branch? parent, BranchPoint? at)
+    private async Task<Branch> MakeAsync(CreateBranchRequest wanted, Branch? parent, BranchPoint? at, Func<string, BranchRecord> recordOf)
     {
-        catalog.Client.RequireQuorum();
-        (wanted.Root, wanted.Name, wanted.ParentVolume) = (host.Root, record.Name, parent?.Volume ?? host.Root);
-        (wanted.ExpiresUnixMs, wanted.Owner) = (record.ExpiresUnixMs, record.Owner);
+        host.RequireQuorum();
+        (wanted.Root, wanted.ParentVolume) = (host.Root, parent?.Volume ?? host.Root);
         await PlaceAsync(wanted, parent, at);
-
-        // The record comes first, so that no branch exists without its scripts.
-        host.Folder.Write(wanted.Volume, record);
-        try
-        {
-            var made = await catalog.Client.CreateAsync(wanted, WhenOpen(wanted));
-            catalog.Put(made);
-            return made;
-        }
-        catch (CliException) when (catalog.Client.IsOpen)
-        {
-            // A commit on the old volume would be lost if the reset took effect after all.
-            catalog.MarkUndecided(wanted.Name);
-            await computes.StopAsync(wanted.Replaces);
-            throw;
-        }
-        catch (CliException) when (!catalog.Client.IsInDoubt)
-        {
-            host.Folder.Delete(wanted.Volume);
-            throw;
-        }
+        var maker = new BranchMaker(host, catalog, computes, wanted, recordOf);
+        await Workflow.RunAsync(BranchCreation.Plan, maker, host.Stopping);
+        return maker.Result!.Branch!;
     }
-
-    private string WhenOpen(CreateBranchRequest wanted) => wanted.Replaces.Length == 0
-        ? $"once enough do, ./redoubt branch list {host.Options} shows whether branch {wanted.Name} was made"
-        : $"branch {wanted.Name} refuses clients until enough do, and is then reset if ./redoubt branch list -o json {host.Options} "
-            + $"shows the volume {wanted.Volume}, and unchanged otherwise";
 
     private async Task PlaceAsync(CreateBranchRequest wanted, Branch? parent, BranchPoint? at)
     {
@@ -170,9 +145,6 @@ internal sealed class BranchChanges(BranchHost host, BranchCatalog catalog, Bran
         }
     }
 
-    private async Task<bool> HasSnapshotAsync(string name)
-    {
-        using var snapshots = host.OpenSnapshots(host.Root);
-        return (await snapshots.ListAsync(host.Stopping)).Any(snapshot => snapshot.Name == name);
-    }
+    private async Task<bool> HasSnapshotAsync(string name) =>
+        (await host.AskAsync(host.Client.ListSnapshotsAsync(host.Root, host.Stopping))).Any(snapshot => snapshot.Name == name);
 }

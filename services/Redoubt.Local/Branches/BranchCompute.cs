@@ -4,14 +4,16 @@ using System.Diagnostics.CodeAnalysis;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Branches;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Branches;
 
-/// <summary>One life of a branch's compute: from a client's arrival until it has slept for long, has failed, or is stopped.</summary>
+/// <summary>One compute of <see cref="BranchDemand"/>: from a client's arrival until it is released, fails, or is stopped.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no handle.")]
-internal sealed class BranchCompute(BranchHost host, Branch branch)
+internal sealed class BranchCompute(BranchHost host, Branch branch) : IPlatform<BranchDemand.View, BranchDemand.Step>
 {
     /// <summary>Its role in a status.</summary>
     public const string Role = "branch";
@@ -30,7 +32,10 @@ internal sealed class BranchCompute(BranchHost host, Branch branch)
     private volatile ManagedProcess? _process;
     private volatile string? _failure;
     private volatile bool _isDiscarded;
+    private readonly Stopwatch _certified = new();
     private long _sleepAfterMs;
+    private LogFile? _log;
+    private ComputeReport? _report;
 
     public Branch Branch => branch;
 
@@ -78,93 +83,91 @@ internal sealed class BranchCompute(BranchHost host, Branch branch)
     /// <param name="ending">Called last, before <see cref="Ended"/> completes.</param>
     public async Task RunAsync(Action failed, Action ending)
     {
-        LogFile? log = null;
         try
         {
             try
             {
-                log = new LogFile(host.Paths.LogOf(NameOf(branch.Name)));
-                _failure = await WatchAsync(await StartAsync(log));
+                _log = new LogFile(host.Paths.LogOf(NameOf(branch.Name)));
+                await Workflow.RunAsync(BranchDemand.Plan, this, CancellationToken.None);
             }
             catch (Exception e)
                 when (e is CliException or IOException or UnauthorizedAccessException or TlsFilesException or Win32Exception)
             {
-                log?.Note(e.Message);
+                _log?.Note(e.Message);
                 _failure = e.Message;
-            }
-
-            if (_failure is not null)
-            {
                 failed();
+                await RemoveAsync();
+                await Task.Delay(RefusalTime, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-
-            await RemoveAsync(log);
-            await Task.Delay(_failure is null ? TimeSpan.Zero : RefusalTime, _stop.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         finally
         {
-            log?.Dispose();
+            _log?.Dispose();
             ending();
             _ended.SetResult();
         }
     }
 
-    private async Task<ManagedProcess> StartAsync(LogFile log)
+    /// <exception cref="CliException">It has failed.</exception>
+    public async Task<BranchDemand.View> ObserveAsync(CancellationToken cancellation)
     {
-        ManagedProcess process;
-        lock (_writing)
-        {
-            var record = host.Folder.Require(branch);
-            _sleepAfterMs = record.SleepAfterMs;
-            _process = process = new ManagedProcess(_files.Prepare(record), host.Spawner, log);
-        }
-
-        await process.StartAsync();
-        return process;
+        var process = _stop.IsCancellationRequested ? null : _process;
+        _report = process is null ? null : await host.Status.ProbeAsync(process);
+        string? said = _report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
+        return (_report?.ScriptError ?? said ?? process?.Failure) is { } failure ? throw new CliException(failure) : new BranchDemand.View(
+            MayRun: !_stop.IsCancellationRequested, _process is not null, IsWanted: !_certified.IsRunning, _report,
+            ReleaseAfter: _sleepAfterMs > 0 ? TimeSpan.FromMilliseconds(2 * _sleepAfterMs) : null);
     }
 
-    /// <returns>Why it has failed; null: it has slept for twice its idle time, or is asked to end.</returns>
-    private async Task<string?> WatchAsync(ManagedProcess process)
+    public async Task DoAsync(BranchDemand.Step step, CancellationToken cancellation)
     {
-        var certified = Stopwatch.StartNew();
-        while (!_stop.IsCancellationRequested)
+        switch (step)
         {
-            var report = await StatusReader.IsListeningAsync(process) ? await host.Status.AskComputeAsync(process) : null;
-            string? said = report is { State: ProcessStates.Failed, Message: [_, ..] message } ? message : null;
-            if ((report?.ScriptError ?? said ?? process.Failure) is { } failure)
-            {
-                return failure;
-            }
+            case BranchDemand.Step.Start:
+                lock (_writing)
+                {
+                    var record = host.Folder.Require(branch);
+                    _sleepAfterMs = record.SleepAfterMs;
+                    _process = new ManagedProcess(_files.Prepare(record), host.Spawner, _log!);
+                }
 
-            if (report is { State: ProcessStates.Sleeping } && _sleepAfterMs > 0 && report.SleepingMs >= 2 * _sleepAfterMs)
-            {
-                process.Note("it has slept for long, so the process and its cache are removed");
-                return null;
-            }
-
-            bool serves = report?.State is ProcessStates.Ready or ProcessStates.Sleeping;
-            if (serves)
-            {
-                process.MarkReady();
-            }
-
-            if (certified.Elapsed > CertificateAuthority.Lifetime / 2)
-            {
-                _files.IssueCertificates();
-                certified.Restart();
-            }
-
-            var pause = !serves && process.State != ProcessStates.Stopped ? StartingPoll
-                : _sleepAfterMs > 0 && _sleepAfterMs < LongestPoll.TotalMilliseconds ? TimeSpan.FromMilliseconds(_sleepAfterMs)
-                : LongestPoll;
-            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _certified.Start();
+                await _process.StartAsync();
+                break;
+            case BranchDemand.Step.Keep:
+                await KeepAsync(_process!);
+                break;
+            case BranchDemand.Step.Release:
+                _log!.Note("it has slept for long, so the process and its cache are removed");
+                await RemoveAsync();
+                break;
+            default:
+                await RemoveAsync();
+                break;
         }
-
-        return null;
     }
 
-    private async Task RemoveAsync(LogFile? log)
+    private async Task KeepAsync(ManagedProcess process)
+    {
+        bool serves = _report?.State is ProcessStates.Ready or ProcessStates.Sleeping;
+        if (serves)
+        {
+            process.MarkReady();
+        }
+
+        if (_certified.Elapsed > CertificateAuthority.Lifetime / 2)
+        {
+            _files.IssueCertificates();
+            _certified.Restart();
+        }
+
+        var pause = !serves && process.State != ProcessStates.Stopped ? StartingPoll
+            : _sleepAfterMs > 0 && _sleepAfterMs < LongestPoll.TotalMilliseconds ? TimeSpan.FromMilliseconds(_sleepAfterMs)
+            : LongestPoll;
+        await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task RemoveAsync()
     {
         ManagedProcess? process;
         lock (_writing)
@@ -186,7 +189,7 @@ internal sealed class BranchCompute(BranchHost host, Branch branch)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log?.Note($"{_files.Folder} stays until the cluster is started again: {e.Message}");
+            _log?.Note($"{_files.Folder} stays until the cluster is started again: {e.Message}");
         }
     }
 }

@@ -101,7 +101,7 @@ internal sealed class BranchComputes(BranchHost host, BranchCatalog catalog)
             }
 
             // A script may take any time, so only a missing quorum ends the wait.
-            catalog.Client.RequireQuorum();
+            host.RequireQuorum();
         }
     }
 

@@ -2,45 +2,87 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Branches;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
 namespace Redoubt.Local.Branches;
 
 /// <summary>
-/// The source's side of a detach. The branch is closed while it is marked and the new cluster's <c>cluster.json</c> names it as its
-/// source. Before that file is written, nothing has changed. The caller holds the catalog's lock.
+/// The source's side of one call of a <see cref="Detach"/>. The branch is closed while it is marked and the new cluster's
+/// <c>cluster.json</c> names it as its source. Before that file is written, nothing has changed. The caller holds the catalog's lock.
 /// </summary>
-internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, BranchComputes computes, BranchChanges changes)
+internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, BranchComputes computes, BranchChanges changes, string volume)
+    : IPlatform<Detach.View, Detach.Step>
 {
     private const string SnapshotPrefix = "detach-";
+    private Detach.View _view = new(Detach.Copy.Copying, AwaitsScripts: false, IsClosed: false, HasCompute: false, HasSnapshot: false);
+    private (ClusterSpec Spec, ClusterPaths Paths) _copy;
+
+    private Branch? Branch => catalog.Live.FirstOrDefault(b => b.Volume == volume);
 
     /// <summary>Closes a branch whose scripts have run, and writes the files of the cluster that copies it.</summary>
-    public async Task<Branch> BeginAsync(string volume, DetachTarget target)
+    public async Task<Branch> BeginAsync(DetachTarget target)
     {
-        var branch = changes.RequireOpen(catalog.Live.FirstOrDefault(b => b.Volume == volume)
-            ?? throw new CliException("The branch has just been reset or deleted; run the command again."));
+        var branch = changes.RequireOpen(
+            Branch ?? throw new CliException("The branch has just been reset or deleted; run the command again."));
         var (paths, of) = (new ClusterPaths(target.Folder), host.Stored);
         SnapshotRestore.RequireNew(target.Name, paths);
-        if (RestoreFiles.Needing(host.Paths, of).Contains(target.Name))
+        SnapshotRestore.RequireUnusedName(host.Paths, of, target.Name);
+        _copy = (SnapshotRestore.Like(of, target.Name, target.Port, groups: null) with { Primary = "compute", Replicas = [] }, paths);
+        host.RequireQuorum();
+        await Workflow.RunAsync(Detach.Plan, this, host.Stopping);
+        return Branch ?? branch;
+    }
+
+    /// <summary>Drops the snapshot that the new cluster has read, and then the branch if that cluster has it all.</summary>
+    public Task EndAsync(string cluster, bool isCopied)
+    {
+        // A branch that has been open since the snapshot may have commits that the copy lacks.
+        string? into = catalog.DetachedInto(volume);
+        var copy = isCopied && into == cluster ? Detach.Copy.Complete : Detach.Copy.Gone;
+        _view = _view with { Copy = copy, IsClosed = true, HasSnapshot = true };
+        return Branch is null || (into ?? cluster) != cluster ? Task.CompletedTask : Workflow.RunAsync(Detach.Plan, this, host.Stopping);
+    }
+
+    public Task<Detach.View> ObserveAsync(CancellationToken cancellation) =>
+        Task.FromResult(_view with { HasCompute = computes.Of(volume) is not null });
+
+    public async Task DoAsync(Detach.Step step, CancellationToken cancellation)
+    {
+        switch (step)
         {
-            throw new CliException(
-                $"Another cluster that is called {target.Name} still copies pages from {of.Name}; choose another name with --as.",
-                CliException.WrongUsage);
+            case Detach.Step.Close:
+                catalog.MarkDetaching(volume, _copy.Spec.Name);
+                _view = _view with { IsClosed = true };
+                break;
+            case Detach.Step.StopCompute:
+                await computes.StopAsync(volume);
+                break;
+            case Detach.Step.TakeSnapshot:
+                await DeleteSnapshotsAsync();
+                await WriteCopyAsync(_copy.Spec, _copy.Paths);
+                _view = _view with { HasSnapshot = true };
+                break;
+            case Detach.Step.Finish or Detach.Step.Reopen:
+                await DeleteSnapshotsAsync();
+                await (step == Detach.Step.Finish && Branch is { } branch ? changes.DeleteAsync(branch) : Task.CompletedTask);
+                _view = _view with { Copy = Detach.Copy.Gone, IsClosed = false };
+                break;
         }
+    }
 
-        var spec = SnapshotRestore.Like(of, target.Name, target.Port, groups: null) with { Primary = "compute", Replicas = [] };
-        catalog.Client.RequireQuorum();
-        catalog.MarkDetaching(volume, target.Name);
-        await computes.StopAsync(volume);
-
-        using var snapshots = host.OpenSnapshots(volume);
-        await DeleteSnapshotsAsync(snapshots);
+    private async Task WriteCopyAsync(ClusterSpec spec, ClusterPaths paths)
+    {
+        var (branch, of) = (Branch ?? throw new CliException("The branch has just expired."), host.Stored);
         string name = SnapshotPrefix + Guid.NewGuid().ToString("N")[..8];
-        var pin = await snapshots.CreateAsync(name, "", $"cluster {target.Name}, until all is copied", host.Stopping);
+        var take = new StorageCall.TakeSnapshot(volume, name, $"cluster {spec.Name}, until all is copied");
+        var pin = (await host.AskAsync(host.Client.CallAsync(host.Root, take, host.Stopping))).Snapshot!;
         if (branch.ExpiresUnixMs != 0)
         {
-            branch = await changes.UpdateAsync(branch, new BranchRequest(BranchVerb.Update) { ExpiresAfterMs = 0 });
+            _ = await changes.UpdateAsync(branch, new BranchRequest(BranchVerb.Update) { ExpiresAfterMs = 0 });
         }
 
         var from = new RestoredFrom(of.Name, host.Paths.Folder, Guid.Parse(volume), new Lsn(pin.Lsn).ToString(), pin.Id, name, of.Groups)
@@ -52,39 +94,17 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
         Directory.CreateDirectory(paths.Logs);
         RestoreFiles.IssueCertificate(host.Paths, host.Spec, paths, branch: volume);
         RestoreFiles.Write(paths, from, host.Spec.WithoutTls, host.Storage.Select(p => p.Is.Endpoint!));
-        RestoreFiles.Register(host.Paths, target.Name, paths);
-        host.Folder.MarkDetaching(volume, target.Name);
+        RestoreFiles.Register(host.Paths, spec.Name, paths);
+        host.Folder.MarkDetaching(volume, spec.Name);
         (spec with { RestoredFrom = from, CopyId = spec.Volume, WithoutTls = host.Spec.WithoutTls }).Save(paths.Spec);
-        return branch;
     }
 
-    /// <summary>Drops the snapshot that the new cluster has read, and then the branch if that cluster has it all.</summary>
-    public async Task EndAsync(string volume, string cluster, bool isCopied)
+    private async Task DeleteSnapshotsAsync()
     {
-        string? into = catalog.DetachedInto(volume);
-        if (catalog.Live.FirstOrDefault(b => b.Volume == volume) is not { } branch || (into ?? cluster) != cluster)
+        var all = await host.AskAsync(host.Client.ListSnapshotsAsync(volume, host.Stopping));
+        foreach (var left in all.Where(snapshot => snapshot.Name.StartsWith(SnapshotPrefix, StringComparison.Ordinal)))
         {
-            return;
-        }
-
-        using var snapshots = host.OpenSnapshots(volume);
-        await DeleteSnapshotsAsync(snapshots);
-
-        // A branch that has been open since the snapshot may have commits that the copy lacks.
-        if (isCopied && into is not null)
-        {
-            await changes.DeleteAsync(branch);
-        }
-    }
-
-    private async Task DeleteSnapshotsAsync(SnapshotClient snapshots)
-    {
-        foreach (var left in await snapshots.ListAsync(host.Stopping))
-        {
-            if (left.Name.StartsWith(SnapshotPrefix, StringComparison.Ordinal))
-            {
-                _ = await snapshots.DeleteAsync(left.Name, host.Stopping);
-            }
+            _ = await host.AskAsync(host.Client.CallAsync(host.Root, new StorageCall.DropSnapshot(volume, left.Name), host.Stopping));
         }
     }
 }

@@ -1,6 +1,7 @@
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
-using Redoubt.Local.Snapshots;
+using Redoubt.Orchestration.Storage;
+using Redoubt.Processes;
 
 namespace Redoubt.Local.Branches;
 
@@ -9,6 +10,7 @@ namespace Redoubt.Local.Branches;
 /// <param name="Paths">Where it is.</param>
 /// <param name="Spawner">Starts processes.</param>
 /// <param name="Status">Asks them.</param>
+/// <param name="Client">Calls storage.</param>
 /// <param name="Processes">Storage in index order, then the primary, as they are now.</param>
 /// <param name="Gateway">The gateway, if there is one now.</param>
 /// <param name="StartGateway">Starts one beside the running primary.</param>
@@ -18,6 +20,7 @@ internal sealed record BranchHost(
     ClusterPaths Paths,
     Spawner Spawner,
     StatusReader Status,
+    StorageClient Client,
     Func<IReadOnlyList<ManagedProcess>> Processes,
     Func<ManagedProcess?> Gateway,
     Func<LocalGatewaySpec, Task> StartGateway,
@@ -35,9 +38,17 @@ internal sealed record BranchHost(
     /// <summary>The cluster as its file has it now: <c>up</c> changes it while the cluster runs.</summary>
     public ClusterSpec Stored => ClusterSpec.Load(Paths.Spec) ?? Spec;
 
-    /// <summary>The snapshots of the cluster or of a branch.</summary>
-    public SnapshotClient OpenSnapshots(string volume) => new(
-        Spec with { Volume = Guid.Parse(volume) },
-        Storage.Where(p => p.Pid is not null).Select(p => (p.Is.Name, p.Is.Endpoint!)),
-        Paths.Identity(Spec));
+    /// <exception cref="CliException">Storage refuses the call, or does not answer.</exception>
+    public Task<T> AskAsync<T>(Task<T> call) => LocalStorage.AskAsync(call, Spec.Name, Options);
+
+    /// <summary>Refuses a change at once, with nothing stored, while too few storage processes run.</summary>
+    public void RequireQuorum()
+    {
+        var down = Storage.Where(p => p.Pid is null).Select(p => p.Is.Name).ToList();
+        if (Spec.Copies - down.Count < Spec.WriteQuorum)
+        {
+            throw new CliException($"Branches need {Plural.Of(Spec.WriteQuorum, "copy", "copies")}, and "
+                + $"{string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} down; see ./redoubt status {Options}");
+        }
+    }
 }

@@ -21,7 +21,6 @@ internal sealed class LocalBranches : IAsyncDisposable
     private readonly BranchCatalog _catalog;
     private readonly BranchRouting _routing;
     private readonly BranchChanges _changes;
-    private readonly BranchDetach _detach;
     private readonly BranchListing _listing;
     private readonly ChangeSignal _changed = new();
     private readonly SemaphoreSlim _addingGateway = new(1);
@@ -35,10 +34,11 @@ internal sealed class LocalBranches : IAsyncDisposable
         Computes = new BranchComputes(_host, _catalog);
         _routing = new BranchRouting(_host, _catalog, Computes);
         _changes = new BranchChanges(_host, _catalog, Computes);
-        _detach = new BranchDetach(_host, _catalog, Computes, _changes);
         _listing = new BranchListing(_host, _catalog, Computes);
         _catalog.Changed += _changed.Raise;
         Computes.Changed += _changed.Raise;
+        _catalog.Changed += _routing.StartWanted;
+        Computes.Changed += _routing.StartWanted;
 
         // It may be a gateway, which has no list yet.
         host.Spawner.Started += _changed.Raise;
@@ -50,7 +50,7 @@ internal sealed class LocalBranches : IAsyncDisposable
     public void Start()
     {
         _host.Folder.DeleteComputeFolders();
-        _running = Task.WhenAll(Task.Run(ReadAsync), Task.Run(ApplyAsync), Task.Run(() => _routing.RunAsync(_changed, _host.Stopping)));
+        _running = Task.WhenAll(Task.Run(ReadAsync), Task.Run(ApplyAsync));
     }
 
     /// <summary>Has the background work look again, as after the gateway has changed.</summary>
@@ -94,7 +94,6 @@ internal sealed class LocalBranches : IAsyncDisposable
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Computes.CloseAsync();
         _routing.Dispose();
-        _catalog.Dispose();
         _stop.Dispose();
     }
 
@@ -140,12 +139,13 @@ internal sealed class LocalBranches : IAsyncDisposable
     {
         // Outside the lock: the scripts may run for long.
         string volume = (await StartComputeAsync(request)).Branches[0].Volume;
-        return await ChangeAsync(() => _detach.BeginAsync(volume, request.Target!));
+        return await ChangeAsync(() => new BranchDetach(_host, _catalog, Computes, _changes, volume).BeginAsync(request.Target!));
     }
 
     private Task<BranchAnswer> EndDetachAsync(BranchRequest request) => _catalog.LockedAsync(async () =>
     {
-        await _detach.EndAsync(request.Name!, request.Copy!, isCopied: request.Verb == BranchVerb.EndDetach);
+        await new BranchDetach(_host, _catalog, Computes, _changes, request.Name!)
+            .EndAsync(request.Copy!, isCopied: request.Verb == BranchVerb.EndDetach);
         return new BranchAnswer([]);
     });
 

@@ -39,7 +39,10 @@ internal static class ClusterFiles
     /// <summary>The user's parameters, with the level that the cluster's streams need.</summary>
     public static IReadOnlyDictionary<string, string> ParametersOf(ClusterSpec spec, ClusterPaths paths) =>
         new StreamFolder(paths).Names().Count == 0 ? spec.Parameters
-        : new Dictionary<string, string>(spec.Parameters.Where(given => !given.Key.Equals("wal_level", StringComparison.OrdinalIgnoreCase))) { ["wal_level"] = "logical" };
+        : new Dictionary<string, string>(spec.Parameters.Where(given => !given.Key.Equals("wal_level", StringComparison.OrdinalIgnoreCase)))
+        {
+            ["wal_level"] = "logical",
+        };
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 

@@ -79,6 +79,9 @@ internal sealed class StatusReader : IDisposable
     /// <summary>A compute's status; null: it does not answer.</summary>
     public Task<ComputeReport?> AskComputeAsync(ManagedProcess process) => AskAsync(process, StatusJson.Compute);
 
+    /// <summary>The same for one that may not listen yet, without the cost of a failed request.</summary>
+    public async Task<ComputeReport?> ProbeAsync(ManagedProcess process) => await IsListeningAsync(process) ? await AskComputeAsync(process) : null;
+
     /// <summary>A storage process's status; null: it does not answer.</summary>
     public Task<StorageReport?> AskStorageAsync(ManagedProcess process) => AskAsync(process, StatusJson.Storage);
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Redoubt.Control.Streams;
 using Redoubt.Control.Values;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Local.Clusters;
 
@@ -57,10 +58,7 @@ internal static class StreamDestination
     public static bool IsShared(StreamDefinition one, StreamDefinition other) => (one.Kafka, other.Kafka) switch
     {
         (null, null) => Resolve(one.Folder!) == Resolve(other.Folder!),
-
-        // Kafka takes '.' and '_' in a topic's name for the same character.
-        ({ } a, { } b) => one.TopicPrefix.Replace('.', '_') == other.TopicPrefix.Replace('.', '_')
-            && a.Brokers.Intersect(b.Brokers, StringComparer.OrdinalIgnoreCase).Any(),
+        ({ } a, { } b) => StreamLife.ShareTopics(one.TopicPrefix, a.Brokers, other.TopicPrefix, b.Brokers),
         _ => false,
     };
 

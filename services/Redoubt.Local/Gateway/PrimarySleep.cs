@@ -2,15 +2,18 @@ using System.Diagnostics;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Computes;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Gateway;
 
-/// <summary>Asks the primary's agent to sleep or to wake, by signal, and waits for the outcome (docs/internals/sleep.md).</summary>
+/// <summary>One <see cref="SleepRequest"/>, sent by signal, and the wait for its outcome (docs/internals/sleep.md).</summary>
 /// <param name="cluster">The cluster's name.</param>
 /// <param name="primary">The process that is the primary now.</param>
 /// <param name="status">Asks it.</param>
 internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary, StatusReader status)
+    : IPlatform<SleepRequest.View, SleepRequest.Step>
 {
     private const int SleepSignal = 12; // SIGUSR2
     private const int WakeSignal = 28; // SIGWINCH
@@ -20,54 +23,45 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
 
     /// <summary>A reason that was last seen earlier in a request has passed: the agent may be in a slow shutdown.</summary>
     private static readonly TimeSpan ReasonCountsFrom = TimeSpan.FromSeconds(7);
-
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private SleepRequest.Goal _goal;
+    private (int? Pid, ComputeReport? Report) _seen;
+
+    /// <summary>An agent that is waking still says sleeping, but for 0 ms.</summary>
+    private bool IsAsleep => _seen.Report is { State: ProcessStates.Sleeping } report
+        && (report.SleepingMs > 0 || _goal == SleepRequest.Goal.Wake);
 
     /// <summary>Returns when the primary sleeps.</summary>
     /// <exception cref="CliException">Something keeps it awake, or it does not run.</exception>
     public async Task<string> SleepAsync(CancellationToken cancellation)
     {
-        var sinceRequest = new Stopwatch();
-        (int Pid, long Epoch)? asked = null;
-        string? reason = null;
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, cancellation))
+        for (string already = " already"; ; already = "")
         {
-            var process = primary();
-            var report = await status.AskComputeAsync(process);
-
-            // An agent that is waking still says sleeping, but for 0 ms.
-            if (report is { State: ProcessStates.Sleeping, SleepingMs: > 0 })
+            await RequestAsync(SleepRequest.Goal.Sleep, cancellation);
+            var (asked, sinceRequest) = (_seen, Stopwatch.StartNew());
+            string? reason = null;
+            while (!IsAsleep && _seen.Pid == asked.Pid && sinceRequest.Elapsed < RequestLifetime)
             {
-                return $"{cluster} is sleeping{(asked is null ? " already" : "")}; a connection to its gateway wakes it.";
-            }
-
-            if (report is { Role: ProcessRoles.Primary, State: ProcessStates.Ready } && process.Pid is { } pid)
-            {
-                if (asked?.Pid == pid && report.Epoch > asked.Value.Epoch)
+                await DoAsync(SleepRequest.Step.Await, cancellation);
+                (already, bool isAwake) = ("", (await AskAsync()).IsAwake && _seen.Pid == asked.Pid);
+                if (isAwake && _seen.Report!.Epoch > asked.Report!.Epoch)
                 {
                     return $"{cluster} has slept, and a client has woken it.";
                 }
 
-                reason = sinceRequest.Elapsed < ReasonCountsFrom ? null : report.KeptAwakeBy ?? reason;
-                if (asked?.Pid != pid || sinceRequest.Elapsed > RequestLifetime)
-                {
-                    if (asked?.Pid == pid && reason is not null)
-                    {
-                        throw new CliException($"{cluster} stays awake, because {reason.TrimEnd('.')}; try again later.");
-                    }
-
-                    // Only an agent that answers has its handler: the signal would end one that is just starting.
-                    _ = ProcessTree.Signal(pid, SleepSignal);
-                    asked = (pid, report.Epoch);
-                    sinceRequest.Restart();
-                }
+                reason = !isAwake || sinceRequest.Elapsed < ReasonCountsFrom ? null : _seen.Report!.KeptAwakeBy ?? reason;
             }
 
-            if (clock.Elapsed > Deadline || (report is null && !await process.IsKeptAliveAsync()))
+            if (IsAsleep)
             {
-                throw new CliException(
-                    $"{cluster} does not go to sleep: {process.Is.Name} is {report?.State ?? process.State}; see ./redoubt status.");
+                return $"{cluster} is sleeping{already}; a connection to its gateway wakes it.";
+            }
+
+            if (reason is not null)
+            {
+                throw new CliException($"{cluster} stays awake, because {reason.TrimEnd('.')}; try again later.");
             }
         }
     }
@@ -76,31 +70,50 @@ internal sealed class PrimarySleep(string cluster, Func<ManagedProcess> primary,
     /// <exception cref="CliException">It is not ready in time.</exception>
     public async Task WakeAsync(CancellationToken cancellation)
     {
-        if (await status.SaysAsync(primary()) is not (ProcessRoles.Primary, ProcessStates.Sleeping or ProcessStates.Ready))
+        if (await status.SaysAsync(primary()) is (ProcessRoles.Primary, ProcessStates.Sleeping or ProcessStates.Ready))
         {
-            return;
+            await RequestAsync(SleepRequest.Goal.Wake, cancellation);
         }
+    }
 
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(PollInterval, cancellation))
+    /// <summary>A request that is handled leaves what was seen before its signal.</summary>
+    public async Task<SleepRequest.View> ObserveAsync(CancellationToken cancellation) =>
+        _goal == SleepRequest.Goal.None ? new(_goal, false, false) : await AskAsync();
+
+    private async Task<SleepRequest.View> AskAsync()
+    {
+        var process = primary();
+        _seen = (process.Pid, await status.AskComputeAsync(process));
+        return new(_goal, IsAsleep, _seen.Report is { Role: ProcessRoles.Primary, State: ProcessStates.Ready });
+    }
+
+    public async Task DoAsync(SleepRequest.Step step, CancellationToken cancellation)
+    {
+        switch (step)
         {
-            var process = primary();
-            var report = await status.AskComputeAsync(process);
-            if (report?.State is ProcessStates.Sleeping or ProcessStates.Ready && process.Pid is { } pid)
-            {
-                // One that is ready may be about to sleep: the signal restarts its idle time.
-                _ = ProcessTree.Signal(pid, WakeSignal);
-            }
-
-            if (report?.State == ProcessStates.Ready)
-            {
-                return;
-            }
-
-            if (clock.Elapsed > Deadline)
-            {
-                string why = report?.Message is [_, ..] message ? $" ({message})" : "";
+            case SleepRequest.Step.OrderSleep or SleepRequest.Step.OrderWake:
+                // Only an agent that answers has its handler: the signal would end one that is just starting.
+                _ = ProcessTree.Signal(_seen.Pid ?? 0, step == SleepRequest.Step.OrderSleep ? SleepSignal : WakeSignal);
+                break;
+            case SleepRequest.Step.Record:
+                _goal = SleepRequest.Goal.None;
+                break;
+            case var _ when _goal == SleepRequest.Goal.Wake && _clock.Elapsed > Deadline:
+                string why = _seen.Report?.Message is [_, ..] message ? $" ({message})" : "";
                 throw new CliException($"{cluster} did not wake within {Deadline.TotalSeconds:0} s{why}; see ./redoubt status.");
-            }
+            case var _ when _goal != SleepRequest.Goal.Wake
+                && (_clock.Elapsed > Deadline || (_seen.Report is null && !await primary().IsKeptAliveAsync())):
+                string state = _seen.Report?.State ?? primary().State;
+                throw new CliException($"{cluster} does not go to sleep: {primary().Is.Name} is {state}; see ./redoubt status.");
+            default:
+                await Task.Delay(PollInterval, cancellation);
+                break;
         }
+    }
+
+    private Task RequestAsync(SleepRequest.Goal goal, CancellationToken cancellation)
+    {
+        _goal = goal;
+        return Workflow.RunAsync(SleepRequest.Plan, this, cancellation);
     }
 }

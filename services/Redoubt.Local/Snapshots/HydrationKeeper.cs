@@ -3,6 +3,9 @@ using Redoubt.Control.Status;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Restores;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Snapshots;
 
@@ -11,39 +14,56 @@ namespace Redoubt.Local.Snapshots;
 /// <param name="spec">What it is.</param>
 /// <param name="status">How it is.</param>
 /// <param name="log">Where it is said.</param>
-internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func<Task<ClusterStatus>> status, LogFile log)
+internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func<Task<ClusterStatus>> status, LogFile log) : IPlatform<Hydration.View, Hydration.Step>
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private RestoredFrom? _from = spec.RestoredFrom;
     private string? _said;
 
     /// <summary>Until it is done, or cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(LookEvery);
-        try
+        while (_from is not null && !cancellation.IsCancellationRequested)
         {
-            while (spec.RestoredFrom is { } from && await timer.WaitForNextTickAsync(cancellation))
+            try
             {
-                try
-                {
-                    var storage = (await status()).Processes.Where(p => p.Role == ProcessRoles.Storage).ToList();
-                    if (storage.All(p => p is { State: ProcessStates.Ready, Segments: { Count: > 0 } segments } && segments.All(s => s.Hydrating is null && s.State == SegmentStates.Complete)))
-                    {
-                        await LetGoAsync(from, cancellation);
-                        return;
-                    }
-
-                    await FollowAsync(from, cancellation);
-                }
-                catch (Exception e) when (e is CliException or IOException)
-                {
-                    Say(e.Message);
-                }
+                await Workflow.RunAsync(Hydration.Plan, this, cancellation);
+            }
+            catch (Exception e) when (e is CliException or IOException)
+            {
+                Say(e.Message);
+            }
+            catch (OperationCanceledException)
+            {
+                // The cluster stops.
             }
         }
-        catch (OperationCanceledException)
+    }
+
+    public async Task<Hydration.View> ObserveAsync(CancellationToken cancellation)
+    {
+        await Task.Delay(LookEvery, cancellation);
+        return new(_from is null, [.. (await status()).Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => new CopyView(
+            p.Name, p.State == ProcessStates.Ready, p is { State: ProcessStates.Ready, Segments.Count: > 0 } && p.Segments.All(s => s.State == SegmentStates.Complete),
+            p.Segments?.Any(s => s.Hydrating is not null) == true))]);
+    }
+
+    public async Task DoAsync(Hydration.Step step, CancellationToken cancellation)
+    {
+        var from = _from!;
+        switch (step)
         {
-            // The cluster stops.
+            case Hydration.Step.FollowSource when from.Origin is VolumeOrigin.Snapshot { Holder: { } folder }
+                && await ControlClient.TryAskAsync(new ClusterPaths(folder), new ControlRequest("status"), cancellation) is { Status: { } source }:
+                RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => p.Endpoint!));
+                break;
+            case Hydration.Step.ReleaseSource when await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem:
+                throw new CliException($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
+            case Hydration.Step.Record:
+                (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
+                _from = null;
+                log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster no longer needs its source");
+                break;
         }
     }
 
@@ -54,26 +74,6 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
         {
             await Console.Error.WriteLineAsync($"{from.Cluster} keeps the versions of its snapshot for {spec.Name} until ./redoubt snapshot delete {from.PinName} {new ClusterPaths(from.Folder!).Options(from.Cluster)} ({problem}).");
         }
-    }
-
-    private async Task FollowAsync(RestoredFrom from, CancellationToken cancellation)
-    {
-        if (from.Origin is VolumeOrigin.Snapshot { Holder: { } folder } && await ControlClient.TryAskAsync(new ClusterPaths(folder), new ControlRequest("status"), cancellation) is { Status: { } source })
-        {
-            RestoreFiles.Write(paths, from, spec.WithoutTls, source.Processes.Where(p => p.Role == ProcessRoles.Storage).Select(p => p.Endpoint!));
-        }
-    }
-
-    private async Task LetGoAsync(RestoredFrom from, CancellationToken cancellation)
-    {
-        while (await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem)
-        {
-            Say($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
-            await Task.Delay(LookEvery, cancellation);
-        }
-
-        (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
-        log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster no longer needs its source");
     }
 
     /// <returns>Why not; null: it is done, or the source is gone.</returns>

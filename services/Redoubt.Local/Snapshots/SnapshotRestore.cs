@@ -30,6 +30,17 @@ internal static class SnapshotRestore
         }
     }
 
+    /// <exception cref="CliException">The source keeps pages for another cluster of that name.</exception>
+    public static void RequireUnusedName(ClusterPaths source, ClusterSpec of, string name)
+    {
+        if (RestoreFiles.Needing(source, of).Contains(name))
+        {
+            throw new CliException(
+                $"Another cluster that is called {name} still copies pages from {of.Name}; choose another name with --as.",
+                CliException.WrongUsage);
+        }
+    }
+
     /// <summary>A cluster like the source, which begins with one of its snapshots.</summary>
     /// <exception cref="CliException">The source does not run, there is no such snapshot, or the new cluster is there.</exception>
     public static async Task<ClusterSpec> PrepareAsync(
@@ -70,13 +81,7 @@ internal static class SnapshotRestore
         var status = await ControlClient.StatusAsync(source, cancellation);
         var of = ClusterSpec.Load(source.Spec)!;
         string name = spec.Name;
-        if (RestoreFiles.Needing(source, of).Contains(name))
-        {
-            throw new CliException(
-                $"Another cluster that is called {name} still copies pages from {of.Name}; choose another name with --as.",
-                CliException.WrongUsage);
-        }
-
+        RequireUnusedName(source, of, name);
         using var client = await SnapshotClient.OpenAsync(source, cancellation);
 
         // A restore that was broken off before there was a cluster has left one that nobody needs.

@@ -5,6 +5,7 @@ using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Local.Streams;
 
@@ -78,7 +79,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     /// <summary>Gives the streams the addresses that the gateway and storage have now.</summary>
     public Task FollowClusterAsync() => AloneAsync(async () =>
     {
-        await Task.WhenAll(_streams.Select(stream => stream.FollowClusterAsync()));
+        await Task.WhenAll(_streams.Select(stream => stream.UpdateAsync()));
         return null;
     });
 
@@ -133,7 +134,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
                 + $"./redoubt promote {host.Options} gives it one.");
         }
 
-        if (WalLevel.IsKeptLower(spec))
+        if (StreamLife.IsLevelTooLow(spec.Parameters))
         {
             throw new CliException($"A stream needs wal_level = logical, and the manifest of {spec.Name} sets it to replica; "
                 + "remove that parameter, and run ./redoubt up -f again.");
@@ -231,7 +232,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
 
         var record = before with { Definition = stream };
         host.Folder.Write(record, secrets);
-        await running.ChangeAsync(record);
+        await running.UpdateAsync(record);
         return null;
     }
 
@@ -265,7 +266,7 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
         if (!running.Record.IsDeleting)
         {
             host.Folder.Write(running.Record with { IsDeleting = true });
-            await running.ChangeAsync(running.Record with { IsDeleting = true });
+            await running.UpdateAsync(running.Record with { IsDeleting = true });
             _deletions.Add(RemoveWhenDroppedAsync(running));
         }
 
@@ -289,7 +290,8 @@ internal sealed class LocalStreams(StreamHost host) : IAsyncDisposable
     {
         try
         {
-            while (await stream.AskAsync() is not { State: StreamStates.Dropped })
+            while (StreamLife.Plan(new(IsDeleted: true, HasProcess: true, IsCurrent: true, (await stream.AskAsync())?.State))
+                is [StreamLife.Step.AwaitDrop])
             {
                 await Task.Delay(DropInterval, _stop.Token);
             }

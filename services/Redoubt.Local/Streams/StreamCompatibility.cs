@@ -1,5 +1,6 @@
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Local.Streams;
 
@@ -20,7 +21,7 @@ internal static class StreamCompatibility
                 CliException.WrongUsage);
         }
 
-        if (WalLevel.IsKeptLower(spec) && new StreamFolder(paths).Names() is [var first, ..])
+        if (StreamLife.IsLevelTooLow(spec.Parameters) && new StreamFolder(paths).Names() is [var first, ..])
         {
             throw manifest.Refusal(
                 "spec.postgres.parameters.wal_level",

@@ -4,11 +4,13 @@ using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration;
+using Redoubt.Orchestration.Streams;
 
 namespace Redoubt.Local.Streams;
 
 /// <summary>The two processes of a stream, <c>stream-NAME</c> and <c>stream-NAME-reader</c>. One caller changes them at a time.</summary>
-internal sealed class StreamProcesses : IAsyncDisposable
+internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.Step>, IAsyncDisposable
 {
     public const string StreamRole = "stream", ReaderRole = "reader";
 
@@ -20,6 +22,12 @@ internal sealed class StreamProcesses : IAsyncDisposable
     private readonly int[] _ports = FreePorts.Take(2);
     private readonly LogFile _streamLog, _readerLog;
     private volatile StreamRecord _record;
+
+    /// <summary>A record that the stream's process does not have yet. It may differ in its credentials alone.</summary>
+    private StreamRecord? _wanted;
+
+    /// <summary>Stopped for a restart. One that a drill has stopped stays so; one that has given up gets another chance.</summary>
+    private List<(ManagedProcess Process, ManagedProcess.Definition Wanted, bool Starts)> _stopped = [];
 
     /// <summary>A process that is stopped is so for a moment, or for good, and by no drill.</summary>
     private volatile bool _isChanging = true;
@@ -54,20 +62,47 @@ internal sealed class StreamProcesses : IAsyncDisposable
         _isChanging = false;
     }
 
-    /// <summary>Restarts the stream's process with another record, or with other credentials.</summary>
-    public Task ChangeAsync(StreamRecord record) => RestartAsync(Stream, DefineStream(record), () => _record = record);
-
-    /// <summary>Restarts a process that has an outdated address of the gateway or of storage.</summary>
-    public async Task FollowClusterAsync()
+    /// <summary>Restarts the processes that have an outdated address of the gateway or of storage.</summary>
+    /// <param name="record">Another record for the stream's process; null: it keeps its own.</param>
+    public async Task UpdateAsync(StreamRecord? record = null)
     {
-        foreach (var (process, wanted) in new[] { (Stream, DefineStream(_record)), (Reader, DefineReader()) })
+        _wanted = record;
+        try
         {
-            if (new[] { Variables.StreamGateway, Variables.Segments }
-                .Any(name => process.Is.Environment.GetValueOrDefault(name) != wanted.Environment.GetValueOrDefault(name)))
-            {
-                await RestartAsync(process, wanted);
-            }
+            await Workflow.RunAsync(StreamLife.Plan, this, CancellationToken.None);
         }
+        finally
+        {
+            (_wanted, _stopped, _isChanging) = (null, [], false);
+        }
+    }
+
+    /// <summary>The slot's drop is awaited apart from the restart, so that no command waits for it.</summary>
+    public Task<StreamLife.View> ObserveAsync(CancellationToken cancellation) =>
+        Task.FromResult(new StreamLife.View(IsDeleted: false, HasProcess: _stopped.Count == 0, IsCurrent: Outdated().Count == 0));
+
+    public async Task DoAsync(StreamLife.Step step, CancellationToken cancellation)
+    {
+        if (step == StreamLife.Step.Stop)
+        {
+            foreach (var (process, wanted) in Outdated())
+            {
+                _stopped.Add((process, wanted, await process.IsKeptAliveAsync() || process.State != ProcessStates.Stopped));
+                _isChanging = true;
+                await process.StopAsync(StopTimeout);
+            }
+
+            return;
+        }
+
+        (_record, _wanted) = (_wanted ?? _record, null);
+        foreach (var (process, wanted, starts) in Enumerable.Reverse(_stopped))
+        {
+            process.Become(wanted);
+            await (starts ? process.StartAsync() : Task.CompletedTask);
+        }
+
+        _stopped = [];
     }
 
     /// <summary>What the stream's process says; null: it does not answer.</summary>
@@ -159,23 +194,12 @@ internal sealed class StreamProcesses : IAsyncDisposable
 
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
-    /// <summary>A process that a drill has stopped stays stopped; one that has given up gets another chance.</summary>
-    private async Task RestartAsync(ManagedProcess process, ManagedProcess.Definition wanted, Action? stopped = null)
-    {
-        bool starts = await process.IsKeptAliveAsync() || process.State != ProcessStates.Stopped;
-        _isChanging = true;
-        try
-        {
-            await process.StopAsync(StopTimeout);
-            process.Become(wanted);
-            stopped?.Invoke();
-            await (starts ? process.StartAsync() : Task.CompletedTask);
-        }
-        finally
-        {
-            _isChanging = false;
-        }
-    }
+    private List<(ManagedProcess Process, ManagedProcess.Definition Wanted)> Outdated() =>
+    [
+        .. new[] { (Process: Stream, Wanted: DefineStream(_wanted ?? _record)), (Process: Reader, Wanted: DefineReader()) }
+            .Where(p => (p.Process == Stream && _wanted is not null) || new[] { Variables.StreamGateway, Variables.Segments }
+                .Any(name => p.Process.Is.Environment.GetValueOrDefault(name) != p.Wanted.Environment.GetValueOrDefault(name))),
+    ];
 
     /// <summary>Why a process does not run and will not by itself; null: it does, or will.</summary>
     private async Task<string?> AbsenceAsync(ManagedProcess process) =>

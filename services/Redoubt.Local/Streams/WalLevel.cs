@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Npgsql;
 using Redoubt.Control.Status;
 using Redoubt.Local.Children;
-using Redoubt.Local.Clusters;
 
 namespace Redoubt.Local.Streams;
 
@@ -12,10 +11,6 @@ internal static class WalLevel
     private const string Parameter = "wal_level", Logical = "logical";
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60), StartTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-
-    /// <summary>Whether the user has chosen a level at which nothing can be decoded.</summary>
-    public static bool IsKeptLower(ClusterSpec spec) =>
-        spec.Parameters.Any(given => IsLevel(given.Key) && !given.Value.Equals(Logical, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>The computes that must restart to get the level: replicas first, because any of them may become the primary.</summary>
     /// <exception cref="CliException">The primary takes no session.</exception>
@@ -68,8 +63,6 @@ internal static class WalLevel
             host.Changing.Release();
         }
     }
-
-    private static bool IsLevel(string name) => name.Equals(Parameter, StringComparison.OrdinalIgnoreCase);
 
     private static async Task<bool> IsLogicalAsync(NpgsqlConnection session, CancellationToken cancellation)
     {

@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Grpc.Net.Client;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
-using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Local.Supervision;
@@ -16,10 +15,12 @@ namespace Redoubt.Local.Supervision;
 /// </summary>
 /// <param name="spec">What the cluster is.</param>
 /// <param name="paths">Where it is.</param>
+/// <param name="client">Has the connections.</param>
 /// <param name="storage">The storage process of each copy, and one that is to replace one of them.</param>
 /// <param name="log">Gets each configuration, and failures.</param>
 internal sealed class LocalIssuer(
-    ClusterSpec spec, ClusterPaths paths, Func<(IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor)> storage, LogFile log)
+    ClusterSpec spec, ClusterPaths paths, StorageClient client,
+    Func<(IReadOnlyList<ManagedProcess> Copies, ManagedProcess? Successor)> storage, LogFile log)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(500);
@@ -33,10 +34,8 @@ internal sealed class LocalIssuer(
     /// <summary>A copy that is down does not see how far the others come, so the record has to (docs/decisions/0155).</summary>
     private static readonly TimeSpan DegradedPoll = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<string, GrpcChannel> _channels = [];
     private readonly Stopwatch _sinceChange = new();
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
-    private TlsIdentity? _identity;
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
 
     /// <summary>A process has been started, stopped or cut off. Once all are members, the issuer only polls until then.</summary>
@@ -116,11 +115,6 @@ internal sealed class LocalIssuer(
                 }
             }
         }
-
-        foreach (var channel in _channels.Values)
-        {
-            channel.Dispose();
-        }
     }
 
     private async Task<(List<ManagedProcess> Members, bool IsSettled)> RoundAsync(
@@ -151,20 +145,6 @@ internal sealed class LocalIssuer(
         return ([.. wanted.Where((_, copy) => round.Members[copy])], round.IsSettled && !isStarting);
     }
 
-    private StorageTarget TargetOf(ManagedProcess process, int copy)
-    {
-        string endpoint = process.Is.Endpoint!;
-        if (!_channels.TryGetValue(endpoint, out var channel))
-        {
-            _channels[endpoint] = channel = GrpcChannel.ForAddress(endpoint, new GrpcChannelOptions
-            {
-                HttpHandler = TlsIdentity.Use(new SocketsHttpHandler { UseProxy = false }, _identity ??= paths.Identity(spec)),
-                DisposeHttpClient = true,
-                InitialReconnectBackoff = Tick,
-                MaxReconnectBackoff = SlowPoll,
-            });
-        }
-
-        return new StorageTarget(copy, new SegmentService.SegmentServiceClient(channel)) { Address = endpoint };
-    }
+    private StorageTarget TargetOf(ManagedProcess process, int copy) =>
+        new(copy, new SegmentService.SegmentServiceClient(client.ChannelTo(process.Is.Endpoint!))) { Address = process.Is.Endpoint! };
 }

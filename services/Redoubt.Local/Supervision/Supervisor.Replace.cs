@@ -1,7 +1,7 @@
 using Redoubt.Control.Environments;
 using Redoubt.Control.Status;
-using Redoubt.Local.Branches;
 using Redoubt.Local.Children;
+using Redoubt.Orchestration.Storage;
 
 namespace Redoubt.Local.Supervision;
 
@@ -18,64 +18,16 @@ internal sealed partial class Supervisor
     public async Task<string> ReplaceAsync(string target)
     {
         var old = Only(Find(target), ProcessRoles.Storage, "replace");
-        if (_spec.Copies == 1)
-        {
-            throw new CliException("The only copy cannot be replaced: there is no peer to copy from; take a snapshot and restore it.");
-        }
-
         if (!await _replacing.WaitAsync(0))
         {
             throw new CliException("Another storage process is being replaced; wait until that is done.");
         }
 
+        var replacer = Replacer(old, CopyReplacement.Stage.Wanted);
         try
         {
-            foreach (var other in StorageProcesses().Copies.Where(p => p != old && Directory.Exists(_paths.Branches)))
-            {
-                await BranchRepair.WaitAsync(other, _status, _stop.Token);
-            }
-
-            var next = Successor(old.Is);
-            Directory.CreateDirectory(next.DataDir);
-            Folders.Empty(next.DataDir);
-            var log = new LogFile(_paths.LogOf(Path.GetFileName(next.DataDir)));
-            _logs.Add(log);
-
-            // First what is begun: who dies in the middle gives the place to the process that the cluster is made of then.
-            Change(_spec with { Replacing = target });
-            var successor = _successor = new ManagedProcess(next, _spawner, log);
-            await successor.StartAsync();
-            await AwaitMemberAsync(successor);
-
-            Change(_spec with { Folders = new Dictionary<string, string>(_spec.Folders ?? new Dictionary<string, string>()) { [target] = Path.GetFileName(next.DataDir) } });
-            lock (_places)
-            {
-                _processes = [.. _processes.Select(p => p == old ? successor : p)];
-            }
-
-            _successor = null;
-            foreach (var process in ProcessesAndReplicas())
-            {
-                process.Become(process.Is with
-                {
-                    Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = next.Environment[Variables.Segments] },
-                });
-            }
-
-            // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
-            await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Branches.Computes.MoveAsync(next.Environment[Variables.Segments]);
-            await Streams.FollowClusterAsync();
-            try
-            {
-                await BranchRepair.WaitAsync(successor, _status, _stop.Token);
-            }
-            finally
-            {
-                await old.StopAsync(StoragePatience);
-            }
-
-            await SettleAsync(successor);
+            await replacer.RunAsync(_stop.Token);
+            var next = replacer.Holder.Is;
             return $"{target} is a new process at {next.Endpoint} now, with its disk in {next.DataDir}; the old one has ended and its disk is empty";
         }
         finally
@@ -87,6 +39,7 @@ internal sealed partial class Supervisor
                 _successor = null;
             }
 
+            await (replacer.Holder != old ? old.StopAsync(StoragePatience) : Task.CompletedTask);
             _ = SettleAsync();
         }
     }
@@ -102,7 +55,7 @@ internal sealed partial class Supervisor
                 var holder = _processes.Single(p => p.Is.Name == name);
                 try
                 {
-                    await SettleAsync(holder);
+                    await Replacer(holder, CopyReplacement.Stage.Switched).RunAsync(_stop.Token);
                 }
                 catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException or OperationCanceledException)
                 {
@@ -121,18 +74,45 @@ internal sealed partial class Supervisor
         }
     }
 
-    /// <summary>The copy's other disks go once the process that the cluster is made of is the member.</summary>
-    private async Task SettleAsync(ManagedProcess holder)
+    private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage) => new(holder, stage, StorageProcesses, _issuer, _status, _paths)
     {
-        await AwaitMemberAsync(holder);
-        await BranchRepair.WaitAsync(holder, _status, _stop.Token);
-        foreach (string folder in Directory.GetDirectories(Path.GetDirectoryName(holder.Is.DataDir)!)
-            .Where(f => f != holder.Is.DataDir && Path.GetFileName(f).Split('.')[0] == holder.Is.Name))
+        Record = name => Change(_spec with { Replacing = name }),
+        StartSuccessor = () => StartSuccessorAsync(holder),
+        Switch = successor => SwitchAsync(holder, successor),
+    };
+
+    private async Task StartSuccessorAsync(ManagedProcess old)
+    {
+        var next = Successor(old.Is);
+        Directory.CreateDirectory(next.DataDir);
+        Folders.Empty(next.DataDir);
+        var log = new LogFile(_paths.LogOf(Path.GetFileName(next.DataDir)));
+        _logs.Add(log);
+        await (_successor = new ManagedProcess(next, _spawner, log)).StartAsync();
+    }
+
+    private async Task SwitchAsync(ManagedProcess old, ManagedProcess successor)
+    {
+        var next = successor.Is;
+        Change(_spec with { Folders = new Dictionary<string, string>(_spec.Folders ?? new Dictionary<string, string>()) { [next.Name] = Path.GetFileName(next.DataDir) } });
+        lock (_places)
         {
-            Folders.Empty(folder);
+            _processes = [.. _processes.Select(p => p == old ? successor : p)];
         }
 
-        Change(_spec with { Replacing = null });
+        _successor = null;
+        foreach (var process in ProcessesAndReplicas())
+        {
+            process.Become(process.Is with
+            {
+                Environment = new Dictionary<string, string>(process.Is.Environment) { [Variables.Segments] = next.Environment[Variables.Segments] },
+            });
+        }
+
+        // A sleeping agent learns of the new address only when it wakes, from the copies that it knows.
+        await WakeAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Branches.Computes.MoveAsync(next.Environment[Variables.Segments]);
+        await Streams.FollowClusterAsync();
     }
 
     private static ManagedProcess.Definition Successor(ManagedProcess.Definition old)
@@ -161,25 +141,5 @@ internal sealed partial class Supervisor
         // In this order: a successor is among the processes before it stops being one.
         var successor = _successor;
         return (_processes.FindAll(p => p.Is.Role == ProcessRoles.Storage), successor);
-    }
-
-    private async Task AwaitMemberAsync(ManagedProcess process)
-    {
-        try
-        {
-            while (!await _issuer.IsMemberAsync(process, _stop.Token))
-            {
-                if (process.Failure is { } failure)
-                {
-                    throw new CliException($"The new {process.Is.Name} cannot start: {failure.TrimEnd('.')}; see {_paths.LogOf(Path.GetFileName(process.Is.DataDir))}");
-                }
-
-                await Task.Delay(AskAgain, _stop.Token);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            throw new CliException($"The cluster stops, and {process.Is.Name} stays as it was.");
-        }
     }
 }

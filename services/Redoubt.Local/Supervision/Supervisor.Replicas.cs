@@ -100,7 +100,7 @@ internal sealed partial class Supervisor
     /// <summary>Other commands may have changed other parts of the file.</summary>
     private void Change(ClusterSpec spec)
     {
-        _spec = spec;
         (ClusterSpec.Load(_paths.Spec) ?? spec).WithRuntimeStateOf(spec).Save(_paths.Spec);
+        _spec = spec;
     }
 }

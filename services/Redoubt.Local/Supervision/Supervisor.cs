@@ -8,6 +8,7 @@ using Redoubt.Local.Gateway;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Streams;
 using Redoubt.Local.Toolchain;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Supervision;
@@ -42,7 +43,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     private readonly LocalIssuer _issuer;
     private readonly Task _issuing;
     private readonly LocalGateway _gateway;
-    private readonly PrimarySleep _sleep;
+    private readonly StorageClient _storage;
 
     private Supervisor(ClusterSpec spec, ClusterPaths paths, IReadOnlyList<ManagedProcess.Definition> definitions, int port, FileStream held)
     {
@@ -57,9 +58,9 @@ internal sealed partial class Supervisor : IAsyncDisposable
             return new ManagedProcess(definition, _spawner, log);
         })];
         _gateway = new LocalGateway(spec, paths, port, _spawner);
-        _sleep = new PrimarySleep(spec.Name, () => _processes[^1], _status);
+        _storage = LocalStorage.Open(() => StorageProcesses().Copies.Where(p => p.Pid is not null).Select(p => (p.Is.Name, p.Is.Endpoint!)), paths.Identity(spec));
         Branches = new LocalBranches(
-            new BranchHost(spec, paths, _spawner, _status, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
+            new BranchHost(spec, paths, _spawner, _status, _storage, () => _processes, () => _gateway.Process, SetGatewayAsync, _stop.Token));
         Streams = new LocalStreams(new StreamHost(
             paths, _spawner, _status, () => _spec, () => _processes[^1], () => Replicas, () => _gateway.Process, WakeAsync, _changing));
         _log = new LogFile(paths.LogOf("certificates"));
@@ -67,7 +68,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         _certificates = spec.WithoutTls ? Task.CompletedTask : KeepCertificatesAsync(paths);
         _reads = new ReadPort(spec.ReadPort, FreshReplicasAsync);
         _logs.Add(new LogFile(paths.LogOf("membership")));
-        _issuer = new LocalIssuer(spec, paths, StorageProcesses, _logs[^1]);
+        _issuer = new LocalIssuer(spec, paths, _storage, StorageProcesses, _logs[^1]);
         _spawner.Started += _issuer.Resume;
         _issuing = Task.Run(() => _issuer.RunAsync(_stop.Token));
         _hydration = Task.CompletedTask;
@@ -201,7 +202,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 _ = ProcessTree.Signal(pid, ProcessTree.Hangup); // it reads the file now, not within 2 s
             }
 
-            await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : _sleep.WakeAsync(_stop.Token));
+            await (_gateway.Process is { } gateway ? WaitUntilLinkedAsync(gateway) : Sleep().WakeAsync(_stop.Token));
         }
         finally
         {
@@ -215,11 +216,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
     /// <exception cref="CliException">It cannot; the message says why.</exception>
     public Task<string> SleepAsync() => _spec.Follows is { } followed
         ? throw new CliException($"{_spec.Name} follows {followed.Place}, and only a primary sleeps; ./redoubt promote {_paths.Options(_spec.Name)} gives it one.")
-        : _sleep.SleepAsync(_stop.Token);
+        : Sleep().SleepAsync(_stop.Token);
 
     /// <summary>Wakes a primary that sleeps, and waits until it is ready.</summary>
     /// <exception cref="CliException">It does not wake.</exception>
-    public Task WakeAsync() => _gateway.Process is null ? Task.CompletedTask : _sleep.WakeAsync(_stop.Token);
+    public Task WakeAsync() => _gateway.Process is null ? Task.CompletedTask : Sleep().WakeAsync(_stop.Token);
 
     /// <summary>Sets a variable of the primary from its next start on. Replicas that are added later have it too.</summary>
     public void SetComputeVariable(string name, string value)
@@ -230,7 +231,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
 
     /// <summary>Does a drill.</summary>
     /// <param name="kind">kill, stop, start, wipe, corrupt, partition, heal, slow, flap, fill or archive.</param>
-    /// <param name="target">compute, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader, zone-a; of archive the fault.</param>
+    /// <param name="target">primary, compute, storage-N, gateway, branch-NAME, stream-NAME, stream-NAME-reader, zone-a; of archive the fault.</param>
     /// <param name="amount">Bytes to corrupt, milliseconds to be slow by, or from one flap to the next.</param>
     /// <exception cref="CliException">No such target, or the process refused.</exception>
     public async Task<string> DrillAsync(string kind, string target, long amount)
@@ -246,7 +247,8 @@ internal sealed partial class Supervisor : IAsyncDisposable
             return target == "none" ? "the archive's store works again" : $"the archive's store is {target}; ./redoubt drill archive none ends it";
         }
 
-        var targets = Find(target);
+        // Only the primary can be cut off, whichever process that is by now.
+        var targets = Find(kind is "partition" or "heal" && target == "compute" ? ProcessRoles.Primary : target);
         switch (kind)
         {
             case "kill":
@@ -255,7 +257,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
             case "stop":
                 await Task.WhenAll(targets.Select(t => Task.Run(() => t.KillAsync(stay: true, wipe: false))));
                 _issuer.Resume();
-                return $"stopped {Names(targets)}; ./redoubt drill start {target} brings it back";
+                return $"stopped {Names(targets)}; ./redoubt drill start {(targets is [var one] && target == ProcessRoles.Primary ? one.Is.Name : target)} brings it back";
             case "start":
                 await Task.WhenAll(targets.Select(t => t.StartAsync()));
                 return $"started {Names(targets)}";
@@ -266,7 +268,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
                 var victim = Only(targets, ProcessRoles.Storage, kind);
                 return $"{Corruption.Flip(victim.Is.DataDir, amount)} of {victim.Is.Name}";
             case "partition" or "heal" when targets.Exists(t => t.Is.Role is not (ProcessRoles.Primary or ProcessRoles.Storage)):
-                throw new CliException($"drill {kind} takes compute, storage or a zone; ./redoubt drill stop {target} takes a {targets[0].Is.Role} away.", CliException.WrongUsage);
+                throw new CliException($"drill {kind} takes primary, storage or a zone; ./redoubt drill stop {target} takes a {targets[0].Is.Role} away.", CliException.WrongUsage);
             case "partition" or "heal":
                 // Storage keeps the switch: compute is cut off when no copy hears it.
                 var switches = targets.SelectMany(t => t.Is.Role == ProcessRoles.Storage ? [t] : _processes.Where(p => p.Is.Role == ProcessRoles.Storage)).Distinct();
@@ -300,12 +302,15 @@ internal sealed partial class Supervisor : IAsyncDisposable
         await _hydration;
         await _issuing;
         await _replacing.WaitAsync(); // whoever has it ends now
+        _storage.Dispose();
         _status.Dispose();
         _http.Dispose();
         _logs.ForEach(log => log.Dispose());
         _lock.Dispose();
         _stop.Dispose();
     }
+
+    private PrimarySleep Sleep() => new(_spec.Name, () => _processes[^1], _status);
 
     /// <summary>Both lists as of one moment, so that a failover leaves no process out.</summary>
     private (List<ManagedProcess> Processes, IReadOnlyList<ManagedProcess> Replicas) Places()
@@ -373,11 +378,11 @@ internal sealed partial class Supervisor : IAsyncDisposable
             .Concat(Streams.Processes).OfType<ManagedProcess>().ToList();
         var found = ZonePattern().Match(target) is { Success: true } zone
             ? _processes.Where(p => p.Is.Zone == zone.Groups[1].Value).ToList()
-            : all.FindAll(p => p.Is.Name == target);
+            : target == ProcessRoles.Primary ? [_processes[^1]] : all.FindAll(p => p.Is.Name == target);
         return found.Count > 0 ? found
             : target.StartsWith(BranchCompute.NameOf(""), StringComparison.Ordinal)
                 ? throw new CliException($"{Control.Values.UserText.Quote(target)} has no process: a branch gets one when a client connects; see ./redoubt branch list.")
-            : throw new CliException($"There is no '{target}' here; use one of {string.Join(", ", all.Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.", CliException.WrongUsage);
+            : throw new CliException($"There is no '{target}' here; use one of primary, {string.Join(", ", all.Select(p => p.Is.Name))}, zone-a, zone-b, zone-c.", CliException.WrongUsage);
     }
 
     private static ManagedProcess Only(List<ManagedProcess> targets, string role, string kind) =>

@@ -20,7 +20,7 @@ internal sealed class ClusterVerifier : IDisposable
 {
     private static readonly TimeSpan QuietDeadline = TimeSpan.FromSeconds(15);
     private readonly SegmentId[] _groups;
-    private readonly List<StorageClient> _storage;
+    private readonly List<SegmentReader> _storage;
     private readonly List<ClusterStatus.Member> _computes;
     private readonly string _connectionString;
     private readonly Action<string> _say;
@@ -33,7 +33,7 @@ internal sealed class ClusterVerifier : IDisposable
     {
         _say = say;
         _groups = [.. Enumerable.Range(0, status.Groups).Select(g => new SegmentId { Volume = spec.Volume.ToString(), Group = (uint)g })];
-        _storage = [.. status.Processes.Where(p => p.Role == ProcessRoles.Storage && p.Pid is not null).Select(p => new StorageClient(p.Name, p.Endpoint!, identity))];
+        _storage = [.. status.Processes.Where(p => p.Role == ProcessRoles.Storage && p.Pid is not null).Select(p => new SegmentReader(p.Name, p.Endpoint!, identity))];
         var past = spec.Replicas.Where(r => r.AsOf is not null).Select(r => r.Name).ToHashSet(); // they have what storage's newest pages lack
         _computes = [.. status.Processes.Where(p => p.Role is ProcessRoles.Primary or ProcessRoles.Replica && p.State == ProcessStates.Ready && !past.Contains(p.Name))];
         _connectionString = LocalDatabase.ConnectionString(status);
@@ -82,7 +82,7 @@ internal sealed class ClusterVerifier : IDisposable
     public void Dispose() => _storage.ForEach(client => client.Dispose());
 
     /// <summary>Where these copies of a group can be read.</summary>
-    private sealed record GroupPoint(GroupPosition At, ulong Epoch, List<StorageClient> Copies);
+    private sealed record GroupPoint(GroupPosition At, ulong Epoch, List<SegmentReader> Copies);
 
     private string LocalConnection(string database) => new NpgsqlConnectionStringBuilder(_connectionString) { Database = database }.ConnectionString;
 
@@ -92,7 +92,7 @@ internal sealed class ClusterVerifier : IDisposable
         var clock = Stopwatch.StartNew();
         while (true)
         {
-            var states = new List<(StorageClient Client, SegmentState State)>();
+            var states = new List<(SegmentReader Client, SegmentState State)>();
             foreach (var client in _storage)
             {
                 try

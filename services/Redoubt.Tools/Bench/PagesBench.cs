@@ -149,7 +149,7 @@ internal static class PagesBench
         public async Task<Turn> MeasureAsync(PageKey[] keys, int clients, TimeSpan lasts, CancellationToken cancellation, bool once = false)
         {
             var member = (await redoubt.StatusAsync()).Processes.First(p => p.Name == Server);
-            using var client = new StorageClient(Server, member.Endpoint!, redoubt.Identity);
+            using var client = new SegmentReader(Server, member.Endpoint!, redoubt.Identity);
             var state = await client.StateAsync(segment, cancellation);
             var hello = new StreamHello(PageStream.Magic, segment.Volume, (int)segment.Group, state.Epoch);
             double before = CpuOf(member.Pid!.Value);

@@ -8,7 +8,7 @@ using Redoubt.Wal;
 namespace Redoubt.Local.Verify;
 
 /// <summary>One storage process, asked as the compute asks it.</summary>
-internal sealed class StorageClient : IDisposable
+internal sealed class SegmentReader : IDisposable
 {
     private const int MaxMessageBytes = 64 << 20;
     private readonly GrpcChannel _channel;
@@ -17,7 +17,7 @@ internal sealed class StorageClient : IDisposable
     /// <param name="name">Such as <c>storage-0</c>.</param>
     /// <param name="endpoint">Its gRPC address.</param>
     /// <param name="identity">For TLS; null: none.</param>
-    public StorageClient(string name, string endpoint, TlsIdentity? identity)
+    public SegmentReader(string name, string endpoint, TlsIdentity? identity)
     {
         Name = name;
         var handler = new SocketsHttpHandler { UseProxy = false };
