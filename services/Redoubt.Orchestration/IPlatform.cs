@@ -1,8 +1,8 @@
 namespace Redoubt.Orchestration;
 
-/// <summary>Where a workflow runs. It stores what later observations depend on, so a workflow may be killed after any step.</summary>
+/// <summary>Where a workflow runs. After a kill, it observes what it has stored, and the plan goes on from there.</summary>
 /// <typeparam name="TView">What the workflow decides from.</typeparam>
-/// <typeparam name="TStep">What it asks for. Each may be repeated without harm.</typeparam>
+/// <typeparam name="TStep">What it asks for, again and again until an observation shows the effect.</typeparam>
 internal interface IPlatform<TView, in TStep>
 {
     Task<TView> ObserveAsync(CancellationToken cancellation);

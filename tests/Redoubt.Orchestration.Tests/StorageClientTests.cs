@@ -32,6 +32,7 @@ public sealed class StorageClientTests
     [InlineData(StatusCode.Unavailable, StatusCode.OutOfRange, StatusCode.OutOfRange, false, true)]
     [InlineData(StatusCode.Unavailable, StatusCode.Unimplemented, StatusCode.Unavailable, true, true)]
     [InlineData(StatusCode.DeadlineExceeded, StatusCode.Unavailable, StatusCode.DeadlineExceeded, true, true)]
+    [InlineData(StatusCode.Internal, StatusCode.DataLoss, StatusCode.Internal, true, true)]
     [InlineData(StatusCode.Unimplemented, StatusCode.Unimplemented, StatusCode.Unimplemented, false, false)]
     public async Task A_failure_tells_whether_the_call_may_have_taken_effect(
         StatusCode first, StatusCode second, StatusCode code, bool isOpen, bool isInDoubt)

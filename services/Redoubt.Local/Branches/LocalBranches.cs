@@ -173,9 +173,12 @@ internal sealed class LocalBranches : IAsyncDisposable
             }
 
             _ = RepositoryLayout.Service("Redoubt.Gateway");
-            var stored = _host.Stored;
-            var wanted = stored.Gateway ?? new LocalGatewaySpec(FreePorts.Take(1)[0]);
-            (stored with { Gateway = wanted }).Save(_host.Paths.Spec);
+            var wanted = _host.Stored.Gateway ?? new LocalGatewaySpec(FreePorts.Take(1)[0]);
+            lock (ClusterSpec.Updating)
+            {
+                (_host.Stored with { Gateway = wanted }).Save(_host.Paths.Spec);
+            }
+
             await _host.StartGateway(wanted);
             return $"Branches are reached through a gateway, so {_host.Spec.Name} has one now, on port {wanted.Port}. "
                 + "The primary's address and sessions are unchanged.";

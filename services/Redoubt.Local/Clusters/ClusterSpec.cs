@@ -123,6 +123,9 @@ public sealed record ClusterSpec
     /// <summary>The source that the cluster still depends on; a cluster that has all its pages and a primary counts as new.</summary>
     internal VolumeOrigin Origin => Follows?.Origin ?? RestoredFrom?.Origin ?? new VolumeOrigin.New();
 
+    /// <summary>Held in a supervisor from reading <c>cluster.json</c> until it is saved again.</summary>
+    internal static Lock Updating { get; } = new();
+
     /// <summary>How JSON is written everywhere in this program.</summary>
     public static JsonSerializerOptions Json { get; } = new(JsonSerializerDefaults.Web)
     {

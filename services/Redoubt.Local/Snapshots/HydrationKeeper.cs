@@ -60,7 +60,11 @@ internal sealed class HydrationKeeper(ClusterPaths paths, ClusterSpec spec, Func
             case Hydration.Step.ReleaseSource when await ReleaseAsync(spec.Name, from, isCopied: true, cancellation) is { } problem:
                 throw new CliException($"all pages are copied; {from.Cluster} still keeps the snapshot's page versions: {problem}");
             case Hydration.Step.Record:
-                (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
+                lock (ClusterSpec.Updating)
+                {
+                    (ClusterSpec.Load(paths.Spec)! with { RestoredFrom = null }).Save(paths.Spec);
+                }
+
                 _from = null;
                 log.Note($"all pages of {(from.Origin is VolumeOrigin.Snapshot ? "snapshot " : "")}{from.Snapshot} of {from.Cluster} are copied: the cluster no longer needs its source");
                 break;

@@ -75,7 +75,7 @@ internal sealed partial class Supervisor
             // First for ever: whatever dies from here on starts again as the primary, and never takes up log of the other one behind its own.
             long began = Stopwatch.GetTimestamp();
             var compute = _processes[^1];
-            Change(_spec with { Follows = null });
+            Change(now => now with { Follows = null });
             compute.Become(compute.Is with
             {
                 Role = ProcessRoles.Primary,
@@ -95,7 +95,7 @@ internal sealed partial class Supervisor
     {
         var (was, becomes) = (old.Is, next.Is);
         File.WriteAllText(Path.Combine(becomes.DataDir, "promote"), was.Environment[Variables.Port]);
-        Change(_spec with { Primary = becomes.Name, Replicas = [.. _spec.Replicas.Select(r => r.Name == becomes.Name ? r with { Name = was.Name } : r)] });
+        Change(now => now with { Primary = becomes.Name, Replicas = [.. now.Replicas.Select(r => r.Name == becomes.Name ? r with { Name = was.Name } : r)] });
         next.Become(InRole(becomes, was));
         old.Become(InRole(was, becomes));
         lock (_places)

@@ -76,7 +76,7 @@ internal sealed partial class Supervisor
 
     private CopyReplacer Replacer(ManagedProcess holder, CopyReplacement.Stage stage) => new(holder, stage, StorageProcesses, _issuer, _status, _paths)
     {
-        Record = name => Change(_spec with { Replacing = name }),
+        Record = name => Change(now => now with { Replacing = name }),
         StartSuccessor = () => StartSuccessorAsync(holder),
         Switch = successor => SwitchAsync(holder, successor),
     };
@@ -94,7 +94,7 @@ internal sealed partial class Supervisor
     private async Task SwitchAsync(ManagedProcess old, ManagedProcess successor)
     {
         var next = successor.Is;
-        Change(_spec with { Folders = new Dictionary<string, string>(_spec.Folders ?? new Dictionary<string, string>()) { [next.Name] = Path.GetFileName(next.DataDir) } });
+        Change(now => now with { Folders = new Dictionary<string, string>(now.Folders ?? new Dictionary<string, string>()) { [next.Name] = Path.GetFileName(next.DataDir) } });
         lock (_places)
         {
             _processes = [.. _processes.Select(p => p == old ? successor : p)];

@@ -32,7 +32,7 @@ internal sealed partial class Supervisor
             replica = MakeReplica(added);
             await replica.StartAsync();
             _replicas = [.. _replicas, replica];
-            Change(_spec with { Replicas = [.. _spec.Replicas, added] });
+            Change(now => now with { Replicas = [.. now.Replicas, added] });
         }
         finally
         {
@@ -72,7 +72,7 @@ internal sealed partial class Supervisor
                 ?? throw new CliException($"There is no replica '{name}'; ./redoubt replica list lists them.", CliException.WrongUsage);
             await replica.StopAsync(ComputePatience);
             _replicas = [.. _replicas.Where(r => r != replica)];
-            Change(_spec with { Replicas = [.. _spec.Replicas.Where(r => r.Name != name)] });
+            Change(now => now with { Replicas = [.. now.Replicas.Where(r => r.Name != name)] });
             Folders.Empty(replica.Is.DataDir);
             Directory.Delete(replica.Is.DataDir);
             return $"removed {name}";
@@ -98,9 +98,13 @@ internal sealed partial class Supervisor
     }
 
     /// <summary>Other commands may have changed other parts of the file.</summary>
-    private void Change(ClusterSpec spec)
+    private void Change(Func<ClusterSpec, ClusterSpec> change)
     {
-        (ClusterSpec.Load(_paths.Spec) ?? spec).WithRuntimeStateOf(spec).Save(_paths.Spec);
-        _spec = spec;
+        lock (ClusterSpec.Updating)
+        {
+            var spec = change(_spec);
+            (ClusterSpec.Load(_paths.Spec) ?? spec).WithRuntimeStateOf(spec).Save(_paths.Spec);
+            _spec = spec;
+        }
     }
 }

@@ -122,7 +122,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
         supervisor._replicas = [.. replicas.Select(supervisor.MakeReplica)];
         if (supervisor._reads.Port != spec.ReadPort || !replicas.SequenceEqual(spec.Replicas))
         {
-            supervisor.Change(spec with { ReadPort = supervisor._reads.Port, Replicas = replicas });
+            supervisor.Change(now => now with { ReadPort = supervisor._reads.Port, Replicas = replicas });
         }
 
         await supervisor._gateway.ApplyAsync(spec.Gateway);

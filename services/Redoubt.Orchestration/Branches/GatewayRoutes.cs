@@ -71,7 +71,7 @@ internal sealed class GatewayRoutes(HttpClient http, string address, Func<byte[]
                     ? await PutAsync(routes, report!.RoutesNonce ?? "", limit)
                     : await AskAsync(report, changed, time, limit);
                 Note(report, routes, problem: null);
-                pause = ShortestPause;
+                pause = _inForce == routes ? ShortestPause : pause;
             }
             catch (Exception e) when (e is HttpRequestException or IOException or JsonException or NotSupportedException
                 or TlsFilesException or OperationCanceledException or ObjectDisposedException or UnauthorizedAccessException

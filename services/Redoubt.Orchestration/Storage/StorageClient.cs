@@ -96,7 +96,10 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
     {
         var (failure, isInDoubt) = (new RpcException(new Status(StatusCode.Unavailable, "no storage process is ready")), false);
         var clock = Stopwatch.StartNew();
-        foreach (var (name, endpoint) in processes().OrderBy(p => p.Name != _answered).TakeWhile(_ => clock.Elapsed < Deadline))
+
+        // A volume serves with two copies that hang, so a third is asked however late it is.
+        foreach (var (name, endpoint) in processes().OrderBy(p => p.Name != _answered)
+            .TakeWhile((_, i) => i < 3 || clock.Elapsed < Deadline))
         {
             try
             {
@@ -111,7 +114,8 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
             {
-                failure = isInDoubt ? failure : new(new Status(e.StatusCode, $"{name} runs a release without branches; upgrade it"));
+                string old = $"{name} runs a release without branches; upgrade the storage image";
+                failure = isInDoubt ? failure : new(new Status(e.StatusCode, old));
             }
             catch (RpcException e)
             {
@@ -120,7 +124,10 @@ internal sealed class StorageClient(Func<IEnumerable<(string Name, string Endpoi
                 // One that ran out of time may be applying WAL for the call, and goes on with that when it is asked again.
                 bool isSlow = e.StatusCode == StatusCode.DeadlineExceeded || failure.StatusCode == StatusCode.DeadlineExceeded;
                 string why = e.Reason() is [_, ..] reason ? reason.TrimEnd('.') : "it does not answer";
-                failure = new(new Status(isSlow ? StatusCode.DeadlineExceeded : StatusCode.Unavailable, $"{name}: {why}"));
+                var code = e.Status is { DebugException: null, StatusCode: StatusCode.Internal or StatusCode.DataLoss }
+                    ? StatusCode.Internal
+                    : StatusCode.Unavailable;
+                failure = new(new Status(isSlow ? StatusCode.DeadlineExceeded : code, $"{name}: {why}"));
                 isInDoubt = true;
             }
         }
