@@ -149,6 +149,10 @@ public static class Names
     public static string GatewayLinkService(string cluster) => cluster + "-gateway-links";
     public static string GatewayPod(string cluster, int number) => $"{cluster}-gateway-{number.ToString(CultureInfo.InvariantCulture)}";
 
+    /// <summary>The host whose addresses are those of all gateways.</summary>
+    public static string LinkHost(Control.Resources.DatabaseCluster cluster) =>
+        $"{GatewayLinkService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
+
     /// <summary>The host that the Secrets lead to: the gateways' where the cluster has them.</summary>
     public static string ClientHost(Control.Resources.DatabaseCluster cluster) =>
         $"{(cluster.Spec.GatewayInForce() is null ? ReadWriteService(cluster.Metadata.Name) : GatewayService(cluster.Metadata.Name))}.{cluster.Metadata.NamespaceProperty}.svc";

@@ -14,7 +14,6 @@ using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Hosting;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
-using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage;
 

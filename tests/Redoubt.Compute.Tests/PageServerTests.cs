@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Prometheus;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
+using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Tests.Paging;
 using Redoubt.Processes;
 using Redoubt.Protocol;

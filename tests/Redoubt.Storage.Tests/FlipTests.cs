@@ -1,5 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;

@@ -1,5 +1,5 @@
 using Redoubt.Storage.Pages;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests;

@@ -7,7 +7,6 @@ using Redoubt.Control.Resources;
 using Redoubt.Control.Values;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Operator.Planning.Failover;
-using Redoubt.Operator.Planning.Gateways;
 using Redoubt.Protocol.Tls;
 
 namespace Redoubt.Operator.Planning.Branches;
@@ -104,7 +103,7 @@ public static class BranchBuilder
     public static Dictionary<string, string> Config(DatabaseBranch branch, DatabaseCluster cluster) =>
         new(PostgresConfigBuilder.Build(cluster).Data)
         {
-            [PostgresConfigBuilder.GatewayKey] = (GatewayBuilder.Settings(cluster) with
+            [PostgresConfigBuilder.GatewayKey] = (PostgresConfigBuilder.GatewaySettingsOf(cluster) with
             {
                 SleepAfterMs = (long?)Delay(branch.Spec.Compute.SleepAfter)?.TotalMilliseconds,
             }).ToJson(),

@@ -1,8 +1,8 @@
 using System.Globalization;
 using k8s.Models;
+using Redoubt.Control.Gateway;
 using Redoubt.Control.Postgres;
 using Redoubt.Control.Resources;
-using Redoubt.Operator.Planning.Gateways;
 
 namespace Redoubt.Operator.Planning.Builders;
 
@@ -55,11 +55,18 @@ public static class PostgresConfigBuilder
 
         if (cluster.Spec.GatewayInForce() is not null)
         {
-            data[GatewayKey] = GatewayBuilder.Settings(cluster).ToJson();
+            data[GatewayKey] = GatewaySettingsOf(cluster).ToJson();
         }
 
         return new V1ConfigMap { Metadata = Owners.Owned(cluster, Names.PostgresConfig(cluster.Metadata.Name), Names.Compute), Data = data };
     }
+
+    /// <summary>What the computes read under <see cref="GatewayKey"/>.</summary>
+    public static GatewaySettings GatewaySettingsOf(DatabaseCluster cluster) =>
+        new([$"{Names.LinkHost(cluster)}:{Ports.GatewayLink}"], (long?)cluster.Spec.SleepDelay()?.TotalMilliseconds)
+        {
+            ClientAddress = $"{Names.ClientHost(cluster)}:{Ports.Postgres}",
+        };
 
     /// <summary>What the spec gives a compute's disk, MiB.</summary>
     public static long CacheMb(DatabaseClusterSpec spec) => (long)(new ResourceQuantity(spec.Compute.CacheSize).ToDecimal() / (1024 * 1024));

@@ -1,7 +1,6 @@
 using k8s;
 using k8s.Models;
 using Redoubt.Control.Environments;
-using Redoubt.Control.Gateway;
 using Redoubt.Control.Resources;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Protocol.Tls;
@@ -110,13 +109,6 @@ public static class GatewayBuilder
         return policy;
     }
 
-    /// <summary>What the computes read from their ConfigMap.</summary>
-    public static GatewaySettings Settings(DatabaseCluster cluster) =>
-        new([$"{LinkHost(cluster)}:{Ports.GatewayLink}"], (long?)cluster.Spec.SleepDelay()?.TotalMilliseconds)
-        {
-            ClientAddress = $"{Names.ClientHost(cluster)}:{Ports.Postgres}",
-        };
-
     private static V1Container Container(DatabaseCluster cluster, string volumeId, string image, V1ResourceRequirements? resources)
     {
         var settings = new GatewayEnvironment
@@ -129,7 +121,7 @@ public static class GatewayBuilder
             Listen = $"[::]:{Ports.Postgres}",
             LinkListen = $"$(POD_IP):{Ports.GatewayLink}",
             HttpListen = $"$(POD_IP):{Ports.GatewayHttp}",
-            Peers = $"{LinkHost(cluster)}:{Ports.Postgres}",
+            Peers = $"{Names.LinkHost(cluster)}:{Ports.Postgres}",
             LogFormat = "json",
         };
         var ownName = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.name" } };
@@ -169,9 +161,6 @@ public static class GatewayBuilder
         : PodParts.SecretFiles(
             "server-tls", Names.TlsSecret(cluster.Metadata.Name, Names.StorageGeneration(cluster)),
             ("server.crt", TlsIdentity.CertificateFile), ("server.key", TlsIdentity.KeyFile));
-
-    private static string LinkHost(DatabaseCluster cluster) =>
-        $"{Names.GatewayLinkService(cluster.Metadata.Name)}.{cluster.Metadata.NamespaceProperty}.svc";
 
     private static Dictionary<string, string> Selector(DatabaseCluster cluster) => Names.Selector(cluster.Metadata.Name, Names.Gateway);
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Numerics;
 using Microsoft.Win32.SafeHandles;
-using Redoubt.Compute.Postgres;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;

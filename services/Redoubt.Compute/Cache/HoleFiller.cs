@@ -1,5 +1,4 @@
 using System.Buffers;
-using Redoubt.Compute.Pages;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;

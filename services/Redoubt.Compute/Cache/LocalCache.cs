@@ -1,7 +1,4 @@
 using Redoubt.Compute.Configuration;
-using Redoubt.Compute.Pages;
-using Redoubt.Compute.Pages.Prefetching;
-using Redoubt.Compute.Postgres;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Cache;
@@ -20,17 +17,16 @@ internal sealed class LocalCache : IDisposable
     private readonly long _prefetchBytes;
 
     /// <summary>Begins: the data directory is made, and PostgreSQL does not run yet. `write` has it write a checkpoint once it runs. `left` is a primary's; `logHandled` is as <see cref="LocalLog"/> takes it.</summary>
-    public LocalCache(ServerFiles files, ComputeOptions options, LogFacts facts, EvictedPages evicted, LeftPages? left, SpilledFiles spilled, Func<int, ulong> readPoint, Func<Lsn> logHandled, Func<Task> write, ILogger logger)
+    public LocalCache(CacheSetup files, ComputeOptions options, LogFacts facts, EvictedPages evicted, LeftPages? left, SpilledFiles spilled, Func<int, ulong> readPoint, Func<Lsn> logHandled, Func<Task> write, ILogger logger)
     {
-        _budget = files.Budget!;
+        _budget = files.Budget;
         _spilled = spilled;
         Page = new CachePage(files.CachePage);
         Locks = new FileLocks(files.Locks);
         _shared = new CacheFiles(options.PgData, options.PgVersion, Page, Locks, evicted);
         _prefetchBytes = (long)options.CacheSizeMb << 20;
-        bool decodes = files.DecodedLocallyFrom.IsValid;
-        _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = decodes };
-        var local = new LocalFiles(options.PgData) { MovesDecodedChanges = decodes };
+        _log = new LocalLog(options.PgData, Page, Locks, facts, logHandled) { IgnoresSlots = files.IsDecoded };
+        var local = new LocalFiles(options.PgData) { MovesDecodedChanges = files.IsDecoded };
         _evictor = new Evictor(Page, Locks, local, _budget, facts, evicted, options.Shape.Groups, readPoint, logger)
         {
             Left = left,
@@ -94,11 +90,11 @@ internal sealed class LocalCache : IDisposable
     /// <summary>For the misses of this life.</summary>
     public Admission NewAdmission() => new(_budget.Size, () => HasSpareRoom);
 
-    /// <summary>Null where prefetching is turned off.</summary>
-    public Prefetcher? NewPrefetcher(PageFetcher fetcher, PageMetrics metrics, ILogger logger) => _prefetchBytes == 0 ? null : new(
-        new PrefetchQueue(() => NewFiller(fetcher), metrics, logger),
-        () => (int)(Math.Min(_prefetchBytes, _budget.Size / AheadShare) / PageRedo.PageSize),
-        () => HasSpareRoom);
+    /// <summary>False where prefetching is turned off.</summary>
+    public bool Prefetches => _prefetchBytes != 0;
+
+    /// <summary>Pages that scans may be read ahead.</summary>
+    public int MostAhead => (int)(Math.Min(_prefetchBytes, _budget.Size / AheadShare) / PageRedo.PageSize);
 
     /// <summary>Nothing comes or goes any more: PostgreSQL has ended cleanly, and the next life goes on with what is here.</summary>
     /// <param name="logBegan">Where the log in its files began.</param>

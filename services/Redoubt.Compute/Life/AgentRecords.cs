@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
-using Redoubt.Compute.Pages;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;

@@ -6,6 +6,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Gateways;
 using Redoubt.Compute.Pages;
+using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Sleep;
@@ -150,7 +151,7 @@ internal sealed class PrimaryLife(
             if (ReadyAt != 0 && options.WarmsCache)
             {
                 var store = new WorkingSetStore([.. segments.Select(s => s.Process).Distinct()], options.Volume, control.SystemIdentifier, volume.Epoch, logger);
-                _warming = new CacheWarming(_files, store, _warmer!, metrics.Warming, logger, _isResumed && sleeper.IsWarm);
+                _warming = new CacheWarming(_files.UsageRing, store, _warmer!, metrics.Warming, logger, _isResumed && sleeper.IsWarm);
             }
 
             var ended = await WatchAsync(stop).ConfigureAwait(false);
@@ -406,7 +407,7 @@ internal sealed class PrimaryLife(
         _left = fetcher.Left = new LeftPages(folders, options.PgVersion, _changed, facts);
         var spilled = new SpilledFiles(segments.Select(s => s.Process).Distinct(), options.Volume, "", volume.Epoch);
         spilled.Clear();
-        _cache = status.Cache = new LocalCache(_files, options, facts, evicted, _left, spilled, g => _writer!.PageReadPoint(g).At, () => new Lsn(_writer!.Vdl), () => WriteCheckpointAsync(stop), logger);
+        _cache = status.Cache = new LocalCache(_files.ForCache, options, facts, evicted, _left, spilled, g => _writer!.PageReadPoint(g).At, () => new Lsn(_writer!.Vdl), () => WriteCheckpointAsync(stop), logger);
         _warmer = new Warmer(_cache, fetcher, metrics.Warming, logger);
         _names = new CatalogNames(options.PgData, fetcher);
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);

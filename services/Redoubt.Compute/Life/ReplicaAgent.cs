@@ -1,5 +1,4 @@
 using Redoubt.Compute.Configuration;
-using Redoubt.Compute.Follow;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;

@@ -3,6 +3,7 @@ using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Copies;
 using Redoubt.Compute.Follow;
 using Redoubt.Compute.Pages;
+using Redoubt.Compute.Pages.Serving;
 using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
@@ -142,7 +143,7 @@ internal sealed class ReplicaLife(
             if (options is { WarmsCache: true, AsOf: null })
             {
                 var store = new WorkingSetStore(processes, options.Volume, _control.SystemIdentifier, epoch: 0, logger);
-                _warming = new CacheWarming(_files, store, new Warmer(_cache!, _fetcher!, metrics.Warming, logger), metrics.Warming, logger);
+                _warming = new CacheWarming(_files.UsageRing, store, new Warmer(_cache!, _fetcher!, metrics.Warming, logger), metrics.Warming, logger);
             }
         }
 
@@ -367,7 +368,7 @@ internal sealed class ReplicaLife(
         _facts = new LogFacts(_control, data.Forks.Keys);
         _spilled = new SpilledFiles(processes, options.Volume, options.Name, (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _spilled.Clear();
-        _cache = status.Cache = new LocalCache(_files, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
+        _cache = status.Cache = new LocalCache(_files.ForCache, options, _facts, _evicted, left: null, _spilled, g => _volume.ReadPoint(g).At, () => _progress?.ReplayLsn ?? Lsn.Invalid, () => MakeRoomAsync(stop), logger);
         _cache.Marks = _volume.Marks;
         _pages = new PageServer(_files.PageSocket, account, fetcher, _cache, metrics.Pages, logger);
         _ = _directory.Left(null); // pages of a life as a primary

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Redoubt.Compute.Pages;
+using Redoubt.Compute.Cache;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 

@@ -1,4 +1,4 @@
-using Redoubt.Compute.Pages;
+using Redoubt.Compute.Cache;
 using Redoubt.Wal;
 
 namespace Redoubt.Compute.Postgres;

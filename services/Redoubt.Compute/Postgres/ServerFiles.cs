@@ -134,6 +134,9 @@ public sealed class ServerFiles
     /// <summary>What the folder may take of the disk; from <see cref="Prepare"/> on.</summary>
     internal DiskBudget? Budget { get; private set; }
 
+    /// <summary>From <see cref="Prepare"/> on.</summary>
+    internal CacheSetup ForCache => new(CachePage, Locks, Budget!, DecodedLocallyFrom.IsValid);
+
     /// <summary>What the shim reads at start.</summary>
     public IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
     {

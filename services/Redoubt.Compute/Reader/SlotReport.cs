@@ -1,7 +1,6 @@
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Configuration;
 using Redoubt.Compute.Life;
-using Redoubt.Compute.Postgres;
 using Redoubt.Compute.Replica;
 using Redoubt.Compute.Volume;
 using Redoubt.Control.Postgres;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Redoubt.Compute.Postgres;
 
 namespace Redoubt.Compute.Warming;
 
@@ -33,10 +32,10 @@ internal sealed class CacheWarming : IAsyncDisposable
 
     /// <summary>Begins; PostgreSQL serves already. A cache that `isWarm` from before a sleep has nothing to fetch.</summary>
     public CacheWarming(
-        ServerFiles files, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger, bool isWarm = false)
+        string ringPath, WorkingSetStore store, Warmer warmer, WarmingMetrics metrics, ILogger logger, bool isWarm = false)
     {
         _wasWarm = isWarm;
-        (_ring, _store, _warmer, _metrics) = (new UsageRing(files.UsageRing), store, warmer, metrics);
+        (_ring, _store, _warmer, _metrics) = (new UsageRing(ringPath), store, warmer, metrics);
         _tracking = Task.Run(() => TrackAsync(_stop.Token), _stop.Token);
         _ = _tracking.ContinueWith(
             failed => logger.WarmingFailed(failed.Exception!.GetBaseException().Message),

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http;
 using System.Net.Security;
 using System.Net.Sockets;
-using Redoubt.Protocol.Sockets;
 
 namespace Redoubt.Protocol.Tls;
 

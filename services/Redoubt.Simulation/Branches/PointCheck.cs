@@ -3,7 +3,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 using Redoubt.Simulation.Volume;
 using Redoubt.Storage.Chain;
-using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Segments;
 using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Branches;

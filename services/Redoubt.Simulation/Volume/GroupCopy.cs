@@ -6,7 +6,6 @@ using Redoubt.Simulation.Machine;
 using Redoubt.Storage;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Branches.Members;
-using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pacing;

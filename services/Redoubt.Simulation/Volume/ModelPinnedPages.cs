@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;

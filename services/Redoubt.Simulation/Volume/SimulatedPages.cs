@@ -1,6 +1,5 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
-using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;

@@ -2,7 +2,6 @@ using System.Net;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
-using Redoubt.Simulation.Branches;
 using Redoubt.Simulation.Machine;
 using Redoubt.Storage;
 using Redoubt.Storage.Chain;

@@ -1,6 +1,5 @@
 using Redoubt.Archive;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Segments;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;

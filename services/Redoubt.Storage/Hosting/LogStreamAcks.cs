@@ -3,6 +3,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 

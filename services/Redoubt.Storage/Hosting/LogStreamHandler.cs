@@ -3,7 +3,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.LogFiles;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 

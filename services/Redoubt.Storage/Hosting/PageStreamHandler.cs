@@ -5,6 +5,7 @@ using Redoubt.Protocol.Sockets;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Hosting;

@@ -3,7 +3,6 @@ using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
-using Redoubt.Storage.Segments;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
@@ -151,7 +150,7 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
         return state;
     }
 
-    private SegmentState StateOf(Segments.Segment segment)
+    private SegmentState StateOf(Segment segment)
     {
         var state = segment.State();
         state.Run = host.Run;

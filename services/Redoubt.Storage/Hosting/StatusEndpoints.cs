@@ -6,7 +6,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Restore;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Hosting;

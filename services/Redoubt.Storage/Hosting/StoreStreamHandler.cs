@@ -4,7 +4,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 

@@ -5,7 +5,6 @@ using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Chain;
-using Redoubt.Storage.Segments;
 using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;

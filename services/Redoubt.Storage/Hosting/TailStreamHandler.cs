@@ -5,6 +5,7 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Hosting;
 

@@ -6,7 +6,6 @@ using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pacing;
-using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Peers;
 

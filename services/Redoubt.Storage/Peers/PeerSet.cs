@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pacing;
-using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Peers;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Segments;

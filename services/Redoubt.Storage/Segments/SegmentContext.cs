@@ -1,6 +1,5 @@
 using Redoubt.Protocol;
 using Redoubt.Storage.Branches.Members;
-using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;

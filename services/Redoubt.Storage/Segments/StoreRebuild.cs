@@ -6,7 +6,7 @@ using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Branches.Hosting;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Rocks;

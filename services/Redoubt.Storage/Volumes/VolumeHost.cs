@@ -2,7 +2,6 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 
 namespace Redoubt.Storage.Volumes;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Redoubt.Processes;
 using Redoubt.Storage.Pacing;
-using Redoubt.Storage.Segments;
 
 namespace Redoubt.Storage.Volumes;
 

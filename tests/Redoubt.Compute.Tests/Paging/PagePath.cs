@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using Prometheus;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages;
-using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Pages.Shim;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Wal;

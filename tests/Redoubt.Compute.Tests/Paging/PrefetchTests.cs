@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages.Prefetching;
-using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Pages.Shim;
 using static Redoubt.Compute.Tests.Paging.PagePath;
 
 namespace Redoubt.Compute.Tests.Paging;

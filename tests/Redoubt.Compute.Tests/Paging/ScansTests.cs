@@ -1,4 +1,5 @@
 using Redoubt.Compute.Pages.Prefetching;
+using Redoubt.Compute.Pages.Shim;
 using static Redoubt.Compute.Tests.Paging.PagePath;
 
 namespace Redoubt.Compute.Tests.Paging;

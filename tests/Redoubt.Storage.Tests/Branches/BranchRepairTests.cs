@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 
 namespace Redoubt.Storage.Tests.Branches;
 

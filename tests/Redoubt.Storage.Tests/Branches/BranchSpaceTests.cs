@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Wal;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests.Packed;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Numerics;
 using Redoubt.Compute.Cache;
-using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Pages.Shim;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Wal;

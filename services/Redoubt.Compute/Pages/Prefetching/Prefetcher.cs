@@ -1,5 +1,5 @@
 using Redoubt.Compute.Cache;
-using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Pages.Shim;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
@@ -16,6 +16,12 @@ internal sealed class Prefetcher(PrefetchQueue queue, Func<int> mostAhead, Func<
 {
     private const uint Unit = PageStream.MaxPages;
     private readonly Scans _scans = new();
+
+    /// <summary>Null without a cache, and where prefetching is turned off.</summary>
+    public static Prefetcher? For(LocalCache? cache, PageFetcher fetcher, PageMetrics metrics, ILogger logger) =>
+        cache is { Prefetches: true }
+            ? new(new PrefetchQueue(() => cache.NewFiller(fetcher), metrics, logger), () => cache.MostAhead, () => cache.HasSpareRoom)
+            : null;
 
     /// <summary>Takes note of a request. True if it waits for a prefetch of its first page, which then answers it.</summary>
     public bool Takes(in ShimRequest request)

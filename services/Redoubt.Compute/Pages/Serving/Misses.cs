@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using Redoubt.Compute.Cache;
+using Redoubt.Compute.Pages.Shim;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 

@@ -2,6 +2,7 @@ using Redoubt.Control.Status;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Disks;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Volumes;
 

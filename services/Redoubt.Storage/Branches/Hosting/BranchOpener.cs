@@ -18,8 +18,6 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <summary>Makes the <see cref="VolumeHost"/> of a branch: seeds its folder, replaces a damaged one, and sets its limits.</summary>
 internal sealed class BranchOpener : IDisposable
 {
-    /// <summary>For all branches together.</summary>
-    public const long AllWriteBufferBytes = 32 << 20;
     private const long WriteBufferBytes = 8 << 20;
     private const long LogRetentionBytes = 128 << 20;
 
@@ -32,7 +30,7 @@ internal sealed class BranchOpener : IDisposable
     private readonly BranchMembers _members;
     private readonly BranchFolders _folders;
     private readonly VolumeWorkers _workers;
-    private readonly WriteBuffers _buffers = new(AllWriteBufferBytes);
+    private readonly WriteBuffers _buffers = new(BranchSpace.AllWriteBufferBytes);
     private readonly int _openFiles;
 
     /// <param name="root">What the root's segments share.</param>

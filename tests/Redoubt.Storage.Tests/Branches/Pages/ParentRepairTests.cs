@@ -2,11 +2,11 @@ using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Branches.Hosting;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Volumes;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Tests.Branches.Pages;

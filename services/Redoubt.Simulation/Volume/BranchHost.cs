@@ -1,7 +1,6 @@
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
-using Redoubt.Simulation.Volume;
 using Redoubt.Storage;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
@@ -9,8 +8,9 @@ using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
 
-namespace Redoubt.Simulation.Branches;
+namespace Redoubt.Simulation.Volume;
 
 /// <summary>
 /// The branches in one life of a storage process: the production's catalog, membership, seeding and read-through. It models only who

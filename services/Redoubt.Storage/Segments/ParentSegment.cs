@@ -1,11 +1,10 @@
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
-using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
-namespace Redoubt.Storage.Branches.Pages;
+namespace Redoubt.Storage.Segments;
 
 /// <summary>A segment as the same group of one of its branches sees it. It must stay open for as long as the branch's is.</summary>
 /// <param name="pinId">The branch's volume id.</param>

@@ -1,15 +1,15 @@
 using Redoubt.Archive;
 using Redoubt.Storage.Branches.Members;
-using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Rocks;
+using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 
-namespace Redoubt.Storage.Segments;
+namespace Redoubt.Storage.Volumes;
 
 /// <summary>What the segments of one volume share.</summary>
 internal sealed record VolumeParts

@@ -1,10 +1,9 @@
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Restore;
-using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Segments;
 
-namespace Redoubt.Storage.Segments;
+namespace Redoubt.Storage.Volumes;
 
 /// <content>Pins of snapshots.</content>
 internal sealed partial class Segment

@@ -1,6 +1,6 @@
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Pages.Prefetching;
+namespace Redoubt.Compute.Pages.Shim;
 
 /// <summary>Finds ascending misses of one process: PostgreSQL does not announce a sequential read.</summary>
 internal sealed class ReadRun

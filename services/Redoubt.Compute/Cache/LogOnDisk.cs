@@ -1,7 +1,7 @@
 using System.Globalization;
 using Redoubt.Control.Postgres;
 
-namespace Redoubt.Compute.Postgres;
+namespace Redoubt.Compute.Cache;
 
 /// <summary>
 /// Keeps PostgreSQL's own log files to an eighth of the disk: nothing here needs them for long, and pages have the better use for the room. A replication slot

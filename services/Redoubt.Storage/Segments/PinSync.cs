@@ -3,9 +3,9 @@ using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Peers;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
 
-namespace Redoubt.Storage.Snapshots;
+namespace Redoubt.Storage.Segments;
 
 /// <summary>
 /// Tells the other copies of pins and learns theirs. A copy collects below a point only after so many others have answered, since it wanted to, that no

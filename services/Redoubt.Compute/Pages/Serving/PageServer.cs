@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Redoubt.Compute.Cache;
 using Redoubt.Compute.Pages.Prefetching;
-using Redoubt.Compute.Pages.Serving;
+using Redoubt.Compute.Pages.Shim;
 using Redoubt.Processes;
 
-namespace Redoubt.Compute.Pages;
+namespace Redoubt.Compute.Pages.Serving;
 
 /// <summary>
 /// Answers pgshim on a unix socket, of which each PostgreSQL process has a connection. One thread at a time listens to all of them. It takes
@@ -46,7 +46,7 @@ internal sealed class PageServer : IDisposable
     /// <param name="logger">Told of what nobody expects.</param>
     public PageServer(string socketPath, OsAccount owner, PageFetcher fetcher, LocalCache? cache, PageMetrics metrics, ILogger logger)
     {
-        (_prefetcher, _metrics, _logger, _listen) = (cache?.NewPrefetcher(fetcher, metrics, logger), metrics, logger, Listen);
+        (_prefetcher, _metrics, _logger, _listen) = (Prefetcher.For(cache, fetcher, metrics, logger), metrics, logger, Listen);
         _misses = new Misses(fetcher, cache?.SpilledFiles, cache?.NewAdmission(), _workers, metrics, logger);
         File.Delete(socketPath);
         _listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

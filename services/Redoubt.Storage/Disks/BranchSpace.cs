@@ -1,6 +1,4 @@
-using Redoubt.Storage.Disks;
-
-namespace Redoubt.Storage.Branches.Hosting;
+namespace Redoubt.Storage.Disks;
 
 /// <summary>
 /// The space of one branch: the worse of what its size limit leaves and what the root can spare. Branches are tight before the root's disk
@@ -10,6 +8,9 @@ namespace Redoubt.Storage.Branches.Hosting;
 /// <param name="root">The file system, as the root sees it.</param>
 internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : DiskSpace(options, static () => null)
 {
+    /// <summary>What the page stores of all branches together gather in memory.</summary>
+    public const long AllWriteBufferBytes = 32 << 20;
+
     /// <summary>Deleting takes WAL and new page store files before it frees any.</summary>
     private const long SmallestMargin = 32 << 20;
     private const long MeasureAlwaysBelow = 1L << 30;
@@ -101,7 +102,7 @@ internal sealed class BranchSpace(StorageOptions options, DiskSpace root) : Disk
     private bool HasSpaceForPages()
     {
         var disk = Spare(root.Room) < MeasureAlwaysBelow ? root.MeasureNow() : root.Room;
-        return Spare(disk) > 0 && disk.Free > root.Thresholds(disk.Total).Tight + BranchOpener.AllWriteBufferBytes;
+        return Spare(disk) > 0 && disk.Free > root.Thresholds(disk.Total).Tight + AllWriteBufferBytes;
     }
 
     private DiskRoom Measure()

@@ -1,6 +1,6 @@
 using Redoubt.Simulation.Machine;
 
-namespace Redoubt.Simulation.Branches;
+namespace Redoubt.Simulation.Volume;
 
 /// <summary>What the schedule knows of the branches on one disk. It outlives the process.</summary>
 internal sealed class BranchDisk(DiskImage image)

@@ -1,7 +1,6 @@
 using Redoubt.Protocol.V1;
-using Redoubt.Storage.Snapshots;
 
-namespace Redoubt.Storage.Archiving;
+namespace Redoubt.Storage.Snapshots;
 
 /// <summary>What a segment has of a snapshot, as a base needs it.</summary>
 internal interface IPinnedPages

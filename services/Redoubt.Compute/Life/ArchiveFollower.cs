@@ -3,13 +3,13 @@ using Redoubt.Archive;
 using Redoubt.Archive.Lineage;
 using Redoubt.Archive.Stores;
 using Redoubt.Compute.Configuration;
-using Redoubt.Compute.Life;
+using Redoubt.Compute.Follow;
 using Redoubt.Compute.Shipping;
 using Redoubt.Compute.Volume;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Follow;
+namespace Redoubt.Compute.Life;
 
 /// <summary>
 /// The writer of a volume that has no primary: it writes what another volume's storage archives, byte for byte, under an epoch of its own. So this storage, and the

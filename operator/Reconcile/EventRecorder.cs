@@ -5,8 +5,9 @@ using k8s;
 using k8s.Models;
 using Microsoft.Extensions.Logging;
 using Redoubt.Operator.Planning;
+using Redoubt.Operator.Runtime;
 
-namespace Redoubt.Operator.Runtime;
+namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
 /// Records events on objects. Messages that differ only in numbers (other than those of copies) are one fact: told again within half an hour, it raises the count of the

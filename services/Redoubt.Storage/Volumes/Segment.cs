@@ -2,18 +2,17 @@ using System.Diagnostics;
 using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
-using Redoubt.Storage.Branches.Pages;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
+using Redoubt.Storage.Segments;
 using Redoubt.Storage.Segments.FullDisk;
-using Redoubt.Storage.Snapshots;
 using Redoubt.Storage.Witness;
 using Redoubt.Wal;
 
-namespace Redoubt.Storage.Segments;
+namespace Redoubt.Storage.Volumes;
 
 /// <summary>
 /// One copy of one protection group: the parts that it is made of, put together, and their face to the ports and the background threads.

@@ -1,10 +1,10 @@
 using Google.Protobuf;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Chain;
-using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
-namespace Redoubt.Storage.Snapshots;
+namespace Redoubt.Storage.Segments;
 
 /// <summary>What a segment answers to questions about pins.</summary>
 internal static class PinMessages

@@ -2,10 +2,9 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using Redoubt.Compute.Pages.Prefetching;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Pages.Serving;
+namespace Redoubt.Compute.Pages.Shim;
 
 /// <summary>The connection of one PostgreSQL process. The head of pgshim.c describes the protocol.</summary>
 internal sealed class ShimConnection(Socket socket)

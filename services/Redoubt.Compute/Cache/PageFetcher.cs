@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Numerics;
-using Redoubt.Compute.Cache;
+using Redoubt.Compute.Pages;
 using Redoubt.Protocol;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Pages;
+namespace Redoubt.Compute.Cache;
 
 /// <summary>Gets pages, on the calling thread: from what a crash has left, the rest from storage with one request a group.</summary>
 /// <param name="source">Storage.</param>

@@ -1,6 +1,6 @@
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Pages.Serving;
+namespace Redoubt.Compute.Pages.Shim;
 
 /// <summary>What a PostgreSQL process asks of the agent.</summary>
 /// <param name="Connection">The process's.</param>

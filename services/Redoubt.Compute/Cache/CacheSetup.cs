@@ -1,0 +1,8 @@
+namespace Redoubt.Compute.Cache;
+
+/// <summary>What is prepared for a <see cref="LocalCache"/> before PostgreSQL starts.</summary>
+/// <param name="CachePage">Path of the <see cref="Cache.CachePage"/>.</param>
+/// <param name="Locks">Path of the <see cref="FileLocks"/>.</param>
+/// <param name="Budget">What the data directory may take of the disk.</param>
+/// <param name="IsDecoded">Logical decoders get their WAL from the agent.</param>
+internal sealed record CacheSetup(string CachePage, string Locks, DiskBudget Budget, bool IsDecoded);
