@@ -92,6 +92,27 @@ public readonly ref struct LogFrame
         return frame;
     }
 
+    /// <summary>Checks frames that follow each other, and tells of their entries in order.</summary>
+    /// <returns>The newest epoch among them; 0 without a frame.</returns>
+    /// <exception cref="LogFrameException">A frame is damaged.</exception>
+    public static ulong ReadAll(ReadOnlySpan<byte> frames, LogEntryAction each)
+    {
+        ulong epoch = 0;
+        while (frames.Length > 0)
+        {
+            var frame = Parse(frames);
+            foreach (var entry in frame.Entries)
+            {
+                each(entry);
+            }
+
+            epoch = Math.Max(epoch, frame.Epoch);
+            frames = frames[frame.Bytes.Length..];
+        }
+
+        return epoch;
+    }
+
     /// <summary>A whole frame that <see cref="Parse"/> has accepted before.</summary>
     public static LogFrame Checked(ReadOnlySpan<byte> bytes) => new(bytes[..(int)BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..])]);
 }

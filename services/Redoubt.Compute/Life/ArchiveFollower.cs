@@ -108,12 +108,7 @@ internal sealed class ArchiveFollower(
     private async Task FollowAsync(CancellationToken stop)
     {
         var me = options.Turn.Writer(options.Name);
-        GrpcSegment[] segments =
-        [
-            .. from process in processes
-               from g in Enumerable.Range(0, options.Shape.Groups)
-               select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
-        ];
+        var segments = GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
         var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => _progress.Fail(missing), logger), TimeProvider.System) { Writer = me };
         var volume = await opener.OpenAsync(_mine, stop).ConfigureAwait(false);
         _mine = opener.HighestAsked;

@@ -137,12 +137,7 @@ public sealed class PrimaryAgent(ComputeOptions options, OsAccount account, Agen
             sleeper.Starting();
             _quiet.Opening(options.Volume, options.Shape.ToString(), (int)options.PgVersion);
             var me = options.Turn.Writer(options.Name);
-            GrpcSegment[] segments =
-            [
-                .. from process in processes
-                   from g in Enumerable.Range(0, options.Shape.Groups)
-                   select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
-            ];
+            var segments = GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
             var opener = new VolumeOpener(options.Shape, options.PgVersion, segments, new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), _quiet), TimeProvider.System)
             {
                 MustExist = options.Creation.Exists,

@@ -27,12 +27,7 @@ internal sealed class Promotion(ComputeOptions options, IReadOnlyList<StoragePro
     public async Task<(ControlState Control, ShutdownCheckpoint Checkpoint)?> RunAsync(ReplicaProgress progress, TimeSpan patience, CancellationToken stop)
     {
         var me = options.Turn.Writer(options.Name);
-        GrpcSegment[] segments =
-        [
-            .. from process in processes
-               from g in Enumerable.Range(0, options.Shape.Groups)
-               select new GrpcSegment(process, options.Volume, g, options.Shape, options.PgVersion, me.ToString()),
-        ];
+        var segments = GrpcSegment.AllOf(processes, options.Volume, options.Shape, options.PgVersion, me.ToString());
         var events = new OpenerEvents(missing => status.Set(ProcessStates.Recovering, missing), logger);
         var volume = await new VolumeOpener(options.Shape, options.PgVersion, segments, events, TimeProvider.System) { MustExist = true, Writer = me }
             .OpenAsync(0, stop).ConfigureAwait(false);

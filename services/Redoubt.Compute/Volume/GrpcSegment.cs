@@ -28,6 +28,10 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     /// <summary>The only run of the process that shall accept its raw streams; see <see cref="StreamHello.Run"/>.</summary>
     internal ulong Run { get; set; }
 
+    /// <summary>All segments of a volume, process by process.</summary>
+    internal static GrpcSegment[] AllOf(IEnumerable<StorageProcess> processes, string volume, VolumeShape shape, PgVersion version, string writer) =>
+        [.. processes.SelectMany(process => Enumerable.Range(0, shape.Groups).Select(g => new GrpcSegment(process, volume, g, shape, version, writer)))];
+
     /// <summary>Connects a raw stream and says hello.</summary>
     /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>
     /// <param name="epoch">The caller's.</param>
@@ -156,16 +160,13 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         }
     }
 
-    /// <summary>Told of one entry.</summary>
-    internal delegate void EntryAction(in LogEntry entry);
-
     /// <summary>Fetches the entries of its log whose chain predecessor ends at or after <paramref name="from"/>.</summary>
     /// <param name="epoch">The caller's.</param>
     /// <param name="from">See above.</param>
     /// <param name="to">Entries whose predecessor ends there or later are left out; 0: none is.</param>
     /// <param name="each">Told of each, in order.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    internal async Task FetchAsync(ulong epoch, ulong from, ulong to, EntryAction each, CancellationToken cancellationToken)
+    internal async Task FetchAsync(ulong epoch, ulong from, ulong to, LogEntryAction each, CancellationToken cancellationToken)
     {
         try
         {
@@ -181,31 +182,17 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
         }
     }
 
-    Task ILogSource.FetchAsync(ulong epoch, ulong from, ulong to, EntryAction each, CancellationToken cancellationToken) =>
+    Task ILogSource.FetchAsync(ulong epoch, ulong from, ulong to, LogEntryAction each, CancellationToken cancellationToken) =>
         FetchAsync(epoch, from, to, each, cancellationToken);
 
     /// <summary>Takes the frames that a copy sent apart.</summary>
     /// <returns>The newest epoch among them.</returns>
     /// <exception cref="SegmentUnavailableException">They are damaged: another copy has to be asked.</exception>
-    internal ulong Read(ReadOnlySpan<byte> bytes, EntryAction each)
+    internal ulong Read(ReadOnlySpan<byte> bytes, LogEntryAction each)
     {
-        var rest = bytes;
-        ulong epoch = 0;
         try
         {
-            while (rest.Length > 0)
-            {
-                var frame = LogFrame.Parse(rest);
-                foreach (var entry in frame.Entries)
-                {
-                    each(entry);
-                }
-
-                epoch = Math.Max(epoch, frame.Epoch);
-                rest = rest[frame.Bytes.Length..];
-            }
-
-            return epoch;
+            return LogFrame.ReadAll(bytes, each);
         }
         catch (LogFrameException e)
         {

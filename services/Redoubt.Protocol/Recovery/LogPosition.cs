@@ -13,17 +13,8 @@ public readonly record struct LogPosition(ulong Start, ulong End, ulong PrevEnd,
     public static List<LogPosition> Read(ReadOnlySpan<byte> frames)
     {
         var positions = new List<LogPosition>();
-        while (frames.Length > 0)
-        {
-            var frame = LogFrame.Parse(frames);
-            foreach (var entry in frame.Entries)
-            {
-                positions.Add(new LogPosition(entry.Start.Value, entry.End.Value, entry.PrevEnd.Value, entry.GroupMask, entry.Kind));
-            }
-
-            frames = frames[frame.Bytes.Length..];
-        }
-
+        LogFrame.ReadAll(
+            frames, (in entry) => positions.Add(new(entry.Start.Value, entry.End.Value, entry.PrevEnd.Value, entry.GroupMask, entry.Kind)));
         return positions;
     }
 }

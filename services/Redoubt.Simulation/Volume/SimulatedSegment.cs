@@ -44,11 +44,11 @@ internal sealed class SimulatedSegment(
             cancellationToken);
     }
 
-    public Task FetchAsync(ulong epoch, ulong from, ulong to, GrpcSegment.EntryAction each, CancellationToken cancellationToken) =>
+    public Task FetchAsync(ulong epoch, ulong from, ulong to, LogEntryAction each, CancellationToken cancellationToken) =>
         FetchAsync(new FetchLogRequest { Epoch = epoch, From = from, To = to }, run: null, each, cancellationToken);
 
     /// <summary>With a run, as a raw stream: any other run of the process sends nothing.</summary>
-    public async Task FetchAsync(FetchLogRequest request, ulong? run, GrpcSegment.EntryAction each, CancellationToken cancellationToken)
+    public async Task FetchAsync(FetchLogRequest request, ulong? run, LogEntryAction each, CancellationToken cancellationToken)
     {
         var node = Node;
         var chunks = await CallAsync(
@@ -56,16 +56,7 @@ internal sealed class SimulatedSegment(
             .ConfigureAwait(false);
         foreach (var chunk in chunks)
         {
-            for (var rest = chunk.Frame.Span; rest.Length > 0;)
-            {
-                var frame = LogFrame.Parse(rest);
-                foreach (var entry in frame.Entries)
-                {
-                    each(entry);
-                }
-
-                rest = rest[frame.Bytes.Length..];
-            }
+            LogFrame.ReadAll(chunk.Frame.Span, each);
         }
     }
 
