@@ -50,19 +50,9 @@ internal sealed class ScriptRun(ComputeOptions options, ServerFiles files, Agent
     // A security label of no object: dumps and views leave it out, and no client but a superuser can change it.
     private static string Mark(BranchScript script) => Sql.Literal($"redoubt script {script.Id}");
 
-    private static async Task<List<(string First, string Second)>> QueryAsync(
-        NpgsqlConnection connection, string sql, CancellationToken cancellation)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        await using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
-        List<(string, string)> rows = [];
-        while (await reader.ReadAsync(cancellation).ConfigureAwait(false))
-        {
-            rows.Add((reader.GetString(0), reader.GetString(1)));
-        }
-
-        return rows;
-    }
+    private static Task<List<(string First, string Second)>> QueryAsync(
+        NpgsqlConnection connection, string sql, CancellationToken cancellation) =>
+        Sql.QueryAsync(connection, sql, row => (row.GetString(0), row.GetString(1)), cancellation);
 
     /// <summary>A page that storage did not send in time, or a server that stops.</summary>
     private static bool IsOfServer(Npgsql.PostgresException error) =>

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Redoubt.Compute.Postgres;
+using static Redoubt.Compute.Postgres.FrontendProtocol;
 
 namespace Redoubt.Compute.Branches;
 
@@ -12,7 +13,6 @@ namespace Redoubt.Compute.Branches;
 /// </summary>
 internal sealed class ScriptSession : IDisposable
 {
-    private const int ProtocolVersion = 3 << 16;
     private const int CopyChunkBytes = 64 << 10;
     private static readonly byte[] Sync = Message('S', []);
     private static readonly byte[] BindAndExecute = [.. Message('B', new byte[8]), .. Message('E', new byte[5])];
@@ -20,9 +20,9 @@ internal sealed class ScriptSession : IDisposable
     private readonly NetworkStream _output;
     private readonly BufferedStream _input;
 
-    private ScriptSession(Socket socket)
+    private ScriptSession(NetworkStream stream)
     {
-        _output = new NetworkStream(socket, ownsSocket: true);
+        _output = stream;
         _input = new BufferedStream(_output);
     }
 
@@ -30,30 +30,16 @@ internal sealed class ScriptSession : IDisposable
     public bool IsInTransaction { get; private set; }
 
     /// <exception cref="Npgsql.PostgresException">PostgreSQL refuses.</exception>
-    public static async Task<ScriptSession> OpenAsync(string path, string role, string database, CancellationToken cancellation)
-    {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
+    public static Task<ScriptSession> OpenAsync(string path, string role, string database, CancellationToken cancellation) =>
+        ConnectAsync(path, async stream =>
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation).ConfigureAwait(false);
-            var session = new ScriptSession(socket);
-            string[] parameters =
-            [
+            var session = new ScriptSession(stream);
+            byte[] startup = Startup(
                 "user", role, "database", database, "application_name", "redoubt script", "client_encoding", "UTF8",
-                "standard_conforming_strings", "on", "options", SessionSettings.ForScript(role), "", "",
-            ];
-            byte[] startup = [.. new byte[8], .. Encoding.UTF8.GetBytes(string.Join('\0', parameters))];
-            BinaryPrimitives.WriteInt32BigEndian(startup, startup.Length);
-            BinaryPrimitives.WriteInt32BigEndian(startup.AsSpan(4), ProtocolVersion);
+                "standard_conforming_strings", "on", "options", SessionSettings.ForScript(role));
             await session.ExchangeAsync(startup, copyData: null, cancellation).ConfigureAwait(false);
             return session;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+        }, cancellation);
 
     /// <summary>Runs one statement. After an exception the session is useless.</summary>
     /// <param name="sql">The statement.</param>
@@ -67,22 +53,6 @@ internal sealed class ScriptSession : IDisposable
 
     /// <summary>An open transaction is rolled back.</summary>
     public void Dispose() => _output.Dispose();
-
-    private static byte[] Message(char type, ReadOnlySpan<byte> body)
-    {
-        byte[] message = [(byte)type, 0, 0, 0, 0, .. body];
-        BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), message.Length - 1);
-        return message;
-    }
-
-    private static Npgsql.PostgresException Error(string body)
-    {
-        string[] fields = body.Split('\0');
-        _ = int.TryParse(Field('P'), CultureInfo.InvariantCulture, out int position);
-        return new Npgsql.PostgresException(Field('M'), Field('S'), Field('V'), Field('C'), position: position);
-
-        string Field(char code) => Array.Find(fields, field => field.StartsWith(code))?[1..] ?? "";
-    }
 
     private async Task ExchangeAsync(byte[] request, string? copyData, CancellationToken cancellation)
     {
@@ -101,7 +71,7 @@ internal sealed class ScriptSession : IDisposable
                     copying = SendCopyAsync(copyData, cancellation);
                     break;
                 case 'E':
-                    throw Error(body);
+                    throw Error(body, int.TryParse(Field(body, 'P'), CultureInfo.InvariantCulture, out int position) ? position : 0);
                 case 'Z':
                     await copying.ConfigureAwait(false);
                     IsInTransaction = body == "T";

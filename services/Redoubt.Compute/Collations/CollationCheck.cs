@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
+using Redoubt.Compute.Postgres;
 using Redoubt.Control.Status;
 
 namespace Redoubt.Compute.Collations;
@@ -86,24 +87,9 @@ internal static partial class CollationCheck
     }
 
     /// <summary>The rows of a statement whose columns are all text.</summary>
-    public static async Task<List<string[]>> QueryAsync(
-        NpgsqlConnection connection, string sql, string? argument, CancellationToken cancellation)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        if (argument is not null)
-        {
-            command.Parameters.Add(new NpgsqlParameter<string> { TypedValue = argument });
-        }
-
-        await using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
-        var rows = new List<string[]>();
-        while (await reader.ReadAsync(cancellation).ConfigureAwait(false))
-        {
-            rows.Add([.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetString)]);
-        }
-
-        return rows;
-    }
+    public static Task<List<string[]>> QueryAsync(
+        NpgsqlConnection connection, string sql, string? argument, CancellationToken cancellation) =>
+        Sql.QueryAsync(connection, sql, row => Enumerable.Range(0, row.FieldCount).Select(row.GetString).ToArray(), cancellation, argument);
 
     /// <summary>Rewrites quoted identifiers that hold control characters with Unicode escapes, which are safe to print.</summary>
     private static string Printable(string sql) => QuotedIdentifier().Replace(sql, name => !name.Value.Any(char.IsControl) ? name.Value

@@ -164,21 +164,11 @@ public sealed class Administration(
         }
     }
 
-    private static async Task<IReadOnlyList<string>> PendingRestartAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
-    {
-        var pending = new List<string>();
-        await using var ask = new NpgsqlCommand(
-            "SELECT DISTINCT f.name FROM pg_catalog.pg_file_settings f JOIN pg_catalog.pg_settings s ON s.name = pg_catalog.lower(f.name) "
-            + "WHERE f.error IS NOT NULL AND NOT f.applied AND s.context = 'postmaster' ORDER BY 1",
-            connection);
-        await using var reader = await ask.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-        while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
-        {
-            pending.Add(reader.GetString(0));
-        }
-
-        return pending;
-    }
+    private static Task<List<string>> PendingRestartAsync(NpgsqlConnection connection, CancellationToken cancellationToken) => Sql.TextsAsync(
+        connection,
+        "SELECT DISTINCT f.name FROM pg_catalog.pg_file_settings f JOIN pg_catalog.pg_settings s ON s.name = pg_catalog.lower(f.name) "
+        + "WHERE f.error IS NOT NULL AND NOT f.applied AND s.context = 'postmaster' ORDER BY 1",
+        cancellationToken);
 
     /// <summary>Writes the files that would be in force and asks what PostgreSQL has against pg_hba.conf, before the postmaster reads it.</summary>
     private async Task<RejectedParameter?> HbaComplaintAsync(NpgsqlConnection connection, CancellationToken cancellationToken)

@@ -226,16 +226,7 @@ public sealed class PostgresMetrics
 
     private async Task ReadTablesAsync(AgentLogin login, NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var databases = new List<string>();
-        await using (var ask = new NpgsqlCommand(ChangedDatabases, connection))
-        {
-            await using var reader = await ask.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-            while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
-            {
-                databases.Add(reader.GetString(0));
-            }
-        }
-
+        var databases = await Sql.TextsAsync(connection, ChangedDatabases, cancellationToken).ConfigureAwait(false);
         var rows = new List<(string[] Labels, double[] Values)>();
         foreach (string database in databases)
         {

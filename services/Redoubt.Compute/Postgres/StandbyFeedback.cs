@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
+using static Redoubt.Compute.Postgres.FrontendProtocol;
 
 namespace Redoubt.Compute.Postgres;
 
@@ -15,7 +16,6 @@ namespace Redoubt.Compute.Postgres;
 /// <param name="role">A superuser.</param>
 internal sealed class StandbyFeedback(string socket, Func<string> role) : IDisposable
 {
-    private const int ProtocolVersion = 3 << 16;
     private const int MostMessage = 1 << 20;
     private static readonly DateTime PostgresEpoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
     private NetworkStream? _stream;
@@ -39,7 +39,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
 
         try
         {
-            _stream ??= await OpenAsync(cancellationToken).ConfigureAwait(false);
+            _stream ??= await ConnectAsync(socket, stream => StartAsync(stream, cancellationToken), cancellationToken).ConfigureAwait(false);
 
             // Hot Standby feedback message: time, xmin and its epoch, catalog_xmin and its epoch.
             var message = new byte[1 + 4 + 25];
@@ -65,40 +65,17 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
         _stream = null;
     }
 
-    private async Task<NetworkStream> OpenAsync(CancellationToken cancellationToken)
+    private async Task<NetworkStream> StartAsync(NetworkStream stream, CancellationToken cancellationToken)
     {
-        var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await connection.ConnectAsync(new UnixDomainSocketEndPoint(socket), cancellationToken).ConfigureAwait(false);
-            var stream = new NetworkStream(connection, ownsSocket: true);
-            byte[] parameters = Encoding.UTF8.GetBytes($"user\0{role()}\0replication\0true\0application_name\0redoubt replicas\0wal_sender_timeout\00\0\0"), hello = new byte[8 + parameters.Length];
-            BinaryPrimitives.WriteInt32BigEndian(hello, hello.Length);
-            BinaryPrimitives.WriteInt32BigEndian(hello.AsSpan(4), ProtocolVersion);
-            parameters.CopyTo(hello, 8);
-            await stream.WriteAsync(hello, cancellationToken).ConfigureAwait(false);
-            await ReadUntilAsync(stream, 'Z', cancellationToken).ConfigureAwait(false);
-            await QueryAsync(stream, "IDENTIFY_SYSTEM", cancellationToken).ConfigureAwait(false);
-            string from = ThirdColumn(await ReadUntilAsync(stream, 'D', cancellationToken).ConfigureAwait(false));
-            await ReadUntilAsync(stream, 'Z', cancellationToken).ConfigureAwait(false);
-            await QueryAsync(stream, $"START_REPLICATION PHYSICAL {from}", cancellationToken).ConfigureAwait(false);
-            await ReadUntilAsync(stream, 'W', cancellationToken).ConfigureAwait(false);
-            return stream;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
-        }
-    }
-
-    private static async Task QueryAsync(NetworkStream stream, string command, CancellationToken cancellationToken)
-    {
-        byte[] text = Encoding.ASCII.GetBytes(command + "\0"), message = new byte[5 + text.Length];
-        message[0] = (byte)'Q';
-        BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), 4 + text.Length);
-        text.CopyTo(message, 5);
-        await stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
+        byte[] hello = Startup("user", role(), "replication", "true", "application_name", "redoubt replicas", "wal_sender_timeout", "0");
+        await stream.WriteAsync(hello, cancellationToken).ConfigureAwait(false);
+        await ReadUntilAsync(stream, 'Z', cancellationToken).ConfigureAwait(false);
+        await stream.WriteAsync(Query("IDENTIFY_SYSTEM"), cancellationToken).ConfigureAwait(false);
+        string? from = Row(await ReadUntilAsync(stream, 'D', cancellationToken).ConfigureAwait(false))[2]; // xlogpos
+        await ReadUntilAsync(stream, 'Z', cancellationToken).ConfigureAwait(false);
+        await stream.WriteAsync(Query($"START_REPLICATION PHYSICAL {from}"), cancellationToken).ConfigureAwait(false);
+        await ReadUntilAsync(stream, 'W', cancellationToken).ConfigureAwait(false);
+        return stream;
     }
 
     /// <summary>Reads messages up to one of a kind and returns its body.</summary>
@@ -113,8 +90,7 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
             await stream.ReadExactlyAsync(body, cancellationToken).ConfigureAwait(false);
             if (header[0] == 'E')
             {
-                // Fields of one letter and a text; M is the message.
-                throw new PostgresException(Encoding.UTF8.GetString(body).Split('\0').FirstOrDefault(f => f.StartsWith('M'))?[1..] ?? "PostgreSQL refuses");
+                throw new PostgresException(Field(Encoding.UTF8.GetString(body), 'M') ?? "PostgreSQL refuses");
             }
 
             if (header[0] == kind)
@@ -122,17 +98,5 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
                 return body;
             }
         }
-    }
-
-    /// <summary>Of a DataRow: <c>xlogpos</c> in the answer to IDENTIFY_SYSTEM.</summary>
-    private static string ThirdColumn(ReadOnlySpan<byte> row)
-    {
-        row = row[2..];
-        for (int i = 0; i < 2; i++)
-        {
-            row = row[(4 + BinaryPrimitives.ReadInt32BigEndian(row))..];
-        }
-
-        return Encoding.ASCII.GetString(row.Slice(4, BinaryPrimitives.ReadInt32BigEndian(row)));
     }
 }

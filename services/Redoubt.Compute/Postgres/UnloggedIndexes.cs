@@ -22,7 +22,7 @@ internal sealed class UnloggedIndexes(IReadOnlyCollection<RelFileLocator> empty,
                 string? database;
                 await using (var first = await login.OpenAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    database = (await AskAsync(first, $"SELECT datname::text FROM pg_database WHERE oid = {inDatabase.Key} AND datallowconn", cancellationToken).ConfigureAwait(false)).FirstOrDefault();
+                    database = (await Sql.TextsAsync(first, $"SELECT datname::text FROM pg_database WHERE oid = {inDatabase.Key} AND datallowconn", cancellationToken).ConfigureAwait(false)).FirstOrDefault();
                 }
 
                 if (database is null)
@@ -32,12 +32,12 @@ internal sealed class UnloggedIndexes(IReadOnlyCollection<RelFileLocator> empty,
 
                 await using var connection = await login.OpenInAsync(database, cancellationToken).ConfigureAwait(false);
                 string files = string.Join(',', inDatabase.Select(r => r.RelNumber));
-                foreach (string index in await AskAsync(
+                foreach (string index in await Sql.TextsAsync(
                     connection,
                     $"SELECT oid::regclass::text FROM pg_class WHERE relkind = 'i' AND relpersistence = 'u' AND relfilenode = ANY ('{{{files}}}') AND pg_relation_size(oid) = 0",
                     cancellationToken).ConfigureAwait(false))
                 {
-                    await AskAsync(connection, $"REINDEX INDEX {index}", cancellationToken).ConfigureAwait(false);
+                    await Sql.TextsAsync(connection, $"REINDEX INDEX {index}", cancellationToken).ConfigureAwait(false);
                     logger.IndexRemade(index, database);
                 }
             }
@@ -46,18 +46,5 @@ internal sealed class UnloggedIndexes(IReadOnlyCollection<RelFileLocator> empty,
                 logger.IndexNotRemade(e.Message);
             }
         }
-    }
-
-    private static async Task<List<string>> AskAsync(NpgsqlConnection connection, string sql, CancellationToken cancellationToken)
-    {
-        var answers = new List<string>();
-        await using var command = new NpgsqlCommand(sql, connection);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
-        while (await reader.ReadAsync(cancellationToken).ConfigureAwait(false))
-        {
-            answers.Add(reader.GetString(0));
-        }
-
-        return answers;
     }
 }
