@@ -29,8 +29,6 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     /// <summary>A watch that has been silent for longer is asked for anew: servers send bookmarks every minute.</summary>
     private static readonly TimeSpan WatchSilence = TimeSpan.FromSeconds(100);
 
-    public Kubernetes Client => client;
-
     /// <summary>All objects of a kind, in pages.</summary>
     /// <returns>The objects and the resourceVersion to watch from.</returns>
     /// <exception cref="KubeApiException">The server refused.</exception>
@@ -121,31 +119,13 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
     }
 
     /// <summary>The object, or null when there is none.</summary>
-    public async Task<T?> GetAsync<T>(ObjectKey key, CancellationToken cancel)
-        where T : class, IKubernetesObject<V1ObjectMeta>
-    {
-        try
-        {
-            return await SendAsync<T>("get", HttpMethod.Get, PathOf(ResourceType.Of<T>(), key), null, null, cancel);
-        }
-        catch (KubeApiException e) when (e.IsNotFound)
-        {
-            return null;
-        }
-    }
+    public Task<T?> GetAsync<T>(ObjectKey key, CancellationToken cancel)
+        where T : class, IKubernetesObject<V1ObjectMeta> =>
+        UnlessMissingAsync(SendAsync<T>("get", HttpMethod.Get, PathOf(ResourceType.Of<T>(), key), null, null, cancel));
 
     /// <summary>An object as the server writes it, or null when there is none.</summary>
-    public async Task<JsonDocument?> GetDocumentAsync(ResourceType type, ObjectKey key, CancellationToken cancel)
-    {
-        try
-        {
-            return await WithinAsync(AnswerLimit, cancel, limited => ReadAsync("get", HttpMethod.Get, PathOf(type, key), null, null, limited));
-        }
-        catch (KubeApiException e) when (e.IsNotFound)
-        {
-            return null;
-        }
-    }
+    public Task<JsonDocument?> GetDocumentAsync(ResourceType type, ObjectKey key, CancellationToken cancel) =>
+        UnlessMissingAsync(WithinAsync(AnswerLimit, cancel, limited => ReadAsync("get", HttpMethod.Get, PathOf(type, key), null, null, limited)));
 
     /// <summary>Server-side apply of a manifest in YAML.</summary>
     public Task<V1ObjectMeta> ApplyAsync(ResourceType type, ObjectKey key, string manifest, CancellationToken cancel) =>
@@ -153,17 +133,8 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
             "apply", HttpMethod.Patch, PathOf(type, key) + new Query().Add("fieldManager", FieldManager).Add("force", "true"), manifest, "application/apply-patch+yaml", cancel);
 
     /// <summary>Metadata of an object, or null when there is none.</summary>
-    public async Task<V1ObjectMeta?> GetMetadataAsync(ResourceType type, ObjectKey key, CancellationToken cancel)
-    {
-        try
-        {
-            return await SendForMetadataAsync("get", HttpMethod.Get, PathOf(type, key), null, null, cancel);
-        }
-        catch (KubeApiException e) when (e.IsNotFound)
-        {
-            return null;
-        }
-    }
+    public Task<V1ObjectMeta?> GetMetadataAsync(ResourceType type, ObjectKey key, CancellationToken cancel) =>
+        UnlessMissingAsync(SendForMetadataAsync("get", HttpMethod.Get, PathOf(type, key), null, null, cancel));
 
     /// <summary>Creates an object; 409 when there is one of that name.</summary>
     /// <returns>Metadata of the object as it is now.</returns>
@@ -269,6 +240,19 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
         catch (KubeApiException e) when (e.IsNotFound)
         {
             // The wish is fulfilled.
+        }
+    }
+
+    private static async Task<T?> UnlessMissingAsync<T>(Task<T> get)
+        where T : class
+    {
+        try
+        {
+            return await get;
+        }
+        catch (KubeApiException e) when (e.IsNotFound)
+        {
+            return null;
         }
     }
 

@@ -48,18 +48,10 @@ public static class ComputePodBuilder
         return PodParts.Hashed(cluster, new V1Pod
         {
             Metadata = metadata,
-            Spec = new V1PodSpec
+            Spec = PodParts.Spec(cluster, userId) with
             {
-                ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
-                AutomountServiceAccountToken = false,
-                EnableServiceLinks = false,
                 RestartPolicy = "Never",
                 TerminationGracePeriodSeconds = 60,
-                SecurityContext = PodParts.PodSecurity(userId),
-                ImagePullSecrets = PodParts.PullSecrets(cluster),
-                PriorityClassName = spec.Scheduling?.PriorityClassName,
-                NodeSelector = spec.Scheduling?.NodeSelector,
-                Tolerations = spec.Scheduling?.Tolerations,
                 Affinity = PodParts.Affinity(cluster, PodParts.NodeAffinity(cluster)),
 
                 // The primary and its replicas in different zones and on different nodes, where that can be.
@@ -67,13 +59,11 @@ public static class ComputePodBuilder
                 InitContainers = images.Agent is { } agent ? [AgentCopy(cluster, agent)] : null,
                 Containers =
                 [
-                    new V1Container
+                    PodParts.Server(cluster) with
                     {
                         Name = Names.Compute,
                         Image = images.Postgres,
-                        ImagePullPolicy = spec.Images.PullPolicy,
                         Command = [images.Agent is null ? AgentFolder + "/Redoubt.Compute" : AgentFolder + "/agent.sh"],
-                        TerminationMessagePolicy = "FallbackToLogsOnError",
                         Env = Env(cluster, volumeId, images),
                         Ports =
                         [
@@ -81,11 +71,6 @@ public static class ComputePodBuilder
                             new V1ContainerPort { Name = "http", ContainerPort = Ports.ComputeHttp, Protocol = "TCP" },
                         ],
                         Resources = PodParts.Resources(spec.Compute.Resources),
-                        SecurityContext = PodParts.ContainerSecurity(),
-                        StartupProbe = PodParts.Probe("/healthz", "http", periodSeconds: 1, failures: 300),
-
-                        // A node that starves lets probes time out: the operator replaces a hung process, the kubelet only one that stays so.
-                        LivenessProbe = PodParts.Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
                         ReadinessProbe = PodParts.Probe("/readyz", "http", periodSeconds: 1, failures: 3, timeoutSeconds: 3),
                         VolumeMounts =
                         [
@@ -141,15 +126,12 @@ public static class ComputePodBuilder
         new() { Path = path, FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = $"metadata.labels['{label}']" } };
 
     /// <summary>Puts the agent beside a PostgreSQL that somebody else has packed. It asks for as much as that one, which costs nothing: they run one after the other.</summary>
-    private static V1Container AgentCopy(DatabaseCluster cluster, string image) => new()
+    private static V1Container AgentCopy(DatabaseCluster cluster, string image) => PodParts.Container(cluster) with
     {
         Name = Names.Agent,
         Image = image,
-        ImagePullPolicy = cluster.Spec.Images.PullPolicy,
         Command = [AgentFolder + "/agent.sh", "copy", "/agent"],
-        TerminationMessagePolicy = "FallbackToLogsOnError",
         Resources = PodParts.Resources(cluster.Spec.Compute.Resources),
-        SecurityContext = PodParts.ContainerSecurity(),
         VolumeMounts = [PodParts.Mount(AgentVolume, "/agent")],
     };
 

@@ -65,28 +65,18 @@ public static class ObjectStoreParts
         return PodParts.Hashed(cluster, new V1Pod
         {
             Metadata = Owners.Owned(cluster, Names.RestoreObject(cluster.Metadata.Name), Names.Restore),
-            Spec = new V1PodSpec
+            Spec = PodParts.Spec(cluster, userId) with
             {
-                ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
-                AutomountServiceAccountToken = false,
-                EnableServiceLinks = false,
                 RestartPolicy = "Never",
                 TerminationGracePeriodSeconds = 1,
-                SecurityContext = PodParts.PodSecurity(userId),
-                ImagePullSecrets = PodParts.PullSecrets(cluster),
-                PriorityClassName = cluster.Spec.Scheduling?.PriorityClassName,
-                NodeSelector = cluster.Spec.Scheduling?.NodeSelector,
-                Tolerations = cluster.Spec.Scheduling?.Tolerations,
                 Affinity = PodParts.NodeAffinity(cluster) is { } affinity ? new V1Affinity { NodeAffinity = affinity } : null,
                 Containers =
                 [
-                    new V1Container
+                    PodParts.Container(cluster) with
                     {
                         Name = Names.Restore,
                         Image = image,
-                        ImagePullPolicy = cluster.Spec.Images.PullPolicy,
                         Command = ["/redoubt/Redoubt.Storage", "locate"],
-                        TerminationMessagePolicy = "FallbackToLogsOnError",
                         Env =
                         [
                             PodParts.Env(Variables.Archive, restore.ObjectStore.Locator(SourceFolder)),
@@ -100,7 +90,6 @@ public static class ObjectStoreParts
                             PodParts.Env("DOTNET_EnableDiagnostics", "0"),
                         ],
                         Resources = PodParts.Resources(cluster.Spec.Storage.Resources),
-                        SecurityContext = PodParts.ContainerSecurity(),
                         VolumeMounts = NeedsFiles(restore.ObjectStore) ? [PodParts.Mount("source", SourceFolder, readOnly: true)] : null,
                     },
                 ],

@@ -12,6 +12,36 @@ namespace Redoubt.Operator.Planning.Builders;
 /// <summary>What storage and compute pods have in common: the restricted Pod Security profile, probes, volumes, the hash.</summary>
 public static class PodParts
 {
+    /// <summary>What the pods of a cluster have in common, as yet without containers, volumes and affinity.</summary>
+    public static V1PodSpec Spec(DatabaseCluster cluster, long? userId) => new()
+    {
+        ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
+        AutomountServiceAccountToken = false,
+        EnableServiceLinks = false,
+        SecurityContext = PodSecurity(userId),
+        ImagePullSecrets = PullSecrets(cluster),
+        PriorityClassName = cluster.Spec.Scheduling?.PriorityClassName,
+        NodeSelector = cluster.Spec.Scheduling?.NodeSelector,
+        Tolerations = cluster.Spec.Scheduling?.Tolerations,
+    };
+
+    /// <summary>What all our containers have in common.</summary>
+    public static V1Container Container(DatabaseCluster cluster) => new()
+    {
+        ImagePullPolicy = cluster.Spec.Images.PullPolicy,
+        TerminationMessagePolicy = "FallbackToLogsOnError",
+        SecurityContext = ContainerSecurity(),
+    };
+
+    /// <summary>A container whose process answers on the port <c>http</c>.</summary>
+    public static V1Container Server(DatabaseCluster cluster) => Container(cluster) with
+    {
+        StartupProbe = Probe("/healthz", "http", periodSeconds: 1, failures: 300),
+
+        // A node that starves lets probes time out: the operator replaces a hung process, the kubelet only one that stays so.
+        LivenessProbe = Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
+    };
+
     /// <param name="userId">User and group of the process; null leaves them to the Kubernetes cluster, which must then choose some other than root.</param>
     public static V1PodSecurityContext PodSecurity(long? userId) => new()
     {

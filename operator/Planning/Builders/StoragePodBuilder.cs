@@ -26,32 +26,22 @@ public static class StoragePodBuilder
         return PodParts.Hashed(cluster, new V1Pod
         {
             Metadata = metadata,
-            Spec = new V1PodSpec
+            Spec = PodParts.Spec(cluster, userId) with
             {
                 Hostname = name,
                 Subdomain = Names.StorageService(cluster.Metadata.Name),
-                ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
-                AutomountServiceAccountToken = false,
-                EnableServiceLinks = false,
                 RestartPolicy = "Always",
                 TerminationGracePeriodSeconds = 30,
-                SecurityContext = PodParts.PodSecurity(userId),
-                ImagePullSecrets = PodParts.PullSecrets(cluster),
-                PriorityClassName = spec.Scheduling?.PriorityClassName,
-                NodeSelector = spec.Scheduling?.NodeSelector,
-                Tolerations = spec.Scheduling?.Tolerations,
                 Affinity = Affinity(cluster, zone),
                 TopologySpreadConstraints = PodParts.Spread(
                     cluster, Names.Selector(cluster.Metadata.Name, Names.Storage), zone is null ? null : spec.Storage.TopologyKey, zone is null ? [spec.Storage.TopologyKey] : []),
                 Containers =
                 [
-                    new V1Container
+                    PodParts.Server(cluster) with
                     {
                         Name = Names.Storage,
                         Image = image,
-                        ImagePullPolicy = spec.Images.PullPolicy,
                         Command = ["/redoubt/Redoubt.Storage"],
-                        TerminationMessagePolicy = "FallbackToLogsOnError",
                         Env = [.. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone).ToVariables())],
                         Ports =
                         [
@@ -59,9 +49,6 @@ public static class StoragePodBuilder
                             new V1ContainerPort { Name = "http", ContainerPort = Ports.StorageHttp, Protocol = "TCP" },
                         ],
                         Resources = PodParts.Resources(spec.Storage.Resources),
-                        SecurityContext = PodParts.ContainerSecurity(),
-                        StartupProbe = PodParts.Probe("/healthz", "http", periodSeconds: 1, failures: 300),
-                        LivenessProbe = PodParts.Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
                         ReadinessProbe = PodParts.Probe("/readyz", "http", periodSeconds: 2, failures: 3, timeoutSeconds: 3),
                         VolumeMounts =
                         [

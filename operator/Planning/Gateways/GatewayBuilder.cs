@@ -40,18 +40,10 @@ public static class GatewayBuilder
         var pod = new V1Pod
         {
             Metadata = metadata,
-            Spec = new V1PodSpec
+            Spec = PodParts.Spec(cluster, userId) with
             {
-                ServiceAccountName = Names.ServiceAccount(cluster.Metadata.Name),
-                AutomountServiceAccountToken = false,
-                EnableServiceLinks = false,
                 RestartPolicy = "Always",
                 TerminationGracePeriodSeconds = 60,
-                SecurityContext = PodParts.PodSecurity(userId),
-                ImagePullSecrets = PodParts.PullSecrets(cluster),
-                PriorityClassName = spec.Scheduling?.PriorityClassName,
-                NodeSelector = spec.Scheduling?.NodeSelector,
-                Tolerations = spec.Scheduling?.Tolerations,
                 Affinity = PodParts.Affinity(cluster, PodParts.NodeAffinity(cluster)),
                 TopologySpreadConstraints =
                     PodParts.Spread(cluster, Selector(cluster), given: null, spec.Storage.TopologyKey, "kubernetes.io/hostname"),
@@ -125,13 +117,11 @@ public static class GatewayBuilder
             LogFormat = "json",
         };
         var ownName = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.name" } };
-        return new V1Container
+        return PodParts.Server(cluster) with
         {
             Name = Names.Gateway,
             Image = image,
-            ImagePullPolicy = cluster.Spec.Images.PullPolicy,
             Command = ["/redoubt/Redoubt.Gateway"],
-            TerminationMessagePolicy = "FallbackToLogsOnError",
             Env =
             [
                 PodParts.PodIp(), new V1EnvVar { Name = Variables.Name, ValueFrom = ownName }, .. PodParts.Env(settings.ToVariables()),
@@ -144,9 +134,6 @@ public static class GatewayBuilder
                 new V1ContainerPort { Name = "http", ContainerPort = Ports.GatewayHttp, Protocol = "TCP" },
             ],
             Resources = resources,
-            SecurityContext = PodParts.ContainerSecurity(),
-            StartupProbe = PodParts.Probe("/healthz", "http", periodSeconds: 1, failures: 300),
-            LivenessProbe = PodParts.Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
             ReadinessProbe = PodParts.Probe("/readyz", "http", periodSeconds: 2, failures: 3, timeoutSeconds: 3),
             VolumeMounts =
             [

@@ -198,19 +198,14 @@ internal sealed class StreamBuilder
         // The kubelet would expand $(NAME) and $$ in a table's name.
         var variables = settings.ToVariables().Select(v => PodParts.Env(
             v.Key, v.Key == Variables.StreamDefinition ? v.Value.Replace("$", "$$", StringComparison.Ordinal) : v.Value));
-        return new V1Container
+        return PodParts.Server(_cluster) with
         {
             Name = Names.Stream,
             Image = _cluster.Spec.Images.Storage ?? _view.Options.StorageImage,
-            ImagePullPolicy = _cluster.Spec.Images.PullPolicy,
             Command = ["/redoubt/stream/Redoubt.Stream"],
-            TerminationMessagePolicy = "FallbackToLogsOnError",
             Env = [PodParts.PodIp(), .. variables, PodParts.Env("DOTNET_EnableDiagnostics", "0")],
             Ports = [new V1ContainerPort { Name = "http", ContainerPort = Ports.StreamHttp, Protocol = "TCP" }],
             Resources = PodParts.Resources(_stream.Spec.Resources ?? UsualResources()),
-            SecurityContext = PodParts.ContainerSecurity(),
-            StartupProbe = PodParts.Probe("/healthz", "http", periodSeconds: 1, failures: 300),
-            LivenessProbe = PodParts.Probe("/healthz", "http", periodSeconds: 10, failures: 12, timeoutSeconds: 10),
             VolumeMounts = [.. mounts],
         };
     }
