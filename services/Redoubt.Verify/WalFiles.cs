@@ -1,4 +1,3 @@
-using System.Globalization;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify;
@@ -13,12 +12,7 @@ public sealed class WalFiles(string walFolder) : IDisposable
     private ulong _segment = ulong.MaxValue;
 
     /// <summary>The file that holds a position.</summary>
-    public static string Name(Lsn at, uint timeline = 1)
-    {
-        ulong segment = at.Value / SegmentSize;
-        const ulong perHigh = 0x1_0000_0000 / SegmentSize;
-        return string.Create(CultureInfo.InvariantCulture, $"{timeline:X8}{segment / perHigh:X8}{segment % perHigh:X8}");
-    }
+    public static string Name(Lsn at, uint timeline = 1) => WalAddress.SegmentFileName(timeline, at);
 
     /// <summary>Reads from <paramref name="at"/> up to the end of the buffer, of the file, or <paramref name="limit"/>; returns bytes read.</summary>
     /// <exception cref="IOException">The file is missing or shorter than the log is said to be.</exception>

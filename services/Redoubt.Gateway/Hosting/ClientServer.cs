@@ -38,13 +38,12 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         var address = Listener.AddressOf(socket.RemoteEndPoint);
         Connections.KeepAlive(socket);
         var client = new Connection(new WireStream(socket), null);
-        bool isLogin = false, adopted = false;
+        bool adopted = false;
         Opening? opening = null;
         try
         {
             if ((opening = await OpenAsync(client)) is not null)
             {
-                isLogin = true;
                 Interlocked.Increment(ref _logins);
                 adopted = await TryLogInAsync(client, address, opening, stopping);
             }
@@ -64,7 +63,7 @@ internal sealed class ClientServer(GatewayOptions options, RouteTable routes, IS
         }
         finally
         {
-            Interlocked.Add(ref _logins, isLogin ? -1 : 0);
+            Interlocked.Add(ref _logins, opening is null ? 0 : -1);
             if (!adopted)
             {
                 client.Dispose();

@@ -19,6 +19,15 @@ internal static class CallVolume
         return Of(context);
     }
 
+    /// <summary>Streams what the volume answers.</summary>
+    public static async Task SendAsync<T>(this ServerCallContext context, IServerStreamWriter<T> stream, IAsyncEnumerable<T> chunks)
+    {
+        await foreach (var chunk in chunks.ConfigureAwait(false))
+        {
+            await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private static VolumeHost Of(ServerCallContext context) =>
         context.GetHttpContext().Features.Get<VolumeHost>() ?? throw new InvalidOperationException("the call has not been checked");
 }

@@ -42,21 +42,11 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override Task<ConfirmEpochReply> ConfirmEpoch(ConfirmEpochRequest request, ServerCallContext context) =>
         Task.FromResult(new ConfirmEpochReply { Vote = context.Segment(request.Segment).ConfirmEpoch(request.Epoch) });
 
-    public override async Task FetchLog(FetchLogRequest request, IServerStreamWriter<LogChunk> stream, ServerCallContext context)
-    {
-        await foreach (var chunk in context.Segment(request.Segment).FetchLogAsync(request, context.CancellationToken).ConfigureAwait(false))
-        {
-            await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
-        }
-    }
+    public override Task FetchLog(FetchLogRequest request, IServerStreamWriter<LogChunk> stream, ServerCallContext context) =>
+        context.SendAsync(stream, context.Segment(request.Segment).FetchLogAsync(request, context.CancellationToken));
 
-    public override async Task ChecksumPages(ChecksumPagesRequest request, IServerStreamWriter<PageChecksums> stream, ServerCallContext context)
-    {
-        await foreach (var chunk in context.Segment(request.Segment).ChecksumPagesAsync(request, context.CancellationToken).ConfigureAwait(false))
-        {
-            await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
-        }
-    }
+    public override Task ChecksumPages(ChecksumPagesRequest request, IServerStreamWriter<PageChecksums> stream, ServerCallContext context) =>
+        context.SendAsync(stream, context.Segment(request.Segment).ChecksumPagesAsync(request, context.CancellationToken));
 
     public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context)
     {

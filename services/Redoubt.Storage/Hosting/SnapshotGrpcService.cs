@@ -36,24 +36,14 @@ internal sealed class SnapshotGrpcService : SnapshotService.SnapshotServiceBase
     public override Task<SyncPinsReply> SyncPins(SyncPinsRequest request, ServerCallContext context) =>
         Task.FromResult(context.Segment(request.Segment).SyncPins(request));
 
-    public override async Task GetBase(GetBaseRequest request, IServerStreamWriter<BaseChunk> stream, ServerCallContext context)
-    {
-        await foreach (var chunk in context.Segment(request.Segment).BaseAsync(request, context.CancellationToken).ConfigureAwait(false))
-        {
-            await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
-        }
-    }
+    public override Task GetBase(GetBaseRequest request, IServerStreamWriter<BaseChunk> stream, ServerCallContext context) =>
+        context.SendAsync(stream, context.Segment(request.Segment).BaseAsync(request, context.CancellationToken));
 
     public override Task<GetPagesReply> GetPinnedPages(GetPinnedPagesRequest request, ServerCallContext context) =>
         context.Segment(request.Segment).PinnedPagesAsync(request, context.CancellationToken);
 
-    public override async Task FetchPinnedPages(FetchPinnedPagesRequest request, IServerStreamWriter<PinnedPagesChunk> stream, ServerCallContext context)
-    {
-        await foreach (var chunk in context.Segment(request.Segment).AllPinnedPagesAsync(request, context.CancellationToken).ConfigureAwait(false))
-        {
-            await stream.WriteAsync(chunk, context.CancellationToken).ConfigureAwait(false);
-        }
-    }
+    public override Task FetchPinnedPages(FetchPinnedPagesRequest request, IServerStreamWriter<PinnedPagesChunk> stream, ServerCallContext context) =>
+        context.SendAsync(stream, context.Segment(request.Segment).AllPinnedPagesAsync(request, context.CancellationToken));
 
     private static ListSnapshotsReply Reply(IEnumerable<Snapshot> snapshots)
     {

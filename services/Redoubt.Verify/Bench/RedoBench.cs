@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Reflection;
 using System.Text.RegularExpressions;
 using Redoubt.Verify.Pages;
+using Redoubt.Verify.Workloads;
 using Redoubt.Wal;
 
 namespace Redoubt.Verify.Bench;
@@ -78,17 +78,7 @@ public static partial class RedoBench
 
     private static async Task RunWorkloadAsync(StockPostgres server, int rounds, CancellationToken cancel)
     {
-        string path = Path.Combine(server.MakeFolder("workloads"), "bench.sql");
-        var resource = Assembly.GetExecutingAssembly().GetManifestResourceStream("bench.sql")!;
-        await using (resource.ConfigureAwait(false))
-        {
-            var file = File.Create(path);
-            await using (file.ConfigureAwait(false))
-            {
-                await resource.CopyToAsync(file, cancel).ConfigureAwait(false);
-            }
-        }
-
+        string path = await BuiltInWorkload.ExtractAsync("bench", server.MakeFolder("workloads"), cancel).ConfigureAwait(false);
         var variables = new Dictionary<string, string> { ["rounds"] = rounds.ToString(CultureInfo.InvariantCulture) };
         var script = new PsqlScript(path) { Variables = variables, StopOnError = true };
         var (status, errors) = await server.PsqlAsync("postgres", script, cancel).ConfigureAwait(false);

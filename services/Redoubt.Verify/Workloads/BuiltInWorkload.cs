@@ -109,22 +109,22 @@ public static class BuiltInWorkload
         }
     }
 
+    /// <summary>Writes an embedded script into a folder, and returns its path.</summary>
+    internal static async Task<string> ExtractAsync(string name, string folder, CancellationToken cancel)
+    {
+        string path = Path.Combine(folder, name + ".sql");
+        await using var resource = Assembly.GetExecutingAssembly().GetManifestResourceStream(name + ".sql")!;
+        await using var file = File.Create(path);
+        await resource.CopyToAsync(file, cancel).ConfigureAwait(false);
+        return path;
+    }
+
     private static async Task FileAsync(
         StockPostgres server, string folder, string name, WorkloadScale scale, Action<string>? progress, CancellationToken cancel,
         string database = Database)
     {
         progress?.Invoke(name);
-        string path = Path.Combine(folder, name + ".sql");
-        var resource = Assembly.GetExecutingAssembly().GetManifestResourceStream(name + ".sql")!;
-        await using (resource.ConfigureAwait(false))
-        {
-            var file = File.Create(path);
-            await using (file.ConfigureAwait(false))
-            {
-                await resource.CopyToAsync(file, cancel).ConfigureAwait(false);
-            }
-        }
-
+        string path = await ExtractAsync(name, folder, cancel).ConfigureAwait(false);
         var variables = new Dictionary<string, string>
         {
             ["n"] = scale.Rows.ToString(CultureInfo.InvariantCulture),
