@@ -22,9 +22,6 @@ public sealed class EvictedPages
     /// </summary>
     internal Func<bool>? IsNeedless { get; set; }
 
-    /// <summary>Pages whose command ids are kept.</summary>
-    public int WithCommands => _commands.Count;
-
     /// <summary>A page is about to go: what was remembered of it before is void.</summary>
     /// <param name="key">Which.</param>
     /// <param name="isAllVisible">It says so.</param>

@@ -23,26 +23,6 @@ internal sealed class HoleFiller(CacheFiles cache, PageFetcher fetcher) : IDispo
     /// <summary>Is told of each page that is in its file: its chunk's entry, and that entry's count of evictions.</summary>
     public Action<PageKey, int, int>? IsLocal { get; set; }
 
-    /// <summary>Fills those of consecutive pages that are holes.</summary>
-    /// <inheritdoc cref="Fill(ReadOnlySpan{PageKey})"/>
-    public int Fill(PageKey first, int count)
-    {
-        Span<PageKey> keys = stackalloc PageKey[PageStream.MaxPages];
-        int placed = 0;
-        for (int done = 0; done < count; done += keys.Length)
-        {
-            keys = keys[..Math.Min(keys.Length, count - done)];
-            for (int i = 0; i < keys.Length; i++)
-            {
-                keys[i] = first with { Block = first.Block + (uint)(done + i) };
-            }
-
-            placed += Fill(keys);
-        }
-
-        return placed;
-    }
-
     /// <summary>Fills those of the pages that are holes. It stops when the cache has no room or is closed.</summary>
     /// <returns>How many pages it has put into their files.</returns>
     /// <exception cref="PageUnavailableException">No segment served them at the first attempt.</exception>

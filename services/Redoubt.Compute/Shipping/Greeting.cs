@@ -10,20 +10,6 @@ public static class Greeting
     /// <summary>How often <see cref="LocateAsync"/> is called for a copy that cannot be greeted, at most.</summary>
     public static readonly TimeSpan LocateEvery = TimeSpan.FromSeconds(1);
 
-    /// <summary>Greets one copy without checking that storage still has the writer's WAL.</summary>
-    /// <param name="segment">The copy.</param>
-    /// <param name="volume">As the writer has opened it.</param>
-    /// <param name="configuration">The newest that the writer knows.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Its state. It may obey a newer writer, have a newer configuration, or not vote: then no stream is opened.</returns>
-    [Obsolete("VolumeWriter greets its copies itself, and notices disks that were put back.")]
-    public static async Task<SegmentState> RunAsync(
-        ISegment segment, OpenedVolume volume, VolumeConfiguration? configuration, CancellationToken cancellationToken)
-    {
-        var state = await segment.GetStateAsync(configuration, cancellationToken).ConfigureAwait(false);
-        return await FinishAsync(segment, state, volume, cancellationToken).ConfigureAwait(false);
-    }
-
     /// <summary>Greets one copy.</summary>
     /// <returns>
     /// Its state, and the run of its process that was checked. It may obey a newer writer, have a newer configuration, or not vote: then no

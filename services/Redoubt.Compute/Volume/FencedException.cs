@@ -4,9 +4,6 @@ namespace Redoubt.Compute.Volume;
 public sealed class FencedException(ulong epoch, ulong newer, string segment)
     : Exception($"{(epoch == 0 ? "a later primary has the volume" : $"epoch {epoch} is fenced")}: {segment} is at epoch {newer}")
 {
-    /// <summary>This writer's epoch.</summary>
-    public ulong Epoch { get; } = epoch;
-
     /// <summary>The newer writer's.</summary>
     public ulong Newer { get; } = newer;
 }

@@ -46,8 +46,6 @@ public sealed class StorageProcess : IDisposable
 
     public string Name { get; }
 
-    public string Address => Membership.AddressOf(_place.Address);
-
     public int Copy { get; }
 
     /// <summary>For everything but the log.</summary>
@@ -57,8 +55,6 @@ public sealed class StorageProcess : IDisposable
     public SnapshotService.SnapshotServiceClient Snapshots => _place.Snapshots;
 
     public string Host => _place.Address.Host;
-
-    public int Port => _place.Address.Port;
 
     /// <summary>By which the processes know each other; null: no TLS.</summary>
     public TlsIdentity? Identity { get; }

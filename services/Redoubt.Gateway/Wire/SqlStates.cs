@@ -4,7 +4,6 @@ namespace Redoubt.Gateway.Wire;
 internal static class SqlStates
 {
     public const string ConnectionRejected = "08004";
-    public const string ConnectionFailure = "08006";
     public const string ProtocolViolation = "08P01";
     public const string FeatureNotSupported = "0A000";
     public const string InvalidParameterValue = "22023";

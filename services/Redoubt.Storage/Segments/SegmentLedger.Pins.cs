@@ -35,9 +35,6 @@ internal sealed partial class SegmentLedger
         }
     }
 
-    /// <inheritdoc cref="Snapshots.PinDigest.Sum"/>
-    public ulong PinDigest => PinIndex.Digest.Sum;
-
     /// <summary>The lowest LSN at which a new pin is taken.</summary>
     public ulong OldestPinnable => Math.Max(Volatile.Read(ref _file).Horizon, Volatile.Read(ref _pinFloor));
 

@@ -137,8 +137,6 @@ internal sealed partial class Segment : IDisposable
 
     public WriterSilence Silence { get; }
 
-    public DrillState Drills => _context.Drills;
-
     /// <summary>Counters, for tests and metrics.</summary>
     public StorageMetrics.SegmentCounters Metrics => _context.Metrics;
 

@@ -89,9 +89,6 @@ internal static partial class BufPage
     /// <summary><c>PageIsNew</c>: never initialised.</summary>
     public static bool IsNew(ReadOnlySpan<byte> page) => GetUpper(page) == 0;
 
-    /// <summary><c>PageIsEmpty</c>: no line pointers.</summary>
-    public static bool IsEmpty(ReadOnlySpan<byte> page) => GetLower(page) <= HeaderSize;
-
     /// <summary><c>PageInit</c> with a special space of <paramref name="specialSize"/> bytes.</summary>
     public static void Init(Span<byte> page, int specialSize)
     {

@@ -37,7 +37,4 @@ internal readonly record struct ItemId(uint Raw)
 
     /// <summary>The same with another <c>lp_off</c>.</summary>
     public ItemId WithOffset(int offset) => new((Raw & ~0x7FFFu) | ((uint)offset & 0x7FFF));
-
-    /// <summary>The same with other <c>lp_flags</c>.</summary>
-    public ItemId WithFlags(int flags) => new((Raw & ~(3u << 15)) | (((uint)flags & 3) << 15));
 }

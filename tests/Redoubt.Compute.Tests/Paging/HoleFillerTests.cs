@@ -30,7 +30,7 @@ public sealed class HoleFillerTests : IDisposable
         Assert.Equal(room - (blocks.Length * Size), _path.Files.Page.Room);
         Assert.All(_path.Requests, keys => Assert.Single(keys.Select(key => _path.Fetcher.Router.GroupOf(key)).Distinct()));
 
-        Assert.Equal(Blocks - blocks.Length, _filler.Fill(Key(0), Blocks + 100));
+        Assert.Equal(Blocks - blocks.Length, Fill(Key(0), Blocks + 100));
         AssertStored(Enumerable.Range(0, Blocks));
         Assert.Equal(Blocks, _path.Requests.Sum(keys => keys.Length));
     }
@@ -39,7 +39,7 @@ public sealed class HoleFillerTests : IDisposable
     public void A_page_that_was_written_meanwhile_stays_even_if_it_is_all_zeros()
     {
         Meanwhile(() => RandomAccess.Write(_file, [new byte[Size], Stored(Key(999))], 2 * Size));
-        Assert.Equal(4, _filler.Fill(Key(0), 6));
+        Assert.Equal(4, Fill(Key(0), 6));
         Assert.Equal(
             [Stored(Key(0)), Stored(Key(1)), new byte[Size], Stored(Key(999)), Stored(Key(4)), Stored(Key(5))],
             Enumerable.Range(0, 6).Select(_path.Local));
@@ -57,7 +57,7 @@ public sealed class HoleFillerTests : IDisposable
             NativeFile.PunchHole(_file, 20 * Size, Size);
             _path.Files.Page.CountPunch(entry);
         });
-        _filler.Fill(Key(0), 48);
+        Fill(Key(0), 48);
 
         // Chunks can share an entry.
         AssertStored(Enumerable.Range(0, 48).Where(block => _path.Files.Page.EntryOf(inode, block / CachePage.ChunkPages) != entry));
@@ -69,9 +69,9 @@ public sealed class HoleFillerTests : IDisposable
         var marks = new Marks();
         _path.Files.Marks = marks;
         Meanwhile(() => marks.Changed = Key(1));
-        Assert.Equal(2, _filler.Fill(Key(0), 3));
+        Assert.Equal(2, Fill(Key(0), 3));
         AssertStored([0, 2]);
-        Assert.Equal(1, _filler.Fill(Key(0), 3));
+        Assert.Equal(1, Fill(Key(0), 3));
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class HoleFillerTests : IDisposable
     public void A_file_that_was_truncated_meanwhile_does_not_grow(int blocks)
     {
         Meanwhile(() => RandomAccess.SetLength(_file, blocks * Size));
-        Assert.Equal(blocks, _filler.Fill(Key(0), 10));
+        Assert.Equal(blocks, Fill(Key(0), 10));
         Assert.Equal(blocks * Size, RandomAccess.GetLength(_file));
         AssertStored(Enumerable.Range(0, blocks));
     }
@@ -93,7 +93,7 @@ public sealed class HoleFillerTests : IDisposable
             File.Delete(_path.TableFile);
             NativeFile.CreateSparse(_path.TableFile, Blocks * Size, Me);
         });
-        _filler.Fill(Key(0), 10);
+        Fill(Key(0), 10);
         AssertStored([]);
     }
 
@@ -101,7 +101,7 @@ public sealed class HoleFillerTests : IDisposable
     public void A_page_that_would_need_its_remembered_all_visible_flag_is_left_out()
     {
         _path.Files.Evicted.Remember(Key(1), isAllVisible: true, [], reports: 0);
-        Assert.Equal(2, _filler.Fill(Key(0), 3));
+        Assert.Equal(2, Fill(Key(0), 3));
         AssertStored([0, 2]);
     }
 
@@ -109,7 +109,7 @@ public sealed class HoleFillerTests : IDisposable
     public void Nothing_is_written_or_asked_for_after_the_cache_is_closed()
     {
         Meanwhile(_path.Files.Close);
-        Assert.Equal(0, _filler.Fill(Key(0), 200));
+        Assert.Equal(0, Fill(Key(0), 200));
         Assert.Single(_path.Requests);
         AssertStored([]);
     }
@@ -118,7 +118,7 @@ public sealed class HoleFillerTests : IDisposable
     public void Nothing_is_written_or_asked_for_after_the_room_has_gone()
     {
         Meanwhile(() => _path.Files.Page.AddRoom(-_path.Files.Page.Room));
-        Assert.Equal(0, _filler.Fill(Key(0), 200));
+        Assert.Equal(0, Fill(Key(0), 200));
         Assert.Single(_path.Requests);
         AssertStored([]);
     }
@@ -127,7 +127,7 @@ public sealed class HoleFillerTests : IDisposable
     public void Pages_that_storage_refuses_stay_holes()
     {
         _path.Serves = _ => false;
-        Assert.Throws<PageUnavailableException>(() => _filler.Fill(Key(0), 10));
+        Assert.Throws<PageUnavailableException>(() => Fill(Key(0), 10));
         AssertStored([]);
     }
 
@@ -136,8 +136,8 @@ public sealed class HoleFillerTests : IDisposable
     {
         RandomAccess.SetLength(_file, RelPath.SegmentBlocks * (long)Size);
         NativeFile.CreateSparse(_path.TableFile + ".1", Size, Me);
-        Assert.Equal(0, _filler.Fill(Key(0) with { Fork = Fork.VisibilityMap }, 2));
-        Assert.Equal(2, _filler.Fill(Key(RelPath.SegmentBlocks - 1), 3));
+        Assert.Equal(0, Fill(Key(0) with { Fork = Fork.VisibilityMap }, 2));
+        Assert.Equal(2, Fill(Key(RelPath.SegmentBlocks - 1), 3));
         Assert.Equal(Stored(Key(RelPath.SegmentBlocks - 1)), _path.Local((int)RelPath.SegmentBlocks - 1));
         Assert.Equal(Stored(Key(RelPath.SegmentBlocks)), File.ReadAllBytes(_path.TableFile + ".1"));
     }
@@ -168,4 +168,7 @@ public sealed class HoleFillerTests : IDisposable
 
         public ulong MarkOf(in PageKey key) => key == Changed ? 2UL : 1UL;
     }
+
+    private int Fill(PageKey first, int count) =>
+        _filler.Fill([.. Enumerable.Range(0, count).Select(i => first with { Block = first.Block + (uint)i })]);
 }
