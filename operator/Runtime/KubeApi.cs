@@ -125,7 +125,8 @@ public sealed class KubeApi(Kubernetes client, OperatorMetrics? metrics = null)
 
     /// <summary>An object as the server writes it, or null when there is none.</summary>
     public Task<JsonDocument?> GetDocumentAsync(ResourceType type, ObjectKey key, CancellationToken cancel) =>
-        UnlessMissingAsync(WithinAsync(AnswerLimit, cancel, limited => ReadAsync("get", HttpMethod.Get, PathOf(type, key), null, null, limited)));
+        UnlessMissingAsync(
+            WithinAsync(AnswerLimit, cancel, limited => ReadAsync("get", HttpMethod.Get, PathOf(type, key), null, null, limited)));
 
     /// <summary>Server-side apply of a manifest in YAML.</summary>
     public Task<V1ObjectMeta> ApplyAsync(ResourceType type, ObjectKey key, string manifest, CancellationToken cancel) =>

@@ -164,11 +164,12 @@ public sealed class Administration(
         }
     }
 
-    private static Task<List<string>> PendingRestartAsync(NpgsqlConnection connection, CancellationToken cancellationToken) => Sql.TextsAsync(
-        connection,
-        "SELECT DISTINCT f.name FROM pg_catalog.pg_file_settings f JOIN pg_catalog.pg_settings s ON s.name = pg_catalog.lower(f.name) "
-        + "WHERE f.error IS NOT NULL AND NOT f.applied AND s.context = 'postmaster' ORDER BY 1",
-        cancellationToken);
+    private static Task<List<string>> PendingRestartAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        Sql.TextsAsync(
+            connection,
+            "SELECT DISTINCT f.name FROM pg_catalog.pg_file_settings f JOIN pg_catalog.pg_settings s ON s.name = pg_catalog.lower(f.name) "
+            + "WHERE f.error IS NOT NULL AND NOT f.applied AND s.context = 'postmaster' ORDER BY 1",
+            cancellationToken);
 
     /// <summary>Writes the files that would be in force and asks what PostgreSQL has against pg_hba.conf, before the postmaster reads it.</summary>
     private async Task<RejectedParameter?> HbaComplaintAsync(NpgsqlConnection connection, CancellationToken cancellationToken)

@@ -39,7 +39,8 @@ internal sealed class StandbyFeedback(string socket, Func<string> role) : IDispo
 
         try
         {
-            _stream ??= await ConnectAsync(socket, stream => StartAsync(stream, cancellationToken), cancellationToken).ConfigureAwait(false);
+            _stream ??= await ConnectAsync(socket, stream => StartAsync(stream, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
 
             // Hot Standby feedback message: time, xmin and its epoch, catalog_xmin and its epoch.
             var message = new byte[1 + 4 + 25];

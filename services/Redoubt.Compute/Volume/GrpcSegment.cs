@@ -29,8 +29,10 @@ public sealed class GrpcSegment(StorageProcess process, string volume, int group
     internal ulong Run { get; set; }
 
     /// <summary>All segments of a volume, process by process.</summary>
-    internal static GrpcSegment[] AllOf(IEnumerable<StorageProcess> processes, string volume, VolumeShape shape, PgVersion version, string writer) =>
-        [.. processes.SelectMany(process => Enumerable.Range(0, shape.Groups).Select(g => new GrpcSegment(process, volume, g, shape, version, writer)))];
+    internal static GrpcSegment[] AllOf(
+        IEnumerable<StorageProcess> processes, string volume, VolumeShape shape, PgVersion version, string writer) =>
+        [.. processes.SelectMany(process => Enumerable.Range(0, shape.Groups)
+            .Select(g => new GrpcSegment(process, volume, g, shape, version, writer)))];
 
     /// <summary>Connects a raw stream and says hello.</summary>
     /// <param name="magic">Which kind: see <see cref="StreamHello.Magic"/>.</param>

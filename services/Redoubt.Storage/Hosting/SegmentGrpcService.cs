@@ -45,7 +45,8 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     public override Task FetchLog(FetchLogRequest request, IServerStreamWriter<LogChunk> stream, ServerCallContext context) =>
         context.SendAsync(stream, context.Segment(request.Segment).FetchLogAsync(request, context.CancellationToken));
 
-    public override Task ChecksumPages(ChecksumPagesRequest request, IServerStreamWriter<PageChecksums> stream, ServerCallContext context) =>
+    public override Task ChecksumPages(
+        ChecksumPagesRequest request, IServerStreamWriter<PageChecksums> stream, ServerCallContext context) =>
         context.SendAsync(stream, context.Segment(request.Segment).ChecksumPagesAsync(request, context.CancellationToken));
 
     public override Task<AttendReply> Attend(AttendRequest request, ServerCallContext context)

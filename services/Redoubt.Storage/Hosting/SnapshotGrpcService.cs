@@ -42,7 +42,8 @@ internal sealed class SnapshotGrpcService : SnapshotService.SnapshotServiceBase
     public override Task<GetPagesReply> GetPinnedPages(GetPinnedPagesRequest request, ServerCallContext context) =>
         context.Segment(request.Segment).PinnedPagesAsync(request, context.CancellationToken);
 
-    public override Task FetchPinnedPages(FetchPinnedPagesRequest request, IServerStreamWriter<PinnedPagesChunk> stream, ServerCallContext context) =>
+    public override Task FetchPinnedPages(
+        FetchPinnedPagesRequest request, IServerStreamWriter<PinnedPagesChunk> stream, ServerCallContext context) =>
         context.SendAsync(stream, context.Segment(request.Segment).AllPinnedPagesAsync(request, context.CancellationToken));
 
     private static ListSnapshotsReply Reply(IEnumerable<Snapshot> snapshots)
