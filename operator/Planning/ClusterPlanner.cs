@@ -70,6 +70,7 @@ public static class ClusterPlanner
         draft.Apply(ServiceBuilder.ReadOnly(draft.Cluster));
         ReachabilityPlan.Apply(draft, ServiceBuilder.Read(draft.Cluster), [.. draft.ComputePods.Concat(draft.Replicas).Where(p => p.IsLiving())]);
         ReplicaPlan.Plan(draft);
+        PointInTimePlan.Plan(draft);
         SleepPlan.Plan(draft);
         PodMetadataPlan.Plan(draft);
         RetentionPlan.Plan(draft);

@@ -26,7 +26,7 @@ internal static class DeletionPlan
         draft.ComputeGeneration = draft.OldStatus.ComputeGeneration ?? 0;
         draft.ChosenComputeImages = draft.OldComputeImages;
         var storagePods = draft.Snapshot.Pods.Where(p => p.Role() == Names.Storage).ToList();
-        List<V1Pod> computePods = [.. draft.ComputePods, .. draft.Replicas];
+        List<V1Pod> computePods = [.. draft.ComputePods, .. draft.Replicas, .. PointInTimePlan.Pods(draft)];
 
         // Nothing waits for them: they hold no data, and garbage collection finds what a lost node keeps.
         foreach (var pod in draft.Gateways)

@@ -76,6 +76,9 @@ public static class Names
     /// <summary>Role of a compute pod that follows the log and answers reads. It becomes the primary when this changes.</summary>
     public const string Replica = "replica";
 
+    /// <summary>Role and component of a point-in-time replica's pod, so that nothing that selects computes finds it.</summary>
+    public const string PointInTime = "point-in-time";
+
     /// <summary>Role of a branch's pod, which has no <see cref="ClusterLabel"/>.</summary>
     public const string Branch = "branch";
 
@@ -142,6 +145,9 @@ public static class Names
     /// <summary>Leads to every PostgreSQL, the primary's too.</summary>
     public static string ReadService(string cluster) => cluster + "-r";
 
+    /// <summary>Pod and Service of a point-in-time replica.</summary>
+    public static string PointInTimeReplica(string cluster, string entry) => $"{cluster}-{Control.Resources.PointInTimeReplicaSpec.Prefix}{entry}";
+
     /// <summary>Leads to the gateways; also the name of their budget and their NetworkPolicy.</summary>
     public static string GatewayService(string cluster) => cluster + "-gateway";
 
@@ -207,7 +213,8 @@ public static class Names
     }
 
     /// <summary>Labels that select every pod with a PostgreSQL.</summary>
-    public static Dictionary<string, string> ComputeSelector(string cluster) => new() { [ClusterLabel] = cluster, [ComponentLabel] = Compute };
+    public static Dictionary<string, string> ComputeSelector(string cluster, string component = Compute) =>
+        new() { [ClusterLabel] = cluster, [ComponentLabel] = component };
 
     /// <summary>Labels that select the pods of a role.</summary>
     public static Dictionary<string, string> Selector(string cluster, string? role = null)

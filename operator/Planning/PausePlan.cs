@@ -34,7 +34,7 @@ internal static class PausePlan
     /// <summary>Nobody would start a pod for a client during the pause, so a primary without one gets it now.</summary>
     private static void Wake(PlanDraft draft, ClusterPlan plan)
     {
-        draft.Steps.AddRange(plan.Steps.Where(s => s is PlanStep.Create { Object: V1Pod pod } && pod.IsCompute()));
+        draft.Steps.AddRange(plan.Steps.Where(s => s is PlanStep.Create { Object: V1Pod pod } && pod.Role() == Names.Compute));
         draft.Primary = plan.Status!.Primary;
         draft.ComputeGeneration = plan.Status.ComputeGeneration ?? 0;
         draft.Apply(ServiceBuilder.ReadWrite(draft.Cluster, draft.Primary));

@@ -38,6 +38,7 @@ public static class Phases
         ["PodMetadataInvalid"] = "labels",
         ["PodNotStarted"] = "container",
         ["PodSecurity"] = "pod security",
+        [PointInTimePlan.Failed] = "replica",
         ["QuotaExceeded"] = "quota",
         ["RestoreFailed"] = "restore",
         ["RestoreDiffers"] = "restore",

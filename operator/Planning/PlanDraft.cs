@@ -167,6 +167,9 @@ public sealed class PlanDraft
     public int? OutdatedGateways { get; set; }
     public SleepStatus? Sleep { get; set; }
 
+    /// <summary>Filled in by <see cref="PointInTimePlan"/>; null where that has not run.</summary>
+    public IList<PointInTimeReplicaStatus>? PointInTimeReplicas { get; set; }
+
     /// <summary>Filled in by <see cref="PausePlan"/>: what is left to do; null: nothing.</summary>
     internal Health.Shortfall? HeldByPause { get; set; }
 

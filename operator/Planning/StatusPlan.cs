@@ -121,6 +121,7 @@ internal static class StatusPlan
             Selector = string.Join(',', Names.Selector(draft.Name, Names.Replica).Select(l => $"{l.Key}={l.Value}")),
             ReplicasReady = $"{replicas.Count(r => r.State is ProcessStates.Ready or ProcessStates.Lagging)}/{draft.Spec.Replicas}",
             ReplicaPods = replicas.Count > 0 ? replicas : null,
+            PointInTimeReplicas = PointInTimePlan.Status(draft),
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
         };

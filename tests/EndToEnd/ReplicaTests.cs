@@ -26,6 +26,38 @@ public sealed class ReplicaTests(InstalledFixture installed)
     }
 
     [Fact]
+    public async Task A_point_in_time_replica_shows_its_snapshot_and_does_not_take_over()
+    {
+        var database = await installed.StandardAsync();
+        await database.SqlAsync("create table past as select 1 as one");
+        await database.PluginAsync("snapshot", database.Name, "past");
+        await database.SqlAsync("update past set one = 2");
+        try
+        {
+            await database.PatchAsync("""{"pointInTimeReplicas":[{"name":"past","snapshot":"past"},{"name":"never","lsn":"FF/0"}]}""");
+            await database.UntilAsync("one point to be shown and the other refused", async () =>
+                (await database.ReadAsync())["status"]?["pointInTimeReplicas"]?.AsArray().Select(r => (string?)r!["state"]).ToArray()
+                    is ["ready", "failed"]);
+            Assert.Contains("there is no FF/0 yet", (await database.ConditionAsync("Degraded")).Message, StringComparison.Ordinal);
+            Assert.Equal(1, await ReadAsync(database, "at-past", "select one from past"));
+
+            var primary = (string)(await database.ReadAsync())["status"]!["primary"]!;
+            await Target.KillAsync(database.Namespace, primary);
+            await database.UntilAsync("another primary", async () =>
+                (string?)(await database.ReadAsync())["status"]?["primary"] is { } next && next != primary);
+            await database.IsWholeAsync();
+            Assert.Equal(2, await database.SqlAsync("select one from past"));
+            Assert.Equal(1, await ReadAsync(database, "at-past", "select one from past where pg_is_in_recovery()"));
+        }
+        finally
+        {
+            await database.PatchAsync("""{"pointInTimeReplicas":null}""");
+            await database.UntilAsync("their pods to go", async () => (await database.PodsAsync("point-in-time")).Count == 0);
+            await database.DeleteAsync("databasesnapshots", "past");
+        }
+    }
+
+    [Fact]
     public async Task Replicas_are_scaled_and_one_takes_over_from_a_deleted_primary_without_loss()
     {
         var database = await installed.StandardAsync();

@@ -616,7 +616,7 @@ spec:
                                 maxLength: 253
                                 x-kubernetes-validations:
                                   - rule: "!self.startsWith('REDOUBT_') && self != 'POD_IP'"
-                                    message: variables that begin with REDOUBT_ are Redoubt's own, and so is POD_IP; remove them from the podTemplate
+                                    message: variables that begin with REDOUBT_ are Redoubt's own, and so is POD_IP; remove them from the podTemplate, and write tuning variables into spec.settings
                               value: {type: string}
                               valueFrom: *valueFrom
                         envFrom: *envFrom
@@ -629,6 +629,112 @@ spec:
                   x-kubernetes-validations:
                     - rule: self in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]
                       message: spec.replicas is not a number from 0 to 15; write for example 2
+                pointInTimeReplicas:
+                  description: Read-only PostgreSQL servers that each stay at a past state. Each has a pod and a Service <name>-at-<entry>, and is configured by spec.compute. They do not count as replicas and are never promoted.
+                  type: array
+                  maxItems: 15
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        description: Name of the entry, with at most 19 lower-case letters, digits and '-'.
+                        type: string
+                        maxLength: 19
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      snapshot:
+                        description: Name of a DatabaseSnapshot of this cluster.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      lsn:
+                        description: LSN such as 0/1A2B3C4, within the page versions that storage keeps (REDOUBT_HORIZON_AGE_MS in spec.settings).
+                        type: string
+                        maxLength: 17
+                        pattern: ^[0-9A-Fa-f]{1,8}/[0-9A-Fa-f]{1,8}$
+                      time:
+                        description: Time such as 2026-03-01T14:03:00+01:00, within the page versions that storage keeps.
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\.[0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2})$
+                    x-kubernetes-validations:
+                      - rule: '(has(self.snapshot) ? 1 : 0) + (has(self.lsn) ? 1 : 0) + (has(self.time) ? 1 : 0) == 1'
+                        message: an entry of spec.pointInTimeReplicas must name one point; write one of snapshot, lsn and time
+                settings:
+                  description: Tuning variables of storage, computes, gateways and change streams, such as REDOUBT_PAGE_CACHE_MB, with whole numbers as values. A change replaces the pods that read the variable.
+                  type: object
+                  maxProperties: 64
+                  additionalProperties: {type: integer, format: int32}
+                  x-kubernetes-validations:
+                    - rule: "self.all(name, name in ['REDOUBT_LOG_RETENTION_MB', 'REDOUBT_LOG_FILE_MB', 'REDOUBT_PAGE_CACHE_MB', 'REDOUBT_FREE_SPACE_PAGES_PER_S', 'REDOUBT_REBUILD_MB_PER_S', 'REDOUBT_SCRUB_MB_PER_S', 'REDOUBT_QUARANTINE_AFTER', 'REDOUBT_MAX_OPEN_BRANCHES', 'REDOUBT_MAX_CONNECTIONS', 'REDOUBT_MAX_UNAUTHENTICATED', 'REDOUBT_ARCHIVE_BASE_MB', 'REDOUBT_ARCHIVE_AUDIT_SECONDS', 'REDOUBT_DISK_KEEP_FREE_PERCENT', 'REDOUBT_CACHE_WARMING', 'REDOUBT_LOG_WINDOW_MB', 'REDOUBT_LEASE_MS', 'REDOUBT_HORIZON_AGE_MS', 'REDOUBT_REPLICA_SKIP', 'REDOUBT_SHIPMENTS_IN_FLIGHT', 'REDOUBT_PAGE_TIMEOUT_MS', 'REDOUBT_STOP_TIMEOUT_MS', 'REDOUBT_GATEWAY_MAX_CLIENTS', 'REDOUBT_GATEWAY_MAX_LOGINS', 'REDOUBT_GATEWAY_MAX_STARTUP_BYTES', 'REDOUBT_GATEWAY_MAX_AUTH_BYTES', 'REDOUBT_GATEWAY_MAX_MESSAGE_BYTES', 'REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS', 'REDOUBT_GATEWAY_WAIT_TIMEOUT_MS', 'REDOUBT_GATEWAY_STOP_DELAY_MS', 'REDOUBT_GATEWAY_STOP_TIMEOUT_MS', 'REDOUBT_STREAM_BATCH_BYTES', 'REDOUBT_STREAM_SNAPSHOT_WORKERS'])"
+                      messageExpression: "'%s in spec.settings is misspelt, or Redoubt sets it itself; remove it, or write a name that docs/reference/configuration.md lists under Settings'.format([self.filter(name, !(name in ['REDOUBT_LOG_RETENTION_MB', 'REDOUBT_LOG_FILE_MB', 'REDOUBT_PAGE_CACHE_MB', 'REDOUBT_FREE_SPACE_PAGES_PER_S', 'REDOUBT_REBUILD_MB_PER_S', 'REDOUBT_SCRUB_MB_PER_S', 'REDOUBT_QUARANTINE_AFTER', 'REDOUBT_MAX_OPEN_BRANCHES', 'REDOUBT_MAX_CONNECTIONS', 'REDOUBT_MAX_UNAUTHENTICATED', 'REDOUBT_ARCHIVE_BASE_MB', 'REDOUBT_ARCHIVE_AUDIT_SECONDS', 'REDOUBT_DISK_KEEP_FREE_PERCENT', 'REDOUBT_CACHE_WARMING', 'REDOUBT_LOG_WINDOW_MB', 'REDOUBT_LEASE_MS', 'REDOUBT_HORIZON_AGE_MS', 'REDOUBT_REPLICA_SKIP', 'REDOUBT_SHIPMENTS_IN_FLIGHT', 'REDOUBT_PAGE_TIMEOUT_MS', 'REDOUBT_STOP_TIMEOUT_MS', 'REDOUBT_GATEWAY_MAX_CLIENTS', 'REDOUBT_GATEWAY_MAX_LOGINS', 'REDOUBT_GATEWAY_MAX_STARTUP_BYTES', 'REDOUBT_GATEWAY_MAX_AUTH_BYTES', 'REDOUBT_GATEWAY_MAX_MESSAGE_BYTES', 'REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS', 'REDOUBT_GATEWAY_WAIT_TIMEOUT_MS', 'REDOUBT_GATEWAY_STOP_DELAY_MS', 'REDOUBT_GATEWAY_STOP_TIMEOUT_MS', 'REDOUBT_STREAM_BATCH_BYTES', 'REDOUBT_STREAM_SNAPSHOT_WORKERS']))[0]])"
+                      message: this name in spec.settings is misspelt, or Redoubt sets it itself; remove it, or write a name that docs/reference/configuration.md lists under Settings
+                    - rule: "!has(self.REDOUBT_LOG_RETENTION_MB) || (self.REDOUBT_LOG_RETENTION_MB >= 0 && self.REDOUBT_LOG_RETENTION_MB <= 2147483647)"
+                      message: REDOUBT_LOG_RETENTION_MB is out of range; write a number from 0 to 2147483647
+                    - rule: "!has(self.REDOUBT_LOG_FILE_MB) || (self.REDOUBT_LOG_FILE_MB >= 1 && self.REDOUBT_LOG_FILE_MB <= 1024)"
+                      message: REDOUBT_LOG_FILE_MB is out of range; write a number from 1 to 1024
+                    - rule: "!has(self.REDOUBT_PAGE_CACHE_MB) || (self.REDOUBT_PAGE_CACHE_MB >= 1 && self.REDOUBT_PAGE_CACHE_MB <= 1048576)"
+                      message: REDOUBT_PAGE_CACHE_MB is out of range; write a number from 1 to 1048576
+                    - rule: "!has(self.REDOUBT_FREE_SPACE_PAGES_PER_S) || (self.REDOUBT_FREE_SPACE_PAGES_PER_S >= 0 && self.REDOUBT_FREE_SPACE_PAGES_PER_S <= 1048576)"
+                      message: REDOUBT_FREE_SPACE_PAGES_PER_S is out of range; write a number from 0 to 1048576
+                    - rule: "!has(self.REDOUBT_REBUILD_MB_PER_S) || (self.REDOUBT_REBUILD_MB_PER_S >= 0 && self.REDOUBT_REBUILD_MB_PER_S <= 1048576)"
+                      message: REDOUBT_REBUILD_MB_PER_S is out of range; write a number from 0 to 1048576
+                    - rule: "!has(self.REDOUBT_SCRUB_MB_PER_S) || (self.REDOUBT_SCRUB_MB_PER_S >= 0 && self.REDOUBT_SCRUB_MB_PER_S <= 1048576)"
+                      message: REDOUBT_SCRUB_MB_PER_S is out of range; write a number from 0 to 1048576
+                    - rule: "!has(self.REDOUBT_QUARANTINE_AFTER) || (self.REDOUBT_QUARANTINE_AFTER >= 0 && self.REDOUBT_QUARANTINE_AFTER <= 1000)"
+                      message: REDOUBT_QUARANTINE_AFTER is out of range; write a number from 0 to 1000
+                    - rule: "!has(self.REDOUBT_MAX_OPEN_BRANCHES) || (self.REDOUBT_MAX_OPEN_BRANCHES >= 16 && self.REDOUBT_MAX_OPEN_BRANCHES <= 4096)"
+                      message: REDOUBT_MAX_OPEN_BRANCHES is out of range; write a number from 16 to 4096
+                    - rule: "!has(self.REDOUBT_MAX_CONNECTIONS) || (self.REDOUBT_MAX_CONNECTIONS >= 16 && self.REDOUBT_MAX_CONNECTIONS <= 1048576)"
+                      message: REDOUBT_MAX_CONNECTIONS is out of range; write a number from 16 to 1048576
+                    - rule: "!has(self.REDOUBT_MAX_UNAUTHENTICATED) || (self.REDOUBT_MAX_UNAUTHENTICATED >= 16 && self.REDOUBT_MAX_UNAUTHENTICATED <= 65536)"
+                      message: REDOUBT_MAX_UNAUTHENTICATED is out of range; write a number from 16 to 65536
+                    - rule: "!has(self.REDOUBT_ARCHIVE_BASE_MB) || (self.REDOUBT_ARCHIVE_BASE_MB >= 1 && self.REDOUBT_ARCHIVE_BASE_MB <= 1048576)"
+                      message: REDOUBT_ARCHIVE_BASE_MB is out of range; write a number from 1 to 1048576
+                    - rule: "!has(self.REDOUBT_ARCHIVE_AUDIT_SECONDS) || (self.REDOUBT_ARCHIVE_AUDIT_SECONDS >= 1 && self.REDOUBT_ARCHIVE_AUDIT_SECONDS <= 1048576)"
+                      message: REDOUBT_ARCHIVE_AUDIT_SECONDS is out of range; write a number from 1 to 1048576
+                    - rule: "!has(self.REDOUBT_DISK_KEEP_FREE_PERCENT) || (self.REDOUBT_DISK_KEEP_FREE_PERCENT >= 0 && self.REDOUBT_DISK_KEEP_FREE_PERCENT <= 100)"
+                      message: REDOUBT_DISK_KEEP_FREE_PERCENT is out of range; write a number from 0 to 100
+                    - rule: "!has(self.REDOUBT_CACHE_WARMING) || (self.REDOUBT_CACHE_WARMING >= 0 && self.REDOUBT_CACHE_WARMING <= 1)"
+                      message: REDOUBT_CACHE_WARMING is out of range; write a number from 0 to 1
+                    - rule: "!has(self.REDOUBT_LOG_WINDOW_MB) || (self.REDOUBT_LOG_WINDOW_MB >= 4 && self.REDOUBT_LOG_WINDOW_MB <= 65536)"
+                      message: REDOUBT_LOG_WINDOW_MB is out of range; write a number from 4 to 65536
+                    - rule: "!has(self.REDOUBT_LEASE_MS) || (self.REDOUBT_LEASE_MS >= 3000 && self.REDOUBT_LEASE_MS <= 600000)"
+                      message: REDOUBT_LEASE_MS is out of range; write a number from 3000 to 600000
+                    - rule: "!has(self.REDOUBT_HORIZON_AGE_MS) || (self.REDOUBT_HORIZON_AGE_MS >= 1000 && self.REDOUBT_HORIZON_AGE_MS <= 86400000)"
+                      message: REDOUBT_HORIZON_AGE_MS is out of range; write a number from 1000 to 86400000
+                    - rule: "!has(self.REDOUBT_REPLICA_SKIP) || (self.REDOUBT_REPLICA_SKIP >= 0 && self.REDOUBT_REPLICA_SKIP <= 1)"
+                      message: REDOUBT_REPLICA_SKIP is out of range; write a number from 0 to 1
+                    - rule: "!has(self.REDOUBT_SHIPMENTS_IN_FLIGHT) || (self.REDOUBT_SHIPMENTS_IN_FLIGHT >= 1 && self.REDOUBT_SHIPMENTS_IN_FLIGHT <= 1024)"
+                      message: REDOUBT_SHIPMENTS_IN_FLIGHT is out of range; write a number from 1 to 1024
+                    - rule: "!has(self.REDOUBT_PAGE_TIMEOUT_MS) || (self.REDOUBT_PAGE_TIMEOUT_MS >= 100 && self.REDOUBT_PAGE_TIMEOUT_MS <= 3600000)"
+                      message: REDOUBT_PAGE_TIMEOUT_MS is out of range; write a number from 100 to 3600000
+                    - rule: "!has(self.REDOUBT_STOP_TIMEOUT_MS) || (self.REDOUBT_STOP_TIMEOUT_MS >= 100 && self.REDOUBT_STOP_TIMEOUT_MS <= 55000)"
+                      message: REDOUBT_STOP_TIMEOUT_MS is out of range; write a number from 100 to 55000
+                    - rule: "!has(self.REDOUBT_GATEWAY_MAX_CLIENTS) || (self.REDOUBT_GATEWAY_MAX_CLIENTS >= 1 && self.REDOUBT_GATEWAY_MAX_CLIENTS <= 1000000)"
+                      message: REDOUBT_GATEWAY_MAX_CLIENTS is out of range; write a number from 1 to 1000000
+                    - rule: "!has(self.REDOUBT_GATEWAY_MAX_LOGINS) || (self.REDOUBT_GATEWAY_MAX_LOGINS >= 1 && self.REDOUBT_GATEWAY_MAX_LOGINS <= 1000000)"
+                      message: REDOUBT_GATEWAY_MAX_LOGINS is out of range; write a number from 1 to 1000000
+                    - rule: "!has(self.REDOUBT_GATEWAY_MAX_STARTUP_BYTES) || (self.REDOUBT_GATEWAY_MAX_STARTUP_BYTES >= 512 && self.REDOUBT_GATEWAY_MAX_STARTUP_BYTES <= 10000)"
+                      message: REDOUBT_GATEWAY_MAX_STARTUP_BYTES is out of range; write a number from 512 to 10000
+                    - rule: "!has(self.REDOUBT_GATEWAY_MAX_AUTH_BYTES) || (self.REDOUBT_GATEWAY_MAX_AUTH_BYTES >= 512 && self.REDOUBT_GATEWAY_MAX_AUTH_BYTES <= 65535)"
+                      message: REDOUBT_GATEWAY_MAX_AUTH_BYTES is out of range; write a number from 512 to 65535
+                    - rule: "!has(self.REDOUBT_GATEWAY_MAX_MESSAGE_BYTES) || (self.REDOUBT_GATEWAY_MAX_MESSAGE_BYTES >= 1024 && self.REDOUBT_GATEWAY_MAX_MESSAGE_BYTES <= 1073741822)"
+                      message: REDOUBT_GATEWAY_MAX_MESSAGE_BYTES is out of range; write a number from 1024 to 1073741822
+                    - rule: "!has(self.REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS) || (self.REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS >= 1 && self.REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS <= 86400000)"
+                      message: REDOUBT_GATEWAY_LOGIN_TIMEOUT_MS is out of range; write a number from 1 to 86400000
+                    - rule: "!has(self.REDOUBT_GATEWAY_WAIT_TIMEOUT_MS) || (self.REDOUBT_GATEWAY_WAIT_TIMEOUT_MS >= 1 && self.REDOUBT_GATEWAY_WAIT_TIMEOUT_MS <= 86400000)"
+                      message: REDOUBT_GATEWAY_WAIT_TIMEOUT_MS is out of range; write a number from 1 to 86400000
+                    - rule: "!has(self.REDOUBT_GATEWAY_STOP_DELAY_MS) || (self.REDOUBT_GATEWAY_STOP_DELAY_MS >= 0 && self.REDOUBT_GATEWAY_STOP_DELAY_MS <= 15000)"
+                      message: REDOUBT_GATEWAY_STOP_DELAY_MS is out of range; write a number from 0 to 15000
+                    - rule: "!has(self.REDOUBT_GATEWAY_STOP_TIMEOUT_MS) || (self.REDOUBT_GATEWAY_STOP_TIMEOUT_MS >= 0 && self.REDOUBT_GATEWAY_STOP_TIMEOUT_MS <= 40000)"
+                      message: REDOUBT_GATEWAY_STOP_TIMEOUT_MS is out of range; write a number from 0 to 40000
+                    - rule: "!has(self.REDOUBT_STREAM_BATCH_BYTES) || (self.REDOUBT_STREAM_BATCH_BYTES >= 4096 && self.REDOUBT_STREAM_BATCH_BYTES <= 268435456)"
+                      message: REDOUBT_STREAM_BATCH_BYTES is out of range; write a number from 4096 to 268435456
+                    - rule: "!has(self.REDOUBT_STREAM_SNAPSHOT_WORKERS) || (self.REDOUBT_STREAM_SNAPSHOT_WORKERS >= 1 && self.REDOUBT_STREAM_SNAPSHOT_WORKERS <= 16)"
+                      message: REDOUBT_STREAM_SNAPSHOT_WORKERS is out of range; write a number from 1 to 16
                 gateway:
                   description: Gateways, served by the Service <name>-gateway. Their sessions survive a switchover, a restart, an upgrade and a sleep of the primary. An empty object turns them on, and the Secrets' connection strings then lead to them.
                   type: object
@@ -1758,6 +1864,22 @@ spec:
                       replayLsn: {description: LSN up to which the replica has replayed WAL., type: string}
                       lagBytes: {description: "Durable WAL that the replica has not replayed, in bytes.", type: integer, format: int64}
                       lagMs: {description: Replication lag in milliseconds., type: integer, format: int64}
+                pointInTimeReplicas:
+                  description: State of each point-in-time replica.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name, state]
+                    properties:
+                      name: {description: Name of the entry in the spec., type: string}
+                      state: {description: "One of starting, ready, unreachable, failed and stopping.", type: string}
+                      message: {description: "What it waits for, or why its point cannot be shown.", type: string}
+                      service: {description: Name of its Service and of its pod., type: string}
+                      point: {description: "The snapshot, LSN or time that the spec names.", type: string}
+                      lsn: {description: LSN that it shows., type: string}
+                      volumeId: {description: Volume whose history the point refers to., type: string}
                 segmentsReady:
                   description: Complete and total segments, such as 6/6.
                   type: string

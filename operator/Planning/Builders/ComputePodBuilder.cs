@@ -2,6 +2,7 @@ using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning.Builders;
 
@@ -171,6 +172,7 @@ public static class ComputePodBuilder
             // Storage keeps what each replica reads by its name.
             new V1EnvVar { Name = Variables.Name, ValueFrom = new V1EnvVarSource { FieldRef = new V1ObjectFieldSelector { ApiVersion = "v1", FieldPath = "metadata.name" } } },
             .. PodParts.Env(settings.WithFollowed(cluster).ToVariables()),
+            .. PodParts.Tuning(cluster, ProcessRoles.Primary),
         ];
     }
 }

@@ -66,6 +66,9 @@ public static class PodParts
 
     public static IEnumerable<V1EnvVar> Env(IEnumerable<KeyValuePair<string, string>> variables) => variables.Select(v => Env(v.Key, v.Value));
 
+    /// <summary>The variables of <c>spec.settings</c> that a kind of process reads.</summary>
+    public static IEnumerable<V1EnvVar> Tuning(DatabaseCluster cluster, string kind) => Env(TuningVariables.For(kind, cluster.Spec.Settings));
+
     /// <summary>The pod's own address; later variables refer to it as <c>$(POD_IP)</c>.</summary>
     public static V1EnvVar PodIp() => new()
     {

@@ -57,12 +57,12 @@ public static class PolicyBuilder
         });
 
     /// <summary>PostgreSQL takes connections from everywhere; passwords guard it. So do containers of the spec that name a port, for example a pooler.</summary>
-    public static V1NetworkPolicy ComputeNetwork(DatabaseCluster cluster, string operatorNamespace)
+    public static V1NetworkPolicy ComputeNetwork(DatabaseCluster cluster, string operatorNamespace, string component = Names.Compute)
     {
         var more = cluster.Spec.Compute.PodTemplate;
         var ports = (more?.InitContainers ?? []).Concat(more?.Containers ?? []).SelectMany(c => c.Ports ?? []).Select(p => new V1NetworkPolicyPort { Port = p.ContainerPort, Protocol = p.Protocol ?? "TCP" });
         return Network(
-            cluster, Names.Compute, Names.ComputeSelector(cluster.Metadata.Name), Ports.ComputeHttp, operatorNamespace,
+            cluster, component, Names.ComputeSelector(cluster.Metadata.Name, component), Ports.ComputeHttp, operatorNamespace,
             new V1NetworkPolicyIngressRule { Ports = [Port(Ports.Postgres), .. ports] });
     }
 

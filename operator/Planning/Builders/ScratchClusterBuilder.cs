@@ -40,7 +40,7 @@ public static class ScratchClusterBuilder
         // It has no clients, and its alerts would be noise.
         (spec.Roles, spec.Databases, spec.Postgres.PgHba) = (null, null, null);
         (spec.Tls, spec.Monitoring) = (new TlsSpec(), new MonitoringSpec());
-        (spec.Gateway, spec.SleepAfter) = (null, null);
+        (spec.Gateway, spec.SleepAfter, spec.PointInTimeReplicas) = (null, null, null);
 
         var metadata = Owners.Owned(source, NameFor(source.Metadata.Name));
         metadata.Labels = SelectedLabels(source.Metadata, options.ClusterSelector);

@@ -42,6 +42,8 @@ public static class SecretBuilder
     [
         .. Names.Hosts(cluster.Metadata.Name, cluster.Metadata.NamespaceProperty)
             .Union(cluster.Spec.GatewayInForce() is null ? [] : Names.ServiceHosts(Names.GatewayService(cluster.Metadata.Name), cluster.Metadata.NamespaceProperty))
+            .Union((cluster.Spec.PointInTimeReplicas ?? []).Select(r => Names.PointInTimeReplica(cluster.Metadata.Name, r.Name))
+                .Order(StringComparer.Ordinal).SelectMany(service => Names.ServiceHosts(service, cluster.Metadata.NamespaceProperty)))
             .Union(cluster.Spec.Tls.Hosts ?? []),
     ];
 

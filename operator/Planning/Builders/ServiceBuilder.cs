@@ -51,6 +51,10 @@ public static class ServiceBuilder
     public static V1Service Read(DatabaseCluster cluster) =>
         Postgres(cluster, Names.ReadService(cluster.Metadata.Name), Names.ComputeSelector(cluster.Metadata.Name));
 
+    /// <summary>Leads to the pod of a point-in-time replica, which has the same name.</summary>
+    public static V1Service PointInTime(DatabaseCluster cluster, string name) =>
+        Postgres(cluster, name, new(Names.Selector(cluster.Metadata.Name, Names.PointInTime)) { [Names.PodLabel] = name });
+
     private static V1Service Postgres(DatabaseCluster cluster, string name, Dictionary<string, string> selector) => new()
     {
         Metadata = Owners.Owned(cluster, name, Names.Compute),

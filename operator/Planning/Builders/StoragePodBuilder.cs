@@ -1,6 +1,7 @@
 using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Planning.Builders;
 
@@ -42,7 +43,11 @@ public static class StoragePodBuilder
                         Name = Names.Storage,
                         Image = image,
                         Command = ["/redoubt/Redoubt.Storage"],
-                        Env = [.. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone).ToVariables())],
+                        Env =
+                        [
+                            .. PodParts.SharedEnv(cluster, volumeId), .. PodParts.Env(Settings(cluster, index, zone).ToVariables()),
+                            .. PodParts.Tuning(cluster, ProcessRoles.Storage),
+                        ],
                         Ports =
                         [
                             new V1ContainerPort { Name = "grpc", ContainerPort = Ports.StorageGrpc, Protocol = "TCP" },

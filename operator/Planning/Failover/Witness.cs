@@ -60,7 +60,7 @@ internal sealed record Witness(bool IsWriter, TimeSpan? Silence, TimeSpan Lease,
     private static IEnumerable<SegmentReport> Segments(PlanDraft draft) =>
         draft.Copies.Where(c => c.Answers).SelectMany(c => c.Report!.Storage!.Segments).Where(s => s.WriterSilentMs is not null);
 
-    /// <summary>A pod template may set the lease.</summary>
+    /// <summary><c>spec.settings</c> may set the lease.</summary>
     public static TimeSpan LeaseOf(V1Pod pod)
     {
         var own = pod.Spec?.Containers?.FirstOrDefault(c => c.Name == Names.Compute);

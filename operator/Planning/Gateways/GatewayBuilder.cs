@@ -2,6 +2,7 @@ using k8s;
 using k8s.Models;
 using Redoubt.Control.Environments;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Operator.Planning.Builders;
 using Redoubt.Protocol.Tls;
 
@@ -10,7 +11,7 @@ namespace Redoubt.Operator.Planning.Gateways;
 /// <summary>A gateway's pod, and the objects around the gateways.</summary>
 public static class GatewayBuilder
 {
-    /// <summary>On a gateway: hash of what it cannot run without, and of its resources. One with another hash is replaced.</summary>
+    /// <summary>On a gateway: hash of what it cannot run without, of its resources and its settings. Another hash replaces it.</summary>
     public const string RequiredAnnotation = "redoubt.dev/required-hash";
 
     private const string ServerTlsFolder = "/etc/redoubt/server-tls";
@@ -28,9 +29,10 @@ public static class GatewayBuilder
         var metadata = Owners.Owned(cluster, name, Names.Gateway);
         metadata.Labels[Names.VolumeLabel] = volumeId;
         metadata.Labels[Names.ReachableLabel] = "yes";
+        string tuning = string.Concat(TuningVariables.For(ProcessRoles.Gateway, spec.Settings));
         metadata.Annotations = new Dictionary<string, string>
         {
-            [RequiredAnnotation] = PodParts.Hash($"{volumeId} {certificate} {KubernetesJson.Serialize(resources ?? new())}"),
+            [RequiredAnnotation] = PodParts.Hash($"{volumeId} {certificate} {KubernetesJson.Serialize(resources ?? new())}{tuning}"),
         };
         if (cluster.Metadata.Annotation(GatewayStatus.RestartAnnotation) is { } restart)
         {
@@ -125,7 +127,7 @@ public static class GatewayBuilder
             Env =
             [
                 PodParts.PodIp(), new V1EnvVar { Name = Variables.Name, ValueFrom = ownName }, .. PodParts.Env(settings.ToVariables()),
-                PodParts.Env("DOTNET_EnableDiagnostics", "0"),
+                PodParts.Env("DOTNET_EnableDiagnostics", "0"), .. PodParts.Tuning(cluster, ProcessRoles.Gateway),
             ],
             Ports =
             [

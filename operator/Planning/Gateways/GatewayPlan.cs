@@ -49,7 +49,7 @@ internal static class GatewayPlan
         if (counted.Count == spec.Instances && counted.TrueForAll(p => p.IsReady()) && counted.Find(p => IsDue(p, wanted)) is { } due
             && draft.WouldBeTaken(wanted, due))
         {
-            Delete(draft, living, due, "a restart was requested, or its resources or its certificate have changed");
+            Delete(draft, living, due, "a restart was requested, or its resources, settings or certificate have changed");
         }
 
         // A stand-in ends with its sessions when the node returns, so a silent node gets one only if clients have no other gateway.

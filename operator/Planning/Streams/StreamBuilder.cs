@@ -203,7 +203,11 @@ internal sealed class StreamBuilder
             Name = Names.Stream,
             Image = _cluster.Spec.Images.Storage ?? _view.Options.StorageImage,
             Command = ["/redoubt/stream/Redoubt.Stream"],
-            Env = [PodParts.PodIp(), .. variables, PodParts.Env("DOTNET_EnableDiagnostics", "0")],
+            Env =
+            [
+                PodParts.PodIp(), .. variables, PodParts.Env("DOTNET_EnableDiagnostics", "0"),
+                .. PodParts.Tuning(_cluster, TuningVariables.Stream),
+            ],
             Ports = [new V1ContainerPort { Name = "http", ContainerPort = Ports.StreamHttp, Protocol = "TCP" }],
             Resources = PodParts.Resources(_stream.Spec.Resources ?? UsualResources()),
             VolumeMounts = [.. mounts],

@@ -2,9 +2,11 @@ using System.Diagnostics;
 using Redoubt.Control.Status;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
 using Redoubt.Local.Requests;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Toolchain;
+using Redoubt.Local.Up;
 using Redoubt.Processes;
 using Spectre.Console;
 
@@ -19,16 +21,24 @@ internal static class ClusterStart
     private static readonly TimeSpan ReadyDeadline = TimeSpan.FromMinutes(3);
 
     /// <summary>Starts a cluster that does not run, and waits until it is ready.</summary>
-    public static async Task<int> StartAsync(ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation)
+    public static async Task<int> StartAsync(
+        ClusterSpec spec, ClusterPaths paths, bool detach, CancellationToken cancellation, Manifest? manifest = null)
     {
         await StoredFormats.RequireKnownAsync(spec, paths, cancellation);
         await Prerequisites.PrepareAsync(spec, paths, Console.WriteLine, cancellation);
         StoredFormats.RemoveSharedSecret(paths);
         spec.Save(paths.Spec);
-        return detach ? await DetachAsync(spec, paths, cancellation) : await FollowAsync(spec, paths, cancellation);
+        return detach ? await DetachAsync(spec, manifest, paths, cancellation) : await FollowAsync(spec, manifest, paths, cancellation);
     }
 
-    private static async Task<int> DetachAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    /// <summary>Applies what of a manifest needs a running cluster, and prints the result.</summary>
+    public static async Task<int> FinishAsync(ClusterStatus status, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
+    {
+        (status, bool isComplete) = await DeclaredReplicas.ApplyAsync(manifest, status, paths, cancellation);
+        return Math.Max(Print(status), isComplete ? 0 : CliException.Failed);
+    }
+
+    private static async Task<int> DetachAsync(ClusterSpec spec, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {
         // The shell lets go of the supervisor: a session of its own, no terminal, output into its log.
         string log = paths.LogOf("supervisor");
@@ -53,10 +63,10 @@ internal static class ClusterStart
             $"see {paths.Logs}. Its supervisor still runs; stop it with ./redoubt down {paths.Options(spec.Name)}",
             cancellation);
         NoticeGatewayPort(spec, status);
-        return Print(status);
+        return await FinishAsync(status, manifest, paths, cancellation);
     }
 
-    private static async Task<int> FollowAsync(ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+    private static async Task<int> FollowAsync(ClusterSpec spec, Manifest? manifest, ClusterPaths paths, CancellationToken cancellation)
     {
         await using var supervisor = await Supervisor.StartAsync(spec, paths, Console.WriteLine, cancellation);
         await using var control = new ControlServer(supervisor, paths.ControlSocket);
@@ -67,7 +77,7 @@ internal static class ClusterStart
             var status = await WaitUntilReadyAsync(
                 async () => await supervisor.StartingAsync(end.Token), () => null, $"see {paths.Logs}. It is stopped.", end.Token);
             NoticeGatewayPort(spec, status);
-            _ = Print(status);
+            _ = await FinishAsync(status, manifest, paths, end.Token);
             wasReady = true;
             Console.WriteLine("Ctrl-C stops it.");
             if (spec.RestoredFrom is not null)
@@ -213,14 +223,15 @@ internal static class ClusterStart
             Console.WriteLine(line);
         }
 
-        if (status.Endpoints is { Ro: { } reads, Replicas.Count: > 0 })
+        if (status.Endpoints is { Ro: { } reads } && status.Processes.Any(p => p is { Role: ProcessRoles.Replica, AsOf: null }))
         {
             Console.WriteLine($"{status.Endpoints.Shown(reads)} (reads, spread over the replicas)");
         }
 
         foreach (string replica in status.Endpoints?.Replicas ?? [])
         {
-            Console.WriteLine($"{status.Endpoints!.Shown(replica)} (reads)");
+            var past = status.Processes.FirstOrDefault(p => p.Uri == replica && p.AsOf is not null);
+            Console.WriteLine($"{status.Endpoints!.Shown(replica)} ({(past is null ? "reads" : $"{past.Name}, as of {past.AsOf}")})");
         }
 
         PrintWarnings(status, Console.Error);

@@ -107,9 +107,9 @@ internal static class UpCommand
                 ClusterStart.NoticeGatewayPort(spec, status);
             }
 
-            return ClusterStart.Print(status);
+            return await ClusterStart.FinishAsync(status, request.Manifest, paths, cancellation);
         }
 
-        return await ClusterStart.StartAsync(spec, paths, detach, cancellation);
+        return await ClusterStart.StartAsync(spec, paths, detach, cancellation, request.Manifest);
     }
 }

@@ -15,6 +15,12 @@ public sealed class DatabaseClusterSpec
     /// <summary>PostgreSQLs beside the primary that answer reads; one of them takes over when the primary is gone.</summary>
     [JsonPropertyName("replicas")] public int Replicas { get; set; }
 
+    /// <summary>PostgreSQLs that each stay at a past state. They are none of <see cref="Replicas"/>.</summary>
+    [JsonPropertyName("pointInTimeReplicas")] public IList<PointInTimeReplicaSpec>? PointInTimeReplicas { get; set; }
+
+    /// <summary>Tuning variables of the processes; see <see cref="Environments.TuningVariables"/>.</summary>
+    [JsonPropertyName("settings")] public IDictionary<string, int>? Settings { get; set; }
+
     /// <summary>The gateways as they are written; <see cref="GatewayInForce"/> also knows what <see cref="SleepAfter"/> implies.</summary>
     [JsonPropertyName("gateway")] public GatewaySpec? Gateway { get; set; }
 

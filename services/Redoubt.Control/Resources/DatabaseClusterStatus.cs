@@ -86,6 +86,7 @@ public sealed class DatabaseClusterStatus
     /// <summary>Replicas that answer reads of those that are wanted, for example <c>2/2</c>.</summary>
     [JsonPropertyName("replicasReady")] public string? ReplicasReady { get; set; }
     [JsonPropertyName("replicaPods")] public IList<ReplicaStatus>? ReplicaPods { get; set; }
+    [JsonPropertyName("pointInTimeReplicas")] public IList<PointInTimeReplicaStatus>? PointInTimeReplicas { get; set; }
 
     /// <summary>Complete segments of all, for example <c>6/6</c>.</summary>
     [JsonPropertyName("segmentsReady")] public string? SegmentsReady { get; set; }

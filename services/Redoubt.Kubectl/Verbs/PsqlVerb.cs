@@ -1,6 +1,7 @@
 using System.CommandLine;
 using k8s.Models;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Status;
 using Redoubt.Kubectl.Api;
 using Redoubt.Kubectl.CommandLine;
 using Redoubt.Kubectl.Operations;
@@ -12,6 +13,7 @@ namespace Redoubt.Kubectl.Verbs;
 internal sealed class PsqlVerb : Verb
 {
     private static readonly Option<string> Branch = Options.Value("--branch", "BRANCH", "Connect to this branch, and wake it.");
+    private static readonly Option<string> At = Options.Value("--at", "ENTRY", "Connect to this entry of spec.pointInTimeReplicas.");
 
     public override string Name => "psql";
 
@@ -24,12 +26,17 @@ internal sealed class PsqlVerb : Verb
 
     public override IReadOnlyList<string> Examples => ["psql shop -- -c 'SELECT version()'"];
 
-    public override IReadOnlyList<Option> OwnOptions => [Options.Superuser, Options.Replica, Branch];
+    public override IReadOnlyList<Option> OwnOptions => [Options.Superuser, Options.Replica, At, Branch];
 
     public override bool PassesArguments => true;
 
     public override async Task<int> RunAsync(Invocation invocation)
     {
+        if (invocation.Value(At) is not null && (invocation.Has(Options.Replica) || invocation.Value(Branch) is not null))
+        {
+            throw PluginException.Usage("--at names the server already; leave out --replica and --branch.");
+        }
+
         var branch = await BranchAsync(invocation);
         var cluster = await invocation.ClusterAsync(branch?.Spec.Cluster ?? invocation.Name, "Which cluster?");
         string name = branch?.Name() ?? cluster.Name();
@@ -41,11 +48,23 @@ internal sealed class PsqlVerb : Verb
 
         string secret = invocation.Has(Options.Superuser) ? $"{name}-superuser" : $"{name}-app";
         string service = invocation.Has(Options.Replica) ? $"{name}-ro"
+            : invocation.Value(At) is { } entry ? PointInTimeService(cluster, entry)
             : branch is null ? cluster.WriteService() : $"{cluster.Name()}-gateway";
         var api = await invocation.ApiAsync();
         using var tunnel = await DatabaseTunnel.OpenAsync(api, invocation.Kubectl, secret, service, invocation.Deadline);
         return await ChildProcess.RunAsync(tunnel.Client(psql, invocation.Passed), invocation.Signals);
     }
+
+    private static string PointInTimeService(DatabaseCluster cluster, string entry) =>
+        cluster.Status?.PointInTimeReplicas?.FirstOrDefault(r => r.Name == entry) switch
+        {
+            { State: ProcessStates.Ready, Service: { } service } => service,
+            { } other => throw new PluginException(
+                $"Point-in-time replica {entry} is {other.State}{(other.Message is { } why ? $" ({why})" : "")}; "
+                + $"see kubectl redoubt status {cluster.Name()}"),
+            null => throw new PluginException(
+                $"{cluster.Name()} has no point-in-time replica {entry}; add it to spec.pointInTimeReplicas."),
+        };
 
     private static async Task<DatabaseBranch?> BranchAsync(Invocation invocation)
     {

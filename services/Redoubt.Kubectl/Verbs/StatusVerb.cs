@@ -100,6 +100,8 @@ internal sealed class StatusVerb : Verb
         }
 
         rows.AddRange((cluster.Status?.ReplicaPods ?? []).Select(r => new[] { r.Name, "replica", r.Node, r.State, Number(r.LagMs) }));
+        rows.AddRange((cluster.Status?.PointInTimeReplicas ?? []).Select(
+            r => new[] { r.Service, $"at {r.Point}", pods.FirstOrDefault(p => p.Name() == r.Service)?.Spec.NodeName, r.State, null }));
         return Table.Format(rows);
     }
 

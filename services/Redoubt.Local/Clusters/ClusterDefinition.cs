@@ -56,7 +56,9 @@ internal static class ClusterDefinition
             };
             all.Add(new ManagedProcess.Definition(
                 name, ProcessRoles.Storage, storage.Zone, storage.DataDir, storage.HttpListen, volume.Endpoints[i], RepositoryLayout.Service("Redoubt.Storage"), [],
-                Merge(runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.StorageRole) }).ToVariables(), storage.ToVariables())));
+                Merge(
+                    runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.StorageRole) }).ToVariables(), storage.ToVariables(),
+                    TuningVariables.For(ProcessRoles.Storage, spec.Settings))));
         }
 
         var compute = Settings(spec.Primary, spec.Origin is VolumeOrigin.Following ? ProcessRoles.Replica : ProcessRoles.Primary, ports[^1], port, spec, paths, pgBin, shim);
@@ -65,7 +67,8 @@ internal static class ClusterDefinition
             compute = compute with { Follow = followed.Url, FollowVolume = followed.Volume.ToString("D"), FollowKeyFile = followed.KeyFile ?? "" };
         }
 
-        all.Add(Compute(compute, Merge(runtime, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables())));
+        var tuning = TuningVariables.For(ProcessRoles.Primary, spec.Settings);
+        all.Add(Compute(compute, Merge(runtime, tuning, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables())));
         return all;
     }
 
@@ -133,7 +136,7 @@ internal static class ClusterDefinition
     private static string TlsDir(ClusterSpec spec, ClusterPaths paths, string role) => spec.WithoutTls ? "" : paths.TlsOf(role);
 
     /// <summary>Later values replace earlier ones.</summary>
-    private static Dictionary<string, string> Merge(params IEnumerable<KeyValuePair<string, string>>[] parts)
+    public static Dictionary<string, string> Merge(params IEnumerable<KeyValuePair<string, string>>[] parts)
     {
         var all = new Dictionary<string, string>();
         foreach (var (name, value) in parts.SelectMany(part => part))

@@ -60,6 +60,9 @@ public sealed record ClusterSpec
     /// <summary>The agent's memory for prefetched pages, MiB; null: its default.</summary>
     public int? PrefetchMb { get; init; }
 
+    /// <summary>The manifest's <c>spec.settings</c>; null: none.</summary>
+    public IReadOnlyDictionary<string, int>? Settings { get; init; }
+
     /// <summary>Database made for the application; null: none.</summary>
     public string? AppDatabase { get; init; }
 

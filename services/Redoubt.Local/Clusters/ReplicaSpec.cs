@@ -11,11 +11,11 @@ public sealed record ReplicaSpec(string Name, string? AsOf = null, int? Port = n
     /// <summary>With the port that it had, or with another one when that is in use.</summary>
     public ReplicaSpec WithFreePort() => Port is { } port && FreePorts.TryTake(port) ? this : this with { Port = FreePorts.Take(1)[0] };
 
-    /// <summary>So many replicas, those that are there first.</summary>
+    /// <summary>So many replicas, those that are there first. Point-in-time replicas stay and do not count.</summary>
     public static IReadOnlyList<ReplicaSpec> Fill(IReadOnlyList<ReplicaSpec> existing, int count, string primary = "compute")
     {
-        var all = existing.Take(count).ToList();
-        while (all.Count < count)
+        var all = existing.Except(existing.Where(r => r.AsOf is null).Skip(count)).ToList();
+        while (all.Count(r => r.AsOf is null) < count)
         {
             all.Add(Next(all, primary));
         }

@@ -17,7 +17,7 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
     /// <summary>Of the process, its log, its folder and its certificate.</summary>
     private const string Name = ClusterPaths.GatewayRole;
 
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>No other gateway could take its clients, so it stops at once. Open transactions get as long as in a switchover.</summary>
     private static readonly Dictionary<string, string> PromptStop = new()
@@ -97,6 +97,8 @@ internal sealed class LocalGateway(ClusterSpec cluster, ClusterPaths paths, int 
         };
         return new ManagedProcess.Definition(
             Name, ProcessRoles.Gateway, null, paths.Process(Name), settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Gateway"),
-            [], new Dictionary<string, string>(ClusterDefinition.Runtime().Concat(PromptStop).Concat(settings.ToVariables())));
+            [], ClusterDefinition.Merge(
+                ClusterDefinition.Runtime(), PromptStop, settings.ToVariables(),
+                TuningVariables.For(ProcessRoles.Gateway, cluster.Settings)));
     }
 }

@@ -40,10 +40,17 @@ internal sealed partial class ValidationRules
             {
                 var named = FieldPattern().Matches(rule).Select(field => written.At(field.Groups[1].Value))
                     .LastOrDefault(f => f is not null);
+                if (value is JsonObject map && rule.StartsWith("self.all(", StringComparison.Ordinal))
+                {
+                    named = written[map.First(entry => !Holds(rule, new() { ["self"] = ToCel(Only(entry)) })).Key];
+                }
+
                 yield return new ManifestError((named ?? written).Line, validation["message"]!.Text);
             }
         }
     }
+
+    private static JsonObject Only(KeyValuePair<string, JsonNode?> entry) => new() { [entry.Key] = entry.Value?.DeepClone() };
 
     private static double Quantity(string text)
     {

@@ -12,6 +12,7 @@ namespace Redoubt.Local.Requests;
 /// <param name="Gateway">Of gateway: the one that there shall be; null: none.</param>
 /// <param name="Branch">Of branch.</param>
 /// <param name="Stream">Of stream.</param>
+/// <param name="Replica">Of replica declare, which adds a point-in-time replica under a given name.</param>
 internal sealed record ControlRequest(
     string Command, string? Target = null, long Amount = 0, LocalGatewaySpec? Gateway = null, BranchRequest? Branch = null,
-    StreamRequest? Stream = null);
+    StreamRequest? Stream = null, ReplicaSpec? Replica = null);

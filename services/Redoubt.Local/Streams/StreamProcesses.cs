@@ -226,7 +226,8 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
         };
 
         // Not the settings of the other processes: they delay the optimizing compiler, and a stream begins with its heaviest work.
-        var environment = new Dictionary<string, string>(settings.ToVariables())
+        var tuning = TuningVariables.For(TuningVariables.Stream, _host.Spec().Settings);
+        var environment = new Dictionary<string, string>(settings.ToVariables().Concat(tuning))
         {
             ["DOTNET_ROOT"] = RepositoryLayout.DotnetRoot,
             ["DOTNET_TieredPGO"] = "0",

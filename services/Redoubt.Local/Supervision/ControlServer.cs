@@ -59,6 +59,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "starting" => new ControlAnswer(null, 0, await _supervisor.StartingAsync(_stop.Token), null),
                 "down" => Down(),
                 "replica add" => new ControlAnswer(null, 0, null, await _supervisor.AddReplicaAsync(request.Target)),
+                "replica declare" => new(null, 0, null, await _supervisor.AddReplicaAsync(request.Replica!.AsOf, request.Replica.Name)),
                 "replica remove" => new ControlAnswer(null, 0, null, await _supervisor.RemoveReplicaAsync(request.Target ?? "")),
                 "failover" or "switchover" => new ControlAnswer(null, 0, null, await _supervisor.FailoverAsync(request.Target, request.Command == "switchover")),
                 "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync()),

@@ -21,14 +21,20 @@ internal sealed partial class Supervisor
 
     /// <summary>Adds a replica and waits until it answers.</summary>
     /// <param name="asOf">The moment that it shows, an LSN or a time; null: it follows the primary.</param>
+    /// <param name="name">Null: the next free one.</param>
     /// <exception cref="CliException">It cannot show that moment, or does not answer in time; then it is there, and goes on trying.</exception>
-    public async Task<string> AddReplicaAsync(string? asOf = null)
+    public async Task<string> AddReplicaAsync(string? asOf = null, string? name = null)
     {
         ManagedProcess replica;
         await _changing.WaitAsync(_stop.Token);
         try
         {
-            var added = ReplicaSpec.Next(_spec.Replicas, _spec.Primary).WithFreePort() with { AsOf = asOf };
+            var added = (name is null ? ReplicaSpec.Next(_spec.Replicas, _spec.Primary) : new(name)).WithFreePort() with { AsOf = asOf };
+            if (_spec.Replicas.Any(r => r.Name == name))
+            {
+                throw new CliException($"{name} was added by another command meanwhile; run this one again.");
+            }
+
             replica = MakeReplica(added);
             await replica.StartAsync();
             _replicas = [.. _replicas, replica];

@@ -91,6 +91,7 @@ internal static class DesiredSpec
             Hba = manifest.Spec.Postgres.PgHba is { Count: > 0 } rules ? string.Concat(rules.Select(rule => rule + "\n")) : null,
             Declared = declared?.ToJson(),
             CacheSizeMb = Mebibytes(manifest, "spec.compute.cacheSize", LeastCacheMb) ?? 0,
+            Settings = manifest.Spec.Settings?.ToDictionary(),
             PrefetchMb = Mebibytes(manifest, "spec.compute.prefetchMemory", 1),
         };
     }

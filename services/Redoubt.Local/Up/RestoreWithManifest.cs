@@ -18,7 +18,8 @@ internal static class RestoreWithManifest
         var spec = DesiredSpec.Of(null, request with { IsRestored = true });
         var replaced = ((string[])["spec.bootstrap.restore", "spec.bootstrap.snapshot"])
             .Where(path => option is not null && manifest.Has(path))
-            .Select(path => $"{path} is not applied: {option} takes precedence.");
+            .Select(path => $"{path} is not applied: {option} takes precedence.")
+            .Concat(manifest.Has("spec.pointInTimeReplicas") ? ["spec.pointInTimeReplicas is not applied; run up -f afterwards."] : []);
         foreach (string notice in ManifestNotices.Of(manifest, null, spec).Concat(replaced))
         {
             Console.Error.WriteLine(notice);

@@ -45,9 +45,9 @@ internal static class RunningCluster
         }
 
         Describe(before, spec, paths);
-        foreach (var request in before.Replicas.Skip(spec.Replicas.Count)
+        foreach (var request in before.Replicas.Except(spec.Replicas)
             .Select(replica => new ControlRequest("replica remove", replica.Name))
-            .Concat(spec.Replicas.Skip(before.Replicas.Count).Select(_ => new ControlRequest("replica add"))))
+            .Concat(spec.Replicas.Except(before.Replicas).Select(_ => new ControlRequest("replica add"))))
         {
             Console.WriteLine((await ControlClient.AskAsync(paths, request, cancellation)).Done);
         }
@@ -102,6 +102,7 @@ internal static class RunningCluster
             (spec.WithoutTls != before.WithoutTls, $"--tls {(spec.WithoutTls ? "off" : "on")}"),
             ((spec.Archive, spec.ArchiveKey, spec.ArchiveHours) != (before.Archive, before.ArchiveKey, before.ArchiveHours), "the archive"),
             (spec.PrefetchMb != before.PrefetchMb, "spec.compute.prefetchMemory"),
+            (!(spec.Settings?.ToHashSet() ?? []).SetEquals(before.Settings?.ToList() ?? []), "spec.settings"),
         ];
         if (string.Join(", ", atStart.Where(setting => setting.Changed).Select(setting => setting.What)) is [_, ..] waiting)
         {

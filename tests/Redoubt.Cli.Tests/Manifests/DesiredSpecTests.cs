@@ -25,6 +25,14 @@ public sealed class DesiredSpecTests : IDisposable
     }
 
     [Fact]
+    public void Point_in_time_replicas_do_not_count_as_replicas()
+    {
+        var spec = Up(null, "{}") with { Replicas = [new("at-a", "0/1"), new("replica-0"), new("replica-1", "0/2")] };
+        Assert.Equal(["at-a", "replica-1"], Up(spec, "{replicas: 0}").Replicas.Select(r => r.Name));
+        Assert.Equal(["at-a", "replica-0", "replica-1", "replica-2"], Up(spec, "{replicas: 2}").Replicas.Select(r => r.Name));
+    }
+
+    [Fact]
     public void An_archive_that_is_to_be_encrypted_is_never_written_in_the_clear()
     {
         string spec = $"{{{Store}, encryptionSecretName: key}}}}";

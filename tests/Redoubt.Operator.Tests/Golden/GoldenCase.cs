@@ -34,6 +34,7 @@ internal sealed class GoldenCase
     [JsonPropertyName("storage")] public List<StorageCase> Storage { get; init; } = [];
     [JsonPropertyName("finder")] public FinderCase? Finder { get; init; }
     [JsonPropertyName("compute")] public List<ComputeCase> Compute { get; init; } = [];
+    [JsonPropertyName("pointInTime")] public List<PointInTimeCase> PointInTime { get; init; } = [];
 
     /// <summary>What the server refused, by subject.</summary>
     [JsonPropertyName("refused")] public Dictionary<string, string> Refused { get; init; } = [];
@@ -206,7 +207,7 @@ internal sealed class GoldenCase
             }
         }
 
-        return new ClusterSnapshot
+        var seen = new ClusterSnapshot
         {
             Cluster = cluster,
             Options = options,
@@ -227,6 +228,7 @@ internal sealed class GoldenCase
             SlowStorage = SlowNodes.ToDictionary(n => n, _ => 1),
             Refusals = [.. Refused.Select(r => new Refusal(r.Key, 1, new KubeApiException(System.Net.HttpStatusCode.Forbidden, "Forbidden", r.Value)))],
         };
+        return PointInTime.Aggregate(seen, (all, replica) => replica.AddTo(all));
     }
 
     /// <summary>An authority and certificates that are good for longer than a plan looks ahead.</summary>

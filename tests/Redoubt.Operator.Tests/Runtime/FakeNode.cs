@@ -225,10 +225,10 @@ internal sealed class FakeNode : HttpMessageHandler, IAsyncDisposable
 
             status = new JsonObject { ["name"] = pod, ["state"] = "ready", ["primary"] = "linked", ["wanted"] = ClientWaits.Task.IsCompleted ? new JsonArray("") : new JsonArray() };
         }
-        else if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica or Names.Branch)
+        else if (value.Text("metadata", "labels", Names.RoleLabel) is Names.Compute or Names.Replica or Names.PointInTime or Names.Branch)
         {
             // A replica's process needs a moment to become the primary.
-            bool isReplica = value.Text("metadata", "labels", Names.RoleLabel) == Names.Replica;
+            bool isReplica = value.Text("metadata", "labels", Names.RoleLabel) is Names.Replica or Names.PointInTime;
             bool wasReplica = !replicas.TryAdd(pod, isReplica) && replicas.TryGetValue(pod, out var was) && was;
             replicas[pod] = isReplica;
             if (wasReplica && !isReplica)

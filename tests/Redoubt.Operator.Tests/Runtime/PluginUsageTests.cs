@@ -53,6 +53,7 @@ public sealed class PluginUsageTests
     [InlineData("stream snapshot a --tables a.b.c", 2, "more than two parts")]
     [InlineData("stream status a --tables a", 2, "no option --tables")]
     [InlineData("stream status", 2, "Which stream?")]
+    [InlineData("psql --at a --replica", 2, "leave out --replica")]
     [InlineData("psql --branch a --replica", 2, "not both")]
     [InlineData("status", 1, "set KUBECONFIG")]
     [InlineData("status --kubeconfig missing", 1, "--kubeconfig")]
@@ -116,7 +117,7 @@ public sealed class PluginUsageTests
     [InlineData("psql demo |", "")]
     [InlineData("restore demo --snapshot |", "yesterday")]
     [InlineData("restore --snapshot yesterday |", "demo")]
-    [InlineData("psql demo --|", "--superuser --replica --branch --namespace --context --timeout")]
+    [InlineData("psql demo --|", "--superuser --replica --at --branch --namespace --context --timeout")]
     public async Task Commands_names_and_options_are_completed(string typed, string offered)
     {
         await using var harness = await OperatorHarness.StartAsync(withOperator: false);

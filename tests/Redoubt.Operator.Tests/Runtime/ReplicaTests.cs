@@ -42,6 +42,25 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    public async Task A_point_in_time_replica_follows_its_entry_and_leaves_nothing_behind()
+    {
+        await using var harness = await OperatorHarness.StartAsync();
+        foreach (string lsn in (string[])["0/1800000", "0/1900000"])
+        {
+            harness.Apply($"{{storage: {{copies: 1}}, pointInTimeReplicas: [{{name: audit, lsn: {lsn}}}]}}");
+            await harness.UntilAsync(
+                () => harness.Cluster()?.Status?.PointInTimeReplicas is [{ State: "ready" } s] && s.Point == lsn, () => $"{lsn} is shown");
+            Assert.Contains(lsn, Assert.Single(harness.Pods(Names.PointInTime)).ToJsonString(), StringComparison.Ordinal);
+        }
+
+        Assert.Equal("demo-at-audit", Selected(harness, "demo-at-audit", Names.PodLabel));
+        harness.Apply("{storage: {copies: 1}}");
+        await harness.UntilAsync(() => harness.Cluster()?.Status is { PointInTimeReplicas: null }, () => "the entry has left the status");
+        Assert.Empty(harness.Pods(Names.PointInTime));
+        Assert.Null(harness.Registry.TryGet(BuiltInTypes.Services, "default", "demo-at-audit"));
+    }
+
+    [Fact]
     public async Task New_parameters_that_need_a_restart_reach_the_replicas_first_and_then_one_takes_over()
     {
         await using var harness = await OperatorHarness.StartAsync();
