@@ -61,6 +61,9 @@ public sealed class ObjectSeal
             }
         });
 
+    /// <summary>Reads what a key file would hold; null: it is no key.</summary>
+    public static ObjectSeal? FromText(string text) => ParseKey(text.Trim()) is { } key ? new ObjectSeal(key) : null;
+
     private static byte[] ReadKey(string path)
     {
         if (Directory.Exists(path))
@@ -71,12 +74,16 @@ public sealed class ObjectSeal
         // Bounded: the path may be that of a large file or a device.
         using var reader = new StreamReader(path);
         char[] start = new char[4096];
-        string text = new string(start, 0, reader.ReadBlock(start)).Trim();
+        return ParseKey(new string(start, 0, reader.ReadBlock(start)).Trim())
+            ?? throw new FormatException($"{path} holds no key of {KeyLength} bytes; make one with: openssl rand -hex {KeyLength}");
+    }
+
+    private static byte[]? ParseKey(string text)
+    {
         byte[] key = new byte[text.Length + KeyLength];
         int length = text.Length == 2 * KeyLength && text.All(char.IsAsciiHexDigit) ? Convert.FromHexString(text, key, out _, out int n) == System.Buffers.OperationStatus.Done ? n : 0
             : Convert.TryFromBase64String(text, key, out int m) ? m : 0;
-        return length == KeyLength ? key[..KeyLength]
-            : throw new FormatException($"{path} holds no key of {KeyLength} bytes; make one with: openssl rand -hex {KeyLength}");
+        return length == KeyLength ? key[..KeyLength] : null;
     }
 
     /// <summary>A name made of contents: the same contents have the same name, and who lacks the key learns nothing from it.</summary>

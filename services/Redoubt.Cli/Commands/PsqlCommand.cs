@@ -39,6 +39,11 @@ internal static partial class PsqlCommand
                 start.Environment["PGPASSWORD"] = start.ArgumentList.Any(NamesUser) && Environment.GetEnvironmentVariable("PGPASSWORD") is { } own
                     ? own : BranchUri.PasswordOf(uri);
             }
+            else if (new SecretFolder(paths).PassFile is { } passFile && !start.ArgumentList.Any(NamesUser))
+            {
+                start.Environment["PGPASSFILE"] = passFile;
+                start.Environment.Remove("PGPASSWORD");
+            }
 
             start.Environment.Remove("PGHOSTADDR");
             start.Environment.Remove("PGSERVICE");

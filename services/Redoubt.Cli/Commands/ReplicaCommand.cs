@@ -104,7 +104,8 @@ internal static class ReplicaCommand
             {
                 table.AddRow(
                     replica.Name, Markup.Escape(replica.Message is { } message ? $"{replica.State}: {message}" : replica.State), replica.ReplayLsn ?? "-",
-                    replica.AsOf is { } moment ? $"stays at {moment}" : replica.LagMs is { } ms ? $"{ms:0.0} ms, {replica.LagBytes} bytes" : "-", Markup.Escape(replica.Uri ?? ""));
+                    replica.AsOf is { } moment ? $"stays at {moment}" : replica.LagMs is { } ms ? $"{ms:0.0} ms, {replica.LagBytes} bytes" : "-",
+                    Markup.Escape(replica.Uri is { } uri ? LocalDatabase.InDatabase(uri, null, status.Endpoints?.PassFile) : ""));
             }
 
             AnsiConsole.Write(table);

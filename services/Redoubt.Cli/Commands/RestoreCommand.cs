@@ -68,9 +68,19 @@ internal static class RestoreCommand
                 SnapshotRestore.RequireNew(made!, paths);
             }
 
+            var asked = manifest is null ? null : RestoreWithManifest.AssignKeys(
+                new UpRequest(made!)
+                {
+                    Port = parsed.GetValue(port),
+                    ArchiveKey = parsed.GetValue(key),
+                    RestoreKey = parsed.GetValue(restoreKey),
+                    Manifest = manifest,
+                },
+                parsed.IsGiven(from));
+            using var secrets = asked is null ? null : new DesiredSecrets(asked, null, paths, parsed.IsGiven(from));
             ClusterSpec spec;
             RestoreRequest request;
-            if (manifest is null)
+            if (asked is null)
             {
                 spec = (before ?? new ClusterSpec { Name = made!, Volume = default }) with { Volume = Guid.NewGuid() };
                 spec = spec with { Port = parsed.GetValue(port) ?? spec.Port };
@@ -86,8 +96,7 @@ internal static class RestoreCommand
             }
             else
             {
-                var asked = RestoreWithManifest.AssignKeys(
-                    new UpRequest(made!) { Port = parsed.GetValue(port), ArchiveKey = parsed.GetValue(key), RestoreKey = parsed.GetValue(restoreKey), Manifest = manifest }, parsed.IsGiven(from));
+                asked = asked with { Secrets = secrets };
                 request = RestoreWithManifest.SourceOf(asked, parsed.GetValue(from), target);
                 spec = RestoreWithManifest.Describe(asked, parsed.IsGiven(from) ? "--from" : null);
             }

@@ -40,6 +40,8 @@ internal static class SnapshotRestoreCommand
                 SnapshotRestore.RequireNew(wanted, paths);
                 _ = await ControlClient.StatusAsync(source, cancellation);
                 var of = ClusterSpec.Load(source.Spec)!;
+                using var secrets = new DesiredSecrets(request, null, paths, isSourceNamed: true);
+                request = request with { Secrets = secrets };
                 var described = ManifestBootstrap.Inheriting(RestoreWithManifest.Describe(request, "the snapshot that is named"), of, request) with
                 {
                     Copies = request.Manifest.Number("spec.storage.copies") ?? of.Copies,

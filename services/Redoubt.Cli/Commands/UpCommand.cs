@@ -69,6 +69,8 @@ internal static class UpCommand
     {
         var existing = ClusterSpec.Load(paths.Spec);
         request = ManifestBootstrap.AssignKeys(request);
+        using var secrets = request.Manifest is null ? null : new DesiredSecrets(request, existing, paths);
+        request = request with { Secrets = secrets };
         var spec = DesiredSpec.Of(existing, request);
         if (request.Manifest is not null)
         {
@@ -85,7 +87,7 @@ internal static class UpCommand
             Console.Error.WriteLine($"{paths.Folder} holds the cluster {spec.Name}; the name {request.Name} has no effect.");
         }
 
-        foreach (string notice in request.Manifest is { } manifest ? ManifestNotices.Of(manifest, existing, spec) : [])
+        foreach (string notice in request.Manifest is { } manifest ? ManifestNotices.Of(manifest, existing, spec, secrets) : [])
         {
             Console.Error.WriteLine(notice);
         }
@@ -101,13 +103,17 @@ internal static class UpCommand
         }
         else if (await ControlClient.TryAskAsync(paths, new ControlRequest("status"), cancellation) is { Status: not null })
         {
-            var status = await RunningCluster.ApplyAsync(existing, spec, paths, cancellation);
+            var status = await RunningCluster.ApplyAsync(existing, spec, secrets, paths, cancellation);
             if (existing.Gateway is null)
             {
                 ClusterStart.NoticeGatewayPort(spec, status);
             }
 
             return await ClusterStart.FinishAsync(status, request.Manifest, paths, cancellation);
+        }
+        else
+        {
+            _ = secrets?.Save();
         }
 
         return await ClusterStart.StartAsync(spec, paths, detach, cancellation, request.Manifest);

@@ -42,6 +42,6 @@ internal static class UriCommand
                 ?? status.Endpoints!.Replicas.ElementAtOrDefault(number) // after a failover the former primary stands in its place
                 ?? throw new CliException(
                     $"There is no replica-{number}; ./redoubt replica list lists them.", CliException.WrongUsage);
-        return LocalDatabase.InDatabase(uri, ClusterSpec.Load(paths.Spec)?.AppDatabase);
+        return LocalDatabase.InDatabase(uri, ClusterSpec.Load(paths.Spec)?.AppDatabase, status.Endpoints!.PassFile);
     }
 }

@@ -17,8 +17,9 @@ public sealed class Accounts(ComputeOptions options)
     private const string MarkedRow =
         "oid = (SELECT min(objoid) FROM pg_catalog.pg_shdescription WHERE classoid = 'pg_catalog.pg_authid'::pg_catalog.regclass AND description = $1)";
 
-    /// <summary>True when a password is configured.</summary>
-    public bool AreConfigured => options.SuperuserPasswordFile is not null || (options.AppUser is not null && options.AppPasswordFile is not null);
+    /// <summary>True when a password is configured. An empty file stands for one that may come later.</summary>
+    public bool AreConfigured =>
+        IsGiven(options.SuperuserPasswordFile) || (options.AppUser is not null && IsGiven(options.AppPasswordFile));
 
     /// <summary>Sets what is not in force.</summary>
     /// <returns>What a person has to put right; empty when nothing is.</returns>
@@ -71,6 +72,8 @@ public sealed class Accounts(ComputeOptions options)
             await SetAsync(connection, role, password, problems, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    private static bool IsGiven(string? file) => file is not null && new FileInfo(file) is not { Exists: true, Length: 0 };
 
     private static byte[]? Password(string file)
     {

@@ -89,6 +89,7 @@ internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, Clu
         {
             case InPlace.Step.Record:
                 write(made);
+                new SecretFolder(paths).CopyTo(new SecretFolder(made));
                 _view = _view with { IsRecorded = true };
                 break;
             case InPlace.Step.StopComputes:

@@ -48,6 +48,7 @@ internal sealed class BranchComputeFiles(BranchHost host, Branch branch)
 
             // The parent's declared roles would undo a script that takes their rights away.
             [Variables.DeclaredFile] = "",
+            [Variables.RolePasswordsDir] = "",
             [Variables.DataDir] = In("data"),
             [Variables.HttpListen] = http,
             [Variables.Port] = $"{ports[1]}",

@@ -37,7 +37,20 @@ internal static class ClusterCertificates
             foreach (string role in hasGateway ? [.. roles, ClusterPaths.GatewayRole] : roles)
             {
                 string folder = paths.TlsOf(role);
-                if (IsCurrent(folder, trusted, now))
+                string? Given(string file) =>
+                    role == ClusterPaths.ServerRole ? SecretFolder.Read(Path.Combine(new SecretFolder(paths).ServerTls, file)) : null;
+                string? clients = Given(TlsIdentity.AuthoritiesFile);
+                if (Given(TlsIdentity.CertificateFile) is { } certificate && Given(TlsIdentity.KeyFile) is { } key)
+                {
+                    Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
+                    Write(folder, new IssuedCertificate(certificate, key), clients ?? "");
+                    continue;
+                }
+
+                // Where ca.crt is the clients' CA, the chain tells whether this authority has issued the certificate.
+                string chain = clients is null ? "" : "\n" + trusted;
+                if (IsCurrent(folder, clients ?? trusted, now)
+                    && File.ReadAllText(Path.Combine(folder, TlsIdentity.CertificateFile)).EndsWith(chain, StringComparison.Ordinal))
                 {
                     continue;
                 }
@@ -47,7 +60,7 @@ internal static class ClusterCertificates
                     ? authority.IssueForHosts(["localhost", "127.0.0.1", "::1"], now, CertificateAuthority.Lifetime)
                     : role == ClusterPaths.GatewayRole ? authority.IssueServerOnly(role, volume.ToString("D"), now, CertificateAuthority.Lifetime)
                     : authority.Issue(role, volume.ToString("D"), serves: role == ClusterPaths.StorageRole, now, CertificateAuthority.Lifetime);
-                Write(folder, issued, trusted);
+                Write(folder, issued with { Certificate = issued.Certificate + chain }, clients ?? trusted);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TlsFilesException)
@@ -108,7 +121,7 @@ internal static class ClusterCertificates
         File.Delete(temporary);
         using (var file = new FileStream(temporary, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
         {
-            file.Write(System.Text.Encoding.ASCII.GetBytes(text));
+            file.Write(System.Text.Encoding.UTF8.GetBytes(text));
         }
 
         File.Move(temporary, path, overwrite: true);

@@ -15,6 +15,7 @@ internal static class ClusterFiles
     public static void Write(ClusterSpec spec, ClusterPaths paths)
     {
         Directory.CreateDirectory(paths.Logs);
+        new SecretFolder(paths).Complete(spec);
         if (!spec.WithoutTls)
         {
             ClusterCertificates.Ensure(paths, spec.Volume, DateTimeOffset.UtcNow, isDown: true);

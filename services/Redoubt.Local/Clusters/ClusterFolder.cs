@@ -29,7 +29,9 @@ internal static partial class ClusterFolder
                 CliException.WrongUsage);
         }
 
-        bool IsInUse(string entry) => Path.GetFileName(entry) != LostAndFound && entry != paths.Spec + ".new"
+        new SecretFolder(paths).DeleteIfOrphaned();
+
+        bool IsInUse(string entry) => Path.GetFileName(entry) is not (LostAndFound or SecretFolder.Name) && entry != paths.Spec + ".new"
             && !((entry == paths.Logs || ProcessFolder().IsMatch(Path.GetFileName(entry))) && IsEmptyFolder(entry));
     }
 
@@ -115,6 +117,6 @@ internal static partial class ClusterFolder
     private static partial Regex TlsEntry();
 
     [GeneratedRegex(@"^(cluster\.json\.new|((restore|declared|gateway|membership)\.json|(parameters|pg_hba)\.conf|cache-size)(\.new)?"
-        + @"|supervisor\.lock|control\.sock|volume-created)\z")]
+        + @"|supervisor\.lock|control\.sock|volume-created|" + SecretFolder.Name + @")\z")]
     private static partial Regex ClusterFile();
 }

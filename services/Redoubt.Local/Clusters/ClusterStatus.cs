@@ -65,8 +65,11 @@ public sealed record ClusterStatus
         /// <summary>The gateway, whose sessions outlive the primary; null: there is none.</summary>
         public string? Gateway { get; init; }
 
+        /// <summary>libpq's password file for these URIs; null: they need none.</summary>
+        public string? PassFile { get; init; }
+
         /// <summary>One of these URIs as people are shown it: with the application's database.</summary>
-        public string? Shown(string? uri) => uri is null ? null : LocalDatabase.InDatabase(uri, Database);
+        public string? Shown(string? uri) => uri is null ? null : LocalDatabase.InDatabase(uri, Database, PassFile);
     }
 
     /// <summary>Bytes of log sent to all copies, bytes of pages received.</summary>

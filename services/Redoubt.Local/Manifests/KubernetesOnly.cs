@@ -8,6 +8,7 @@ internal static class KubernetesOnly
     /// <summary>Fields that <c>up -f</c> applies, with all below them but <see cref="Alternatives"/>.</summary>
     private static readonly string[] Applied =
     [
+        "spec.tls.secretName", "spec.tls.clientCASecretName",
         "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter",
@@ -21,8 +22,6 @@ internal static class KubernetesOnly
         ["spec.promote"] = "./redoubt promote",
         ["spec.objectStore.verify"] = "./redoubt archive check --restore",
         ["spec.objectStore.verifyTimeout"] = "timeout(1)",
-        ["spec.objectStore.caSecretName"] = "AWS_CA_BUNDLE",
-        ["spec.bootstrap.restore.objectStore.caSecretName"] = "AWS_CA_BUNDLE",
     };
 
     /// <summary>The line that names it; null when the manifest has nothing of the kind.</summary>

@@ -6,12 +6,15 @@ namespace Redoubt.Local.Manifests;
 /// <param name="File">Where it is from, for messages.</param>
 /// <param name="Cluster">As the operator would get it, with defaults.</param>
 /// <param name="Written">As it is written: which fields are there, and in which lines.</param>
-/// <param name="Others">Kind and name of the file's objects that are no DatabaseCluster.</param>
+/// <param name="Others">Kind and name of the file's objects that are neither a DatabaseCluster nor a Secret.</param>
 /// <param name="Warnings">Sentences about values that may not mean what their author thinks.</param>
 internal sealed record Manifest(
     string File, DatabaseCluster Cluster, ManifestNode Written, IReadOnlyList<string> Others, IReadOnlyList<string> Warnings)
 {
     public DatabaseClusterSpec Spec => Cluster.Spec;
+
+    /// <summary>The Secrets in the same file.</summary>
+    public IReadOnlyList<ManifestSecret> Secrets { get; init; } = [];
 
     /// <summary>Whether a field such as <c>spec.storage.copies</c> is written, not just defaulted.</summary>
     public bool Has(string path) => Written.At(path) is not null;

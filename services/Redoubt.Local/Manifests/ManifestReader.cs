@@ -42,14 +42,18 @@ internal static class ManifestReader
             throw ManifestError.Refusal(file, errors);
         }
 
+        var others = objects.Where(other => !IsCluster(other)).ToLookup(other => other["kind"]!.Text == "Secret");
         try
         {
             return new Manifest(
                 file,
                 KubernetesJson.Deserialize<DatabaseCluster>(admitted.ToJsonString()),
                 written,
-                [.. objects.Where(other => !IsCluster(other)).Select(other => $"{other["kind"]!.Shown} {NameOf(other)}".TrimEnd())],
-                [.. warnings.Select(warning => warning.In(file))]);
+                [.. others[false].Select(other => $"{other["kind"]!.Shown} {NameOf(other)}".TrimEnd())],
+                [.. warnings.Select(warning => warning.In(file))])
+            {
+                Secrets = [.. others[true].Select(secret => new ManifestSecret(file, secret))],
+            };
         }
         catch (Exception e) when (e is JsonException or FormatException or OverflowException or ArgumentException)
         {

@@ -21,6 +21,7 @@ internal sealed class YamlComposer
     private readonly Parser _parser;
     private long _aliased;
     private int _line = 1;
+    private bool _isInSecret;
 
     private YamlComposer(string file, string text) => (_file, _text, _parser) = (file, text, new Parser(new StringReader(text)));
 
@@ -83,7 +84,7 @@ internal sealed class YamlComposer
         var node = _parser.Consume<NodeEvent>();
         if (!node.Tag.IsEmpty && !node.Tag.IsNonSpecific && !node.Tag.Value.StartsWith(StandardTag, StringComparison.Ordinal))
         {
-            throw Refusal(line, $"the tag {ManifestNode.Show(node.Tag.Value)} means nothing to Kubernetes; write the value itself");
+            throw Refusal(line, $"the tag {Show(node.Tag.Value)} means nothing to Kubernetes; write the value itself, in quotes");
         }
 
         var composed = node switch
@@ -109,7 +110,7 @@ internal sealed class YamlComposer
     {
         if (!_anchors.TryGetValue(alias.Value, out var target))
         {
-            string name = ManifestNode.Show(alias.Value.Value);
+            string name = Show(alias.Value.Value);
             throw Refusal(_line, $"*{name} has no complete anchor &{name} before it; write one, or put the text in quotes");
         }
 
@@ -145,7 +146,10 @@ internal sealed class YamlComposer
                 throw Refusal(at, $"{ManifestNode.Show(name)} is in line {written[name]} already; remove one of the two");
             }
 
+            bool wasInSecret = _isInSecret;
+            _isInSecret |= name is "data" or "stringData";
             var value = Next(level);
+            _isInSecret = wasInSecret;
             parts.AddRange(key, value);
             if (merges)
             {
@@ -191,9 +195,10 @@ internal sealed class YamlComposer
             ? scalar.Value : YamlScalar.Resolve(scalar.Value);
         return (tag, value) switch
         {
-            (_, double number) when !double.IsFinite(number) => throw Refusal(_line, $"{scalar.Value} is not valid JSON; put it in quotes"),
+            (_, double number) when !double.IsFinite(number) => throw Refusal(
+                _line, $"{Show(scalar.Value)} is not valid JSON; put it in quotes"),
             (null or "str", _) or ("null", null) or ("bool", bool) or ("int", long) or ("float", long or double) => value,
-            _ => throw Refusal(_line, $"{ManifestNode.Show(scalar.Value)} cannot be read as !!{ManifestNode.Show(tag!)}; remove the tag"),
+            _ => throw Refusal(_line, $"{Show(scalar.Value)} cannot be read as !!{Show(tag!)}; remove the tag"),
         };
     }
 
@@ -220,6 +225,9 @@ internal sealed class YamlComposer
             : Refusal(line, error is null ? "this is not YAML; check that every { and [ is closed"
                 : $"this is not YAML ({error.Message.TrimEnd('.')}); check indentation, colons and quotes");
     }
+
+    /// <summary>A value for a message, unless it may be a Secret's.</summary>
+    private string Show(string text) => _isInSecret ? "…" : ManifestNode.Show(text);
 
     private string[] Lines() => _text.ReplaceLineEndings("\n").Split('\n');
 

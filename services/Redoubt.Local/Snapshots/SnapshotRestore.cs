@@ -20,7 +20,8 @@ internal static class SnapshotRestore
                 CliException.WrongUsage);
         }
 
-        string[] leftovers = [paths.Logs, paths.Restore, paths.Restore + ".new", paths.Spec + ".new", paths.Tls];
+        var secrets = new SecretFolder(paths);
+        string[] leftovers = [paths.Logs, paths.Restore, paths.Restore + ".new", paths.Spec + ".new", paths.Tls, secrets.Root];
         if (File.Exists(paths.Folder)
             || (Directory.Exists(paths.Folder) && Directory.EnumerateFileSystemEntries(paths.Folder).Any(e => !leftovers.Contains(e))))
         {
@@ -28,6 +29,8 @@ internal static class SnapshotRestore
                 $"{paths.Folder} already exists and is not a cluster; choose another folder with --as-dir, or another name with --as.",
                 CliException.WrongUsage);
         }
+
+        secrets.DeleteIfOrphaned();
     }
 
     /// <exception cref="CliException">The source keeps pages for another cluster of that name.</exception>

@@ -217,7 +217,7 @@ internal sealed class StreamProcesses : IPlatform<StreamLife.View, StreamLife.St
             Definition = record.Definition,
             Primary = $"127.0.0.1:{_host.Primary().Is.Environment[Variables.Port]}",
             Gateway = _host.Gateway()?.Is.Environment[Variables.Listen] ?? "",
-            SuperuserPasswordFile = "",
+            SuperuserPasswordFile = new SecretFolder(_host.Paths).SuperuserPassword,
             ServerTlsDir = "",
             ReaderSocket = ReaderSocket,
             KafkaSecretsDir = record.Definition.Kafka is null ? "" : _host.Folder.SecretsOf(Name),

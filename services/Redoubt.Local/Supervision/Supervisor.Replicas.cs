@@ -49,7 +49,7 @@ internal sealed partial class Supervisor
         {
             if (await _status.SaysAsync(replica) is (ProcessRoles.Replica, ProcessStates.Ready))
             {
-                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.InDatabase(LocalDatabase.Uri(replica.Is.Environment[Variables.Port]), _spec.AppDatabase)}";
+                return $"{replica.Is.Name} {(asOf is null ? "" : $"shows {asOf} and ")}answers at {LocalDatabase.InDatabase(LocalDatabase.Uri(replica.Is.Environment[Variables.Port]), _spec.AppDatabase, new SecretFolder(_paths).PassFile)}";
             }
 
             if (asOf is not null && await _status.FailureAsync(replica) is { } problem)

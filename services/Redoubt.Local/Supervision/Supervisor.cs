@@ -328,7 +328,7 @@ internal sealed partial class Supervisor : IAsyncDisposable
     }
 
     private Task<ClusterStatus> WithPortsAsync(ClusterStatus status) => _status.WithGatewayAsync(
-        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase } },
+        status with { Endpoints = status.Endpoints! with { Rw = status.Endpoints.Primary, Ro = LocalDatabase.Uri($"{_reads.Port}"), Database = _spec.AppDatabase, PassFile = new SecretFolder(_paths).PassFile } },
         _gateway.Process);
 
     private async Task WaitUntilLinkedAsync(ManagedProcess gateway)

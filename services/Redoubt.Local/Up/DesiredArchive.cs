@@ -11,11 +11,13 @@ internal static class DesiredArchive
     {
         var manifest = request.Manifest;
         var store = request.Archive is null ? manifest?.Spec.ObjectStore : null;
+        var given = request.Secrets?.Archive;
         string? url = request.Archive switch
         {
             "none" => null,
-            null => store?.UploadLocator(credentials: null) ?? (manifest is not null && spec.ArchiveIsDeclared ? null : spec.Archive),
-            var given => given,
+            null => given?.Url ?? store?.UploadLocator(credentials: null)
+                ?? (manifest is not null && spec.ArchiveIsDeclared ? null : spec.Archive),
+            var option => option,
         };
         if (url is null)
         {
@@ -27,21 +29,21 @@ internal static class DesiredArchive
         }
 
         bool continues = spec.Archive is not null && PlaceOf(url) == PlaceOf(spec.Archive);
-        string? key = request.ArchiveKey is { } file ? Path.GetFullPath(file) : continues ? spec.ArchiveKey : null;
-        if (continues && !IsSameKey(spec.ArchiveKey, key))
+        string? key = request.ArchiveKey is { } file ? Path.GetFullPath(file) : given?.KeyFile ?? (continues ? spec.ArchiveKey : null);
+        if (continues && !IsSameKey(spec.ArchiveKey, key, given?.Seal))
         {
             string how = spec.ArchiveKey is null ? "not encrypted" : $"encrypted with the key in {spec.ArchiveKey}";
+            string remedy = given?.Seal is null ? "leave --archive-key out, or name another URL with --archive"
+                : "undo the change of spec.objectStore.encryptionSecretName or of its Secret, or write another url";
             throw new CliException(
-                $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed; "
-                + "leave --archive-key out, or name another URL with --archive.",
-                CliException.WrongUsage);
+                $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed; {remedy}.", CliException.WrongUsage);
         }
 
         if (store?.EncryptionSecretName is not null && key is null)
         {
             throw manifest!.Refusal(
                 "spec.objectStore.encryptionSecretName",
-                "the archive is to be encrypted, and there are no Secrets here; "
+                "the archive is to be encrypted, and its Secret is not in the file; add it as another document, "
                 + "name the key's file with --archive-key, or use --archive none");
         }
 
@@ -58,11 +60,11 @@ internal static class DesiredArchive
     /// <summary>A store's URL without how it is reached.</summary>
     public static string PlaceOf(string url) => (url.StartsWith("s3:", StringComparison.Ordinal) ? url.Split('?')[0] : url).TrimEnd('/');
 
-    private static bool IsSameKey(string? before, string? now)
+    private static bool IsSameKey(string? before, string? now, ObjectSeal? unsaved)
     {
         try
         {
-            return before == now || ObjectSeal.FromFile(before).NameOf([]) == ObjectSeal.FromFile(now).NameOf([]);
+            return before == now || ObjectSeal.FromFile(before).NameOf([]) == (unsaved ?? ObjectSeal.FromFile(now)).NameOf([]);
         }
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {

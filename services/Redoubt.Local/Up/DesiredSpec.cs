@@ -54,7 +54,13 @@ internal static class DesiredSpec
         };
         spec = existing is null && manifest is not null ? Created(spec, manifest, request.IsRestored) : spec;
         spec = DesiredArchive.In(manifest is null ? spec : With(spec, manifest), request);
-        spec.Validate();
+        if (request.Secrets is { HasAppPassword: true } && (spec.Bootstrap is not null || manifest!.Has("spec.database.owner")))
+        {
+            spec = spec with { AppUser = spec.AppUser ?? manifest!.Spec.Database.Owner };
+        }
+
+        // A Secret's key has been checked, and is in no file yet.
+        (request.Secrets?.Archive?.KeyFile is null ? spec : spec with { ArchiveKey = null }).Validate();
         return DesiredGateway.In(spec, request);
     }
 

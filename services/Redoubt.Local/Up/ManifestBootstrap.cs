@@ -38,6 +38,7 @@ internal static class ManifestBootstrap
         ClusterSpec spec, UpRequest request, ClusterPaths paths, CancellationToken cancellation)
     {
         ClusterFolder.RequireUnused(paths);
+        _ = request.Secrets?.Save();
         return VolumeOrigin.Of(request.Manifest?.Spec.Bootstrap ?? new BootstrapSpec()) switch
         {
             VolumeOrigin.Archive archive => await RestoreAsync(spec, archive.Source, request, paths, cancellation),
@@ -55,11 +56,13 @@ internal static class ManifestBootstrap
     {
         const string Path = "spec.bootstrap.restore";
         var manifest = request.Manifest!;
-        if (source.ObjectStore.EncryptionSecretName is not null && request.RestoreKey is null)
+        string? key = request.RestoreKey ?? request.Secrets?.Source?.KeyFile;
+        if (source.ObjectStore.EncryptionSecretName is not null && key is null)
         {
             throw manifest.Refusal(
                 Path + ".objectStore.encryptionSecretName",
-                $"the archive of {Path} is encrypted, and there are no Secrets here; name the key's file with --restore-key");
+                $"the archive of {Path} is encrypted, and its Secret is not in the file; add it as another document, "
+                + "or name the key's file with --restore-key");
         }
 
         var time = default(DateTimeOffset);
@@ -75,7 +78,7 @@ internal static class ManifestBootstrap
             { Time: not null } => new RecoveryTarget.AtTime(time),
             _ => new RecoveryTarget.Latest(),
         };
-        var asked = new RestoreRequest(source.ObjectStore.Locator(credentials: null), request.RestoreKey, target);
+        var asked = new RestoreRequest(request.Secrets?.Source?.Url ?? source.ObjectStore.Locator(credentials: null), key, target);
         return Fitted(asked with { Volume = source.VolumeId is { } id ? Guid.Parse(id) : null }, request);
     }
 
@@ -97,7 +100,7 @@ internal static class ManifestBootstrap
             Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups") ?? of.Groups,
             WithoutTls = request.Tls is null ? of.WithoutTls : spec.WithoutTls,
             AppDatabase = spec.AppDatabase ?? of.AppDatabase,
-            AppUser = spec.AppUser ?? of.AppUser,
+            AppUser = request.Manifest!.Has("spec.database.owner") ? spec.AppUser : of.AppUser ?? spec.AppUser,
         };
     }
 

@@ -6,16 +6,14 @@ namespace Redoubt.Local.Up;
 /// <summary>What <c>up -f</c> says before it starts: wherever the cluster will differ from what the manifest's author may expect.</summary>
 internal static class ManifestNotices
 {
-    public static IEnumerable<string> Of(Manifest manifest, ClusterSpec? before, ClusterSpec spec)
+    public static IEnumerable<string> Of(Manifest manifest, ClusterSpec? before, ClusterSpec spec, DesiredSecrets? secrets = null)
     {
         string?[] notices =
         [
             .. manifest.Warnings,
             KubernetesOnly.In(manifest),
-            !spec.ArchiveIsDeclared ? null : $"spec.objectStore: archiving to {DesiredArchive.PlaceOf(spec.Archive!)}"
-                + (manifest.Spec.ObjectStore?.SecretName is { } secret
-                    ? $", with the keys of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or AWS_PROFILE in place of the Secret {secret}."
-                        : "."),
+            !spec.ArchiveIsDeclared ? null : $"spec.objectStore: archiving to {DesiredArchive.PlaceOf(spec.Archive!)}.",
+            .. secrets?.Notices(spec) ?? [],
             !spec.ArchiveIsDeclared && manifest.Has("spec.objectStore")
                 ? "spec.objectStore is not applied: --archive takes precedence." : null,
             before is { ArchiveIsDeclared: true, Archive: { } url } && !manifest.Has("spec.objectStore") && spec.Archive is null

@@ -8,7 +8,7 @@ namespace Redoubt.Local.Up;
 /// <summary><c>restore -f</c>: the manifest describes the new cluster, and the options count before its <c>spec.bootstrap</c>.</summary>
 internal static class RestoreWithManifest
 {
-    /// <summary>The cluster as the manifest describes it, without its source. Says where it will differ from the manifest.</summary>
+    /// <summary>The cluster as the manifest describes it, without its source. Stores its Secrets, and prints the notices.</summary>
     /// <param name="request">With a manifest.</param>
     /// <param name="option">What names the source in place of <c>spec.bootstrap</c>; null: nothing does.</param>
     /// <exception cref="CliException">The manifest cannot be applied.</exception>
@@ -20,11 +20,12 @@ internal static class RestoreWithManifest
             .Where(path => option is not null && manifest.Has(path))
             .Select(path => $"{path} is not applied: {option} takes precedence.")
             .Concat(manifest.Has("spec.pointInTimeReplicas") ? ["spec.pointInTimeReplicas is not applied; run up -f afterwards."] : []);
-        foreach (string notice in ManifestNotices.Of(manifest, null, spec).Concat(replaced))
+        foreach (string notice in ManifestNotices.Of(manifest, null, spec, request.Secrets).Concat(replaced))
         {
             Console.Error.WriteLine(notice);
         }
 
+        _ = request.Secrets?.Save();
         return spec;
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Npgsql;
 using Redoubt.Control.Values;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Requests;
@@ -13,7 +14,7 @@ internal static class RunningCluster
     /// <returns>The status afterwards.</returns>
     /// <exception cref="CliException">A replica does not start, or the primary does not read its new files.</exception>
     public static async Task<ClusterStatus> ApplyAsync(
-        ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)
+        ClusterSpec before, ClusterSpec spec, DesiredSecrets? secrets, ClusterPaths paths, CancellationToken cancellation)
     {
         Console.WriteLine($"{spec.Name} is running already.");
         bool reloads = spec.Hba != before.Hba || !spec.Parameters.ToHashSet().SetEquals(before.Parameters);
@@ -23,13 +24,14 @@ internal static class RunningCluster
             (spec.WithRuntimeStateOf(now) with { RestoredFrom = now.RestoredFrom }).Save(paths.Spec);
         }
 
+        bool hasNewSecrets = ApplySecrets(secrets, before, spec, paths);
         string hash = ClusterFiles.WriteConfiguration(spec, paths);
         if (spec.Gateway is not null || before.Gateway is not null)
         {
             await ApplyGatewayAsync(before, spec, paths, cancellation);
         }
 
-        if (before.Gateway is not null && (reloads || spec.Declared != before.Declared))
+        if (before.Gateway is not null && (reloads || hasNewSecrets || spec.Declared != before.Declared))
         {
             _ = await ControlClient.AskAsync(paths, new ControlRequest("wake"), cancellation);
         }
@@ -44,6 +46,11 @@ internal static class RunningCluster
             }
         }
 
+        if (hasNewSecrets && spec.Follows is null)
+        {
+            await WaitForPasswordAsync(paths, cancellation);
+        }
+
         Describe(before, spec, paths);
         foreach (var request in before.Replicas.Except(spec.Replicas)
             .Select(replica => new ControlRequest("replica remove", replica.Name))
@@ -53,6 +60,63 @@ internal static class RunningCluster
         }
 
         return await ControlClient.StatusAsync(paths, cancellation);
+    }
+
+    /// <returns>Whether a value has changed.</returns>
+    private static bool ApplySecrets(DesiredSecrets? secrets, ClusterSpec before, ClusterSpec spec, ClusterPaths paths)
+    {
+        var folder = new SecretFolder(paths);
+
+        // The agents of an earlier release know none of these files.
+        bool isFollowed = File.Exists(folder.SuperuserPassword) && File.Exists(folder.AppPassword);
+        bool isChanged = secrets?.Save() == true;
+        if (isFollowed)
+        {
+            folder.Complete(spec);
+        }
+
+        if (isChanged && isFollowed && !before.WithoutTls)
+        {
+            ClusterCertificates.Ensure(paths, spec.Volume, DateTimeOffset.UtcNow, isDown: false);
+        }
+
+        if (isChanged)
+        {
+            string options = paths.Options(spec.Name);
+            Console.WriteLine(isFollowed && spec.AppUser == before.AppUser ? "Its changed Secrets take effect within seconds."
+                : $"Its changed Secrets take effect when it is started again: ./redoubt down {options}, then ./redoubt up {options}");
+        }
+
+        return isChanged;
+    }
+
+    /// <summary>The URIs that are printed next name the password file, which has the new password already.</summary>
+    private static async Task WaitForPasswordAsync(ClusterPaths paths, CancellationToken cancellation)
+    {
+        _ = await ControlClient.AskAsync(paths, new ControlRequest("reload"), cancellation);
+        var status = await ControlClient.StatusAsync(paths, cancellation);
+        for (var clock = Stopwatch.StartNew(); status.Endpoints?.PassFile is { } file; await Task.Delay(200, cancellation))
+        {
+            try
+            {
+                await using var session = new NpgsqlConnection(
+                    LocalDatabase.ConnectionString(new Uri(status.DefaultUri!).Port, passFile: file));
+                await session.OpenAsync(cancellation);
+                return;
+            }
+            catch (NpgsqlException e)
+            {
+                if (e.SqlState != PostgresErrorCodes.InvalidPassword)
+                {
+                    return;
+                }
+
+                if (clock.Elapsed > ReloadTimeout)
+                {
+                    throw new CliException("The Secrets are stored, but the superuser's password is not in force; see ./redoubt status.");
+                }
+            }
+        }
     }
 
     private static async Task ApplyGatewayAsync(ClusterSpec before, ClusterSpec spec, ClusterPaths paths, CancellationToken cancellation)

@@ -40,4 +40,7 @@ internal sealed record UpRequest(string Name)
     public bool IsRestored { get; init; }
 
     public Manifest? Manifest { get; init; }
+
+    /// <summary>What the Secrets in the manifest's file give.</summary>
+    public DesiredSecrets? Secrets { get; init; }
 }

@@ -66,7 +66,8 @@ internal sealed class ClusterVerifier : IDisposable
         var kinds = await RelationKinds.ReadAsync(LocalConnection, cancellation);
         foreach (var process in _computes)
         {
-            string? replica = process.Uri is { } uri ? LocalDatabase.ConnectionString(new Uri(uri).Port) : null;
+            string? replica = process.Uri is { } uri
+                ? new Npgsql.NpgsqlConnectionStringBuilder(_connectionString) { Port = new Uri(uri).Port }.ConnectionString : null;
             await Checkpoints.WriteAsync(_connectionString, replica, cancellation);
             var local = new LocalComparison(process.DataDir, kinds, new GroupRouter(_groups.Length), _say);
             await local.RunAsync(FetchAsync, () => Checkpoints.WriteAsync(_connectionString, replica, cancellation), cancellation);

@@ -41,7 +41,7 @@ public sealed class ManifestReaderTests : IDisposable
 
     [Theory]
     [InlineData("verify: '@daily'", "spec.objectStore.verify (here: ./redoubt archive check --restore)")]
-    [InlineData("caSecretName: ca", "spec.objectStore.caSecretName (here: AWS_CA_BUNDLE)")]
+    [InlineData("caSecretName: ca", null)]
     [InlineData("secretName: keys", null)]
     public void What_only_Kubernetes_does_with_an_object_store_is_named(string field, string? named) => Assert.Equal(
         named is null ? null : $"Not applied, because only Kubernetes supports them: {named}.",

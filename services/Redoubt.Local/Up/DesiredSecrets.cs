@@ -1,0 +1,267 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Redoubt.Archive;
+using Redoubt.Control.Resources;
+using Redoubt.Local.Clusters;
+using Redoubt.Local.Manifests;
+using static Redoubt.Protocol.Tls.TlsIdentity;
+
+namespace Redoubt.Local.Up;
+
+/// <summary>
+/// What the Secrets in a manifest's file give a cluster. All are checked before <see cref="Save"/> writes any. As in a namespace, a Secret
+/// stays when a later file lacks it.
+/// </summary>
+internal sealed class DesiredSecrets : IDisposable
+{
+    private const string AccessKey = "AWS_ACCESS_KEY_ID", SecretKey = "AWS_SECRET_ACCESS_KEY", SessionToken = "AWS_SESSION_TOKEN";
+    private const string SourcePath = "spec.bootstrap.restore.objectStore";
+    private const int LeastRsaBits = 2048;
+
+    private readonly Dictionary<string, string?> _files = [];
+    private readonly HashSet<ManifestSecret> _used = [];
+    private readonly List<string> _notices = [];
+    private readonly Manifest _manifest;
+    private readonly ClusterPaths _paths;
+    private readonly SecretFolder _folder;
+    private bool _isSaved;
+    private bool _makesFolder;
+
+    /// <param name="request">With a manifest. A key that an option names counts before the Secret's.</param>
+    /// <param name="existing">Null: the cluster is new.</param>
+    /// <param name="paths">Where it is.</param>
+    /// <param name="isSourceNamed">An option names the source in place of <c>spec.bootstrap</c>.</param>
+    /// <exception cref="CliException">A Secret lacks a key, or has a value that cannot be used.</exception>
+    public DesiredSecrets(UpRequest request, ClusterSpec? existing, ClusterPaths paths, bool isSourceNamed = false)
+    {
+        (_manifest, _paths, _folder) = (request.Manifest!, paths, new SecretFolder(paths));
+        var spec = _manifest.Spec;
+        if (request.Archive is null && spec.ObjectStore is { } store)
+        {
+            bool keepsOption = existing is { Archive: { } url, ArchiveKey: { } key } && File.Exists(key)
+                && !key.Contains(SecretFolder.Name, StringComparison.Ordinal)
+                && DesiredArchive.PlaceOf(url) == DesiredArchive.PlaceOf(store.Url);
+            Archive = Reach("spec.objectStore", store, store.UploadLocator(null), request.ArchiveKey is null && !keepsOption);
+        }
+
+        // A cluster goes on reading its source with the URL that it was made with.
+        string? reads = existing?.Origin.Store?.Url;
+        if (!isSourceNamed && spec.Bootstrap.Restore?.ObjectStore is { } source && (existing is null || reads is not null))
+        {
+            Source = Reach(SourcePath, source, source.Locator(null), request.RestoreKey is null);
+            if (reads?.Contains(SecretFolder.Name, StringComparison.Ordinal) == false && Source.Url != source.Locator(null))
+            {
+                _notices.Add($"The Secrets of {SourcePath} are not applied: {existing!.Name} was made without them.");
+            }
+        }
+
+        TakePasswords(existing?.Name ?? request.Name);
+        TakeCertificates(spec.Tls);
+    }
+
+    /// <summary>Of <c>spec.objectStore</c>; null: it is not applied.</summary>
+    public Store? Archive { get; }
+
+    /// <summary>Of <c>spec.bootstrap.restore</c>; null: it is not read.</summary>
+    public Store? Source { get; }
+
+    public bool HasAppPassword => _files.ContainsKey(_folder.AppPassword);
+
+    /// <summary>Where the cluster will differ from what the Secrets' author may expect.</summary>
+    public IEnumerable<string> Notices(ClusterSpec spec)
+    {
+        string[] unused = [.. _manifest.Secrets.Except(_used).Select(secret => $"Secret {ManifestNode.Show(secret.Name)}")];
+        string?[] notices =
+        [
+            .. _notices,
+            unused is [] ? null
+                : $"Not applied, because no field in use names them or an option takes precedence: {string.Join(", ", unused)}.",
+            HasAppPassword && spec.AppUser is null ? "The application's password is not applied: write spec.database.owner." : null,
+            spec.WithoutTls && _manifest.Spec.Tls is not { SecretName: null, ClientCaSecretName: null }
+                ? "spec.tls is not applied: --tls off takes precedence." : null,
+        ];
+        return notices.OfType<string>();
+    }
+
+    /// <returns>Whether a value has changed.</returns>
+    /// <exception cref="CliException">The folder cannot be written.</exception>
+    public bool Save()
+    {
+        try
+        {
+            (_isSaved, _makesFolder) = (true, !Directory.Exists(_paths.Folder));
+            return _files.Count(file => _folder.Write(file.Key, file.Value)) > 0;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException($"The Secrets cannot be stored ({e.Message.TrimEnd('.')}); choose a folder that you can write to.");
+        }
+    }
+
+    /// <summary>Leaves no value behind if the cluster was not made.</summary>
+    public void Dispose()
+    {
+        if (_isSaved)
+        {
+            _folder.DeleteIfOrphaned();
+        }
+
+        if (_makesFolder && Directory.Exists(_paths.Folder) && !Directory.EnumerateFileSystemEntries(_paths.Folder).Any())
+        {
+            Directory.Delete(_paths.Folder);
+        }
+    }
+
+    private ManifestSecret? Find(string? name)
+    {
+        var secret = name is null ? null : ManifestSecret.Find(_manifest, name);
+        _used.UnionWith(secret is null ? [] : [secret]);
+        return secret;
+    }
+
+    /// <summary>The folder with the keys of the Secret that a field names; null: it names none, or the cluster never got it.</summary>
+    private string? Take(string path, string? name, string otherwise, string[] required, string? optional, Action<ManifestSecret> check)
+    {
+        if (name is null)
+        {
+            return null;
+        }
+
+        string folder = _folder.Of(name);
+        if (Find(name) is { } secret)
+        {
+            foreach (string key in optional is null ? required : [.. required, optional])
+            {
+                _files[Path.Combine(folder, key)] = (key == optional ? secret.Optional(key) : secret.Required(key))?.TrimStart('\uFEFF');
+            }
+
+            check(secret);
+            return folder;
+        }
+
+        bool isStored = ManifestSecret.IsName(name) && File.Exists(_paths.Spec) && File.Exists(Path.Combine(folder, required[0]));
+        _notices.Add($"{path}: the Secret {ManifestNode.Show(name)} is not in {_manifest.File}, so "
+            + $"{(isStored ? "its stored values stay in use" : otherwise)}; to supply it, add it there as another document.");
+        return isStored ? folder : null;
+    }
+
+    private string? Value(string? folder, string key) => folder is null ? null
+        : _files.TryGetValue(Path.Combine(folder, key), out string? value) ? value : SecretFolder.Read(Path.Combine(folder, key));
+
+    private string Value(ManifestSecret secret, string key) => Value(_folder.Of(secret.Name), key) ?? "";
+
+    private Store Reach(string path, ObjectStoreSpec store, string url, bool takesKey)
+    {
+        Add("credentials", Take(
+            $"{path}.secretName", store.SecretName, $"{AccessKey} and {SecretKey} or AWS_PROFILE give the keys", [AccessKey, SecretKey],
+            SessionToken, CheckCredentials));
+        Add("ca", Take($"{path}.caSecretName", store.CaSecretName, "AWS_CA_BUNDLE names the CA", [AuthoritiesFile], null, CheckAuthorities)
+            is { } folder ? Path.Combine(folder, AuthoritiesFile) : null);
+        if (!takesKey || Find(store.EncryptionSecretName) is not { } secret)
+        {
+            return new Store(url, null, null);
+        }
+
+        // Named after its contents: storage that restarts must find the key of the archive that it was started with.
+        string key = secret.Required("key").TrimStart('\uFEFF');
+        var seal = ObjectSeal.FromText(key) ?? throw secret.Refusal("key", "is not a key of 32 bytes; make one with: openssl rand -hex 32");
+        string file = Path.Combine(_folder.Of(secret.Name), $"key-{seal.NameOf("file name"u8)[..8]}");
+        _files[file] = key;
+        return new Store(url, file, seal);
+
+        void Add(string parameter, string? place) => url += place is null ? ""
+            : $"{(url.Contains('?') ? '&' : '?')}{parameter}={string.Join('/', place.Split('/').Select(Uri.EscapeDataString))}";
+    }
+
+    /// <summary>With <c>--name</c>, the Secrets may have the cluster's name or the manifest's.</summary>
+    private void TakePasswords(string cluster)
+    {
+        ManifestSecret? Own(string suffix) => Find(cluster + suffix) ?? Find(_manifest.Cluster.Metadata.Name + suffix);
+        foreach (var (secret, file) in new[] { (Own("-superuser"), _folder.SuperuserPassword), (Own("-app"), _folder.AppPassword) })
+        {
+            if (secret?.Keys.Contains("password") == true)
+            {
+                _files[file] = secret.Required("password");
+            }
+            else if (secret is not null)
+            {
+                _notices.Add($"The Secret {secret.Name} is not applied: it has no key password.");
+            }
+        }
+
+        var (roles, spec) = (Own("-roles"), _manifest.Spec);
+        foreach (string role in roles?.Keys ?? [])
+        {
+            if (role != spec.Database.Owner && spec.Roles?.Any(declared => declared.Login && declared.Name == role) == true)
+            {
+                _files[Path.Combine(_folder.RolePasswords, role)] = roles!.Required(role);
+            }
+            else
+            {
+                _notices.Add($"The key {ManifestNode.Show(role)} of the Secret {roles!.Name} is not applied: "
+                    + "it must name a login role of spec.roles other than the owner.");
+            }
+        }
+    }
+
+    private void TakeCertificates(TlsSpec tls)
+    {
+        string? server = Take(
+            "spec.tls.secretName", tls.SecretName, "the cluster's own CA signs the server certificate", [CertificateFile, KeyFile],
+            AuthoritiesFile, CheckCertificate);
+        string? clients = Take(
+            "spec.tls.clientCASecretName", tls.ClientCaSecretName, "its CAs are not trusted", [AuthoritiesFile], null, CheckAuthorities);
+        _files[Path.Combine(_folder.ServerTls, KeyFile)] = Value(server, KeyFile);
+        _files[Path.Combine(_folder.ServerTls, CertificateFile)] = Value(server, CertificateFile);
+        _files[Path.Combine(_folder.ServerTls, AuthoritiesFile)] = Value(clients ?? server, AuthoritiesFile);
+    }
+
+    private void CheckCredentials(ManifestSecret secret)
+    {
+        if (Array.Find([AccessKey, SecretKey, SessionToken], key => Value(secret, key).Trim().Any(char.IsControl)) is { } wrong)
+        {
+            throw secret.Refusal(wrong, "has several lines or a control character; write the value alone, as base64 under data");
+        }
+    }
+
+    private void CheckAuthorities(ManifestSecret secret)
+    {
+        using var first = Load(
+            secret, AuthoritiesFile, "holds no PEM certificate; write the CA's", pem => X509Certificate2.CreateFromPem(pem));
+    }
+
+    private void CheckCertificate(ManifestSecret secret)
+    {
+        using var certificate = Load(
+            secret, CertificateFile, $"is not a PEM certificate whose unencrypted key is {KeyFile}; write such a pair",
+            pem => X509Certificate2.CreateFromPem(pem, Value(secret, KeyFile)));
+        using var rsa = certificate.GetRSAPublicKey();
+        if (rsa?.KeySize < LeastRsaBits)
+        {
+            throw secret.Refusal(KeyFile, $"has {rsa.KeySize} bits; make one of {LeastRsaBits} at least");
+        }
+
+        if (Value(secret, AuthoritiesFile).Length > 0)
+        {
+            CheckAuthorities(secret);
+        }
+    }
+
+    private X509Certificate2 Load(ManifestSecret secret, string key, string problem, Func<string, X509Certificate2> read)
+    {
+        try
+        {
+            return read(Value(secret, key));
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            throw secret.Refusal(key, problem);
+        }
+    }
+
+    /// <summary>How an object store is reached.</summary>
+    /// <param name="Url">With the files of its credentials and CA.</param>
+    /// <param name="KeyFile">Holds the Secret's encryption key after <see cref="Save"/>; null: no Secret gives one.</param>
+    /// <param name="Seal">That key.</param>
+    internal sealed record Store(string Url, string? KeyFile, ObjectSeal? Seal);
+}
