@@ -8,6 +8,7 @@ using Redoubt.Tools.Bench.Cold;
 using Redoubt.Tools.Bench.Gateway;
 using Redoubt.Tools.Bench.Replicas;
 using Redoubt.Tools.Bench.Streams;
+using Redoubt.Tools.Bench.Zones;
 using Redoubt.Verify;
 
 namespace Redoubt.Cli.Commands;
@@ -36,11 +37,27 @@ internal static class BenchCommand
 
     private static Command Commit()
     {
-        var (seconds, scale) = (Seconds(20), Scale(100));
+        var (seconds, scale) = (Seconds(12), Scale(20));
+        var rounds = Rounds(3, "Number of turns of each side for each row. They share --seconds.");
         var clients = NumbersOption.Create("--clients", "Client counts to measure.", MostClients, 1, 4, 16, 64);
-        const string does = "Measure commit throughput and CPU time per transaction, against a stock primary with as many durable copies.";
-        return Make("commit", does, "commit --seconds 20", [seconds, scale, clients], (options, parsed, cancellation) =>
-            CommitBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = parsed.GetValue(clients)!.Values }, cancellation));
+        var rate = new Option<int>("--rate") { Description = "Inserts per second in the latency rows.", DefaultValueFactory = _ => 500 };
+        string[] all = [CommitBench.Steady, CommitBench.Inserts, CommitBench.Checkpoint];
+        var part = new Option<string[]>("--part")
+        {
+            Description = "Run one part, or several if repeated. steady: pgbench while stock writes no full-page images; "
+                + "inserts: single-row inserts and their latency; checkpoint: pgbench right after a checkpoint.",
+        };
+        part.AcceptOnlyFromAmong(all);
+        const string does = "Measure commit throughput, latency and CPU time, against a stock primary with as many durable copies.";
+        Option[] own = [seconds, scale, clients, rate.Within(1, 100_000), part, rounds];
+        return Make("commit", does, "commit --zone-delay 1ms", own, (options, parsed, cancellation) =>
+        {
+            string[] parts = parsed.GetValue(part) is { Length: > 0 } given ? given : all;
+            parsed.WarnNoEffect("without --part inserts", parts.Contains(CommitBench.Inserts) ? [] : [rate]);
+            int[] counts = [.. parsed.GetValue(clients)!.Values.Distinct()];
+            options = options with { Seconds = parsed.GetValue(seconds), Scale = parsed.GetValue(scale), Clients = counts };
+            return CommitBench.RunAsync(options, parsed.GetValue(rounds), parts, parsed.GetValue(rate), cancellation);
+        }, zoneDelay: ZoneDelayOption.Create());
     }
 
     private static Command Load()
@@ -48,7 +65,8 @@ internal static class BenchCommand
         var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 2048 };
         mib.Within(1, MostMiB);
         const string does = "Measure COPY, CREATE INDEX, memory and concurrent read latency, against a stock primary with as many durable copies.";
-        return Make("load", does, "load --mb 2048", [mib], (options, parsed, cancellation) => LoadBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation));
+        return Make("load", does, "load --mb 2048", [mib], (options, parsed, cancellation) =>
+            LoadBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation), Rounds(3), ZoneDelayOption.Create());
     }
 
     private static Command Recovery()
@@ -70,7 +88,7 @@ internal static class BenchCommand
             parsed.WarnNoEffect("here: this benchmark writes a table of its own", scale);
             int[] amounts = most > 0 ? [.. new[] { most / 16, most / 4, most }.Where(part => part > 0)] : parsed.GetValue(mib)!.Values;
             return RecoveryBench.RunAsync(options with { MiB = amounts, UnderLoad = parsed.GetValue(underLoad) }, cancellation);
-        });
+        }, Rounds(1));
     }
 
     private static Command Pages()
@@ -81,7 +99,7 @@ internal static class BenchCommand
         var clients = NumbersOption.Create("--clients", "Client counts to measure.", MostClients, 1, 16, 64);
         const string does = "Measure page reads from one storage process (warm, cold and during a bulk load), against pread behind the same socket.";
         return Make("pages", does, "pages --seconds 5", [seconds, mib, clients], (options, parsed, cancellation) =>
-            PagesBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)], Clients = parsed.GetValue(clients)!.Values }, cancellation));
+            PagesBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)], Clients = parsed.GetValue(clients)!.Values }, cancellation), Rounds(1));
     }
 
     private static Command Cache()
@@ -91,7 +109,7 @@ internal static class BenchCommand
         mib.Within(1, MostMiB);
         const string does = "Measure throughput and cache hit ratio on half, twice and ten times the cache size, against stock PostgreSQL with all data on disk.";
         return Make("cache", does, "cache --mb 256 --copies 3", [seconds, mib], (options, parsed, cancellation) =>
-            CacheBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, cancellation));
+            CacheBench.RunAsync(options with { Seconds = parsed.GetValue(seconds), MiB = [parsed.GetValue(mib)] }, cancellation), Rounds(1));
     }
 
     private static Command Cold()
@@ -122,7 +140,7 @@ internal static class BenchCommand
         var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 1024 };
         mib.Within(1, MostMiB);
         const string does = "Measure the time to rebuild a wiped copy, against the speed of the disk and the loopback network.";
-        return Make("repair", does, "repair --mb 1024 --copies 3", [mib], (options, parsed, cancellation) => RepairBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation));
+        return Make("repair", does, "repair --mb 1024 --copies 3", [mib], (options, parsed, cancellation) => RepairBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation), Rounds(1));
     }
 
     private static Command Snapshot()
@@ -182,7 +200,7 @@ internal static class BenchCommand
             }
 
             return report;
-        });
+        }, Rounds(2), ZoneDelayOption.Create());
     }
 
     private static Command Gateway()
@@ -283,7 +301,12 @@ internal static class BenchCommand
         return scale;
     }
 
-    private static Command Make(string name, string does, string example, IReadOnlyList<Option> own, Run run)
+    private static Option<int> Rounds(int usual, string description = "Number of repetitions. A row is their median, with their range.") =>
+        new Option<int>("--rounds") { Description = description, DefaultValueFactory = _ => usual }.Within(1, 100);
+
+    private static Command Make(
+        string name, string does, string example, IReadOnlyList<Option> own, Run run,
+        Option<int>? rounds = null, Option<TimeSpan>? zoneDelay = null)
     {
         var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17 or 18.", DefaultValueFactory = _ => 17 };
         var copies = new Option<int>("--copies") { Description = "Number of storage copies: 6, 3 or 1.", DefaultValueFactory = _ => 6 };
@@ -291,7 +314,7 @@ internal static class BenchCommand
         var tls = ClusterOptions.Tls();
         var output = ClusterOptions.Output();
         var command = new Command(name, $"{does}\n\nExample: ./redoubt bench {example}");
-        foreach (var option in (Option[])[.. own, postgres, copies, groups, tls, output])
+        foreach (var option in ((Option?[])[.. own, rounds, zoneDelay, postgres, copies, groups, tls, output]).OfType<Option>())
         {
             command.Add(option);
         }
@@ -299,14 +322,31 @@ internal static class BenchCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             bool json = parsed.GetValue(output) == "json";
+            var delay = zoneDelay is null ? TimeSpan.Zero : parsed.GetValue(zoneDelay);
+            if (delay > TimeSpan.Zero && parsed.GetValue(copies) == 1 && name != "replica")
+            {
+                throw new CliException(
+                    "With one copy nothing leaves the primary's zone; use --zone-delay with --copies 3 or 6.", CliException.WrongUsage);
+            }
+
+            using var zones = delay > TimeSpan.Zero ? new ZoneNetwork(delay) : null;
             var options = new BenchOptions(
                 parsed.GetValue(postgres), parsed.GetValue(copies), parsed.GetValue(groups), line => (json ? Console.Error : Console.Out).WriteLine(line))
             {
                 WithoutTls = parsed.GetValue(tls) == "off",
+                Zones = zones,
             };
             try
             {
-                (await run(options, parsed, cancellation)).Print(json);
+                var report = await BenchRounds.RunAsync(
+                    rounds is null ? 1 : parsed.GetValue(rounds), round => run(options with { Round = round }, parsed, cancellation));
+                if (zones?.EndProbe() is { } roundTrip)
+                {
+                    report.Add("round trip between zones", "ms", roundTrip.MedianMs, label: "round trip between zones, both sides, p50");
+                    report.Add("round trip between zones, p99", "ms", roundTrip.P99Ms, label: "round trip between zones, both sides, p99");
+                }
+
+                report.Print(json);
                 return 0;
             }
             catch (Exception e) when (e is StockPostgresException or NpgsqlException)

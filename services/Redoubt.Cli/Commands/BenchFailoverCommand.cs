@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Failover;
 
 namespace Redoubt.Cli.Commands;
@@ -27,7 +28,8 @@ internal static class BenchFailoverCommand
             bool json = parsed.GetValue(output) == "json";
             var parts = parsed.GetValue(part) is { } one ? [one] : FailoverSample.Parts;
             var progress = json ? Console.Error : Console.Out;
-            (await FailoverBench.RunAsync(parts, parsed.GetValue(rounds), progress.WriteLine, cancellation)).Print(json);
+            (await BenchRounds.RunAsync(1, _ => FailoverBench.RunAsync(parts, parsed.GetValue(rounds), progress.WriteLine, cancellation)))
+                .Print(json);
             return 0;
         });
         return command;

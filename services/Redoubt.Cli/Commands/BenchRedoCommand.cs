@@ -15,7 +15,7 @@ internal static class BenchRedoCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             bool json = parsed.GetValue(output) == "json";
-            (await RedoReport.RunAsync(parsed.GetValue(postgres), parsed.GetValue(rounds), line => (json ? Console.Error : Console.Out).WriteLine(line), cancellation)).Print(json);
+            (await BenchRounds.RunAsync(1, _ => RedoReport.RunAsync(parsed.GetValue(postgres), parsed.GetValue(rounds), line => (json ? Console.Error : Console.Out).WriteLine(line), cancellation))).Print(json);
             return 0;
         });
         return command;

@@ -12,6 +12,9 @@ internal static class ClusterDefinition
 {
     private static readonly string[] Zones = ["a", "b", "c"];
 
+    /// <summary>The zone of a storage copy.</summary>
+    public static string ZoneOf(int copy) => Zones[copy % Zones.Length];
+
     /// <summary>Everything that must exist before processes start, and how each is started.</summary>
     /// <param name="spec">What the cluster is.</param>
     /// <param name="paths">Where it is.</param>
@@ -43,7 +46,7 @@ internal static class ClusterDefinition
             var storage = new StorageEnvironment
             {
                 Index = i,
-                Zone = Zones[i % Zones.Length],
+                Zone = ZoneOf(i),
                 DataDir = paths.Process(spec.Folders?.GetValueOrDefault(name) ?? name),
                 Listen = endpoints[i],
                 HttpListen = $"127.0.0.1:{ports[(2 * i) + 1]}",
@@ -69,7 +72,7 @@ internal static class ClusterDefinition
 
         var tuning = TuningVariables.For(ProcessRoles.Primary, spec.Settings);
         all.Add(Compute(compute, Merge(runtime, tuning, (volume with { TlsDir = TlsDir(spec, paths, ClusterPaths.ComputeRole) }).ToVariables())));
-        return all;
+        return [.. all.Select(process => Routed(process, spec))];
     }
 
     /// <summary>A replica, as a further process beside those of <see cref="Build"/>.</summary>
@@ -79,12 +82,12 @@ internal static class ClusterDefinition
     /// <param name="paths">Where it is.</param>
     /// <param name="primary">The primary: all that is not of one process is the same.</param>
     public static ManagedProcess.Definition Replica(ReplicaSpec replica, int port, ClusterSpec spec, ClusterPaths paths, ManagedProcess.Definition primary) =>
-        Compute(
+        Routed(Compute(
             Settings(replica.Name, ProcessRoles.Replica, FreePorts.Take(1)[0], port, spec, paths, primary.Environment[Variables.PgBin], primary.Environment[Variables.Shim]) with
             {
                 AsOf = replica.AsOf ?? "",
             },
-            primary.Environment);
+            primary.Environment), spec);
 
     /// <summary>The settings of the .NET runtime, the same for every process.</summary>
     public static Dictionary<string, string> Runtime() => new()
@@ -135,6 +138,9 @@ internal static class ClusterDefinition
     private static ManagedProcess.Definition Compute(ComputeEnvironment settings, IReadOnlyDictionary<string, string> common) => new(
         settings.Name!, settings.Role!, null, settings.DataDir, settings.HttpListen, null, RepositoryLayout.Service("Redoubt.Compute"), [],
         Merge(common, settings.ToVariables(), [new(OsAccount.Variable, OsAccount.ForPostgres().Name)]));
+
+    private static ManagedProcess.Definition Routed(ManagedProcess.Definition process, ClusterSpec spec) =>
+        spec.Router?.Invoke(process) ?? process;
 
     private static string TlsDir(ClusterSpec spec, ClusterPaths paths, string role) => spec.WithoutTls ? "" : paths.TlsOf(role);
 

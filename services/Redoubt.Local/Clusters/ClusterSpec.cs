@@ -39,6 +39,11 @@ public sealed record ClusterSpec
     /// <summary>How long the compute is believed after storage confirmed its epoch, ms; null: as long as it chooses.</summary>
     public int? LeaseMs { get; init; }
 
+    /// <summary>
+    /// Gives each process storage addresses of its own, so configurations name none. A benchmark delays links with it. It is not stored.
+    /// </summary>
+    internal Func<Children.ManagedProcess.Definition, Children.ManagedProcess.Definition>? Router { get; init; }
+
     /// <summary>PostgreSQL parameters.</summary>
     public IReadOnlyDictionary<string, string> Parameters { get; init; } = new Dictionary<string, string>();
 

@@ -146,5 +146,8 @@ internal sealed class LocalIssuer(
     }
 
     private StorageTarget TargetOf(ManagedProcess process, int copy) =>
-        new(copy, new SegmentService.SegmentServiceClient(client.ChannelTo(process.Is.Endpoint!))) { Address = process.Is.Endpoint! };
+        new(copy, new SegmentService.SegmentServiceClient(client.ChannelTo(process.Is.Endpoint!)))
+        {
+            Address = spec.Router is null ? process.Is.Endpoint! : "",
+        };
 }

@@ -74,6 +74,7 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     {
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = LeaseMs,
+        Router = options.Zones?.NewRouter(),
     };
 
     private static async Task<BenchCluster> StartAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
@@ -167,18 +168,23 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
         throw new CliException($"{name} was not complete within ten minutes; see {_paths.Logs}.");
     }
 
-    /// <summary>Waits until all copies have applied what was written, and the disks have it.</summary>
+    /// <inheritdoc/>
     public async Task SettleAsync(CancellationToken cancellation)
     {
         await BenchSql.ExecuteAsync(ConnectionString, "CHECKPOINT", cancellation);
+        await CatchUpAsync(cancellation);
+        CommitTurn.FlushDisks();
+    }
+
+    /// <inheritdoc/>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
         var copies = (await StatusAsync()).Processes.Where(p => p.Segments is { Count: > 0 }).ToList();
         var end = copies.Max(copy => copy.Segments!.Min(segment => Lsn.Parse(segment.Scl).Value));
         foreach (var copy in copies)
         {
             await CompleteAsync(copy.Name, new Lsn(end), cancellation);
         }
-
-        CommitTurn.FlushDisks();
     }
 
     /// <summary>Waits until all copies have all pages of what the cluster was made from.</summary>

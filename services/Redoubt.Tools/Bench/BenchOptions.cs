@@ -1,3 +1,5 @@
+using Redoubt.Tools.Bench.Zones;
+
 namespace Redoubt.Tools.Bench;
 
 /// <summary>What every benchmark takes.</summary>
@@ -7,8 +9,14 @@ namespace Redoubt.Tools.Bench;
 /// <param name="Say">Gets a line for every step.</param>
 internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action<string> Say)
 {
-    /// <summary>Redoubt's processes speak without TLS.</summary>
+    /// <summary>Redoubt's processes speak without TLS, and so do stock's standbys.</summary>
     public bool WithoutTls { get; init; }
+
+    /// <summary>What delays the links between zones; null: nothing does.</summary>
+    public ZoneNetwork? Zones { get; init; }
+
+    /// <summary>Which repetition of the benchmark this is, from 0.</summary>
+    public int Round { get; init; }
 
     /// <summary>How long each measurement lasts.</summary>
     public int Seconds { get; init; }
@@ -29,6 +37,10 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     public IReadOnlyDictionary<string, string> Settings { get; init; } =
         new Dictionary<string, string> { ["max_connections"] = "200", ["shared_buffers"] = "256MB", ["max_wal_size"] = "16GB", ["checkpoint_timeout"] = "1h" };
 
+    /// <summary>For a stock server that has to be steady although it was just stopped for a copy, which is a checkpoint.</summary>
+    public BenchOptions WithoutFullPages =>
+        this with { Settings = new Dictionary<string, string>(Settings) { ["full_page_writes"] = "off" } };
+
     /// <summary>Standbys that a stock primary needs for as many copies.</summary>
     public int Standbys => Copies - 1;
 
@@ -37,4 +49,16 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
 
     /// <summary>What the comparator is.</summary>
     public string Peer => StandbysNeeded > 0 ? $"stock {Postgres}, ANY {StandbysNeeded} of {Standbys}" : $"stock {Postgres}";
+
+    /// <summary>Measures one side after the other. Stock goes first in every other round.</summary>
+    public async Task<(TOurs Ours, TTheirs Theirs)> InTurnAsync<TOurs, TTheirs>(Func<Task<TOurs>> ours, Func<Task<TTheirs>> theirs)
+    {
+        if (Round % 2 == 1)
+        {
+            return (await ours(), await theirs());
+        }
+
+        var first = await theirs();
+        return (await ours(), first);
+    }
 }

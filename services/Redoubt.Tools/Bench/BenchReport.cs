@@ -23,13 +23,26 @@ internal sealed record BenchReport(string Bench)
     /// <param name="Label">What the table shows instead of the name, or of the part; null where it shows those.</param>
     internal sealed record Row(
         string Name, string Unit, double? Redoubt, double? Peer, string? PeerName, double? Ratio,
-        string? Of = null, string? Part = null, string? Label = null);
+        string? Of = null, string? Part = null, string? Label = null)
+    {
+        /// <summary>The lowest and the highest of the rounds; null after a single one.</summary>
+        public double[]? RedoubtRange { get; init; }
+
+        /// <summary>The same of the comparator.</summary>
+        public double[]? PeerRange { get; init; }
+
+        /// <summary>The same of the rounds' own ratios.</summary>
+        public double[]? RatioRange { get; init; }
+    }
 
     /// <summary>Processor, cores, memory.</summary>
     public string Machine { get; } = DescribeMachine();
 
     /// <summary>The build of Redoubt that was measured.</summary>
     public string Build { get; init; } = ServiceBuild.Describe();
+
+    /// <summary>Share of the wanted CPU time that the host took during the run.</summary>
+    public double? StealPercent { get; init; }
 
     /// <summary>The comparisons.</summary>
     public List<Row> Rows { get; } = [];
@@ -40,6 +53,33 @@ internal sealed record BenchReport(string Bench)
     /// <summary>Adds a comparison.</summary>
     public void Add(string name, string unit, double redoubt, double? peer = null, string? peerName = null, string? label = null) =>
         Rows.Add(new Row(name, unit, Rounded(redoubt), Rounded(peer), peerName, Ratio(redoubt, peer), Label: label));
+
+    /// <summary>Adds a comparison that was made in several rounds.</summary>
+    public void Add(string name, string unit, IEnumerable<(double Redoubt, double Peer)> rounds, string peerName, string? label = null) =>
+        Rows.Add(MedianOf([.. rounds.Select(r =>
+            new Row(name, unit, r.Redoubt, r.Peer, peerName, Ratio(r.Redoubt, r.Peer), Label: label))]));
+
+    /// <summary>One row for the same comparison of several rounds: each side's median and range, and the ratio of the medians.</summary>
+    public static Row MedianOf(IReadOnlyList<Row> rounds)
+    {
+        double? redoubt = Median(rounds.Select(r => r.Redoubt)), peer = Median(rounds.Select(r => r.Peer));
+        return rounds[0] with
+        {
+            Redoubt = Rounded(redoubt), Peer = Rounded(peer), Ratio = Ratio(redoubt, peer),
+            RedoubtRange = Range(r => r.Redoubt), PeerRange = Range(r => r.Peer), RatioRange = Range(r => r.Ratio),
+        };
+
+        double[]? Range(Func<Row, double?> figure) => rounds.Select(figure).OfType<double>().ToList() is { Count: > 1 } all
+            ? [Math.Round(all.Min(), 3), Math.Round(all.Max(), 3)]
+            : null;
+    }
+
+    /// <summary>The median of the values that are not null; null when there are none.</summary>
+    public static double? Median(IEnumerable<double?> values)
+    {
+        var sorted = values.OfType<double>().Order().ToList();
+        return sorted.Count == 0 ? null : (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
+    }
 
     /// <summary>Adds a part of a comparison: people see it in a second table, a column for each comparison.</summary>
     public void AddPart(
@@ -60,7 +100,10 @@ internal sealed record BenchReport(string Bench)
         table.AddColumns(new TableColumn("ratio").RightAligned(), new TableColumn("baseline is"));
         foreach (var row in Rows.Where(r => r.Of is null))
         {
-            table.AddRow(Markup.Escape(row.Label ?? row.Name), row.Unit, Show(row.Redoubt), Show(row.Peer), row.Ratio is { } ratio ? $"{ratio:0.00}x" : "", Markup.Escape(row.PeerName ?? ""));
+            table.AddRow(
+                Markup.Escape(row.Label ?? row.Name), row.Unit, Show(row.Redoubt) + Show(row.RedoubtRange),
+                Show(row.Peer) + Show(row.PeerRange), row.Ratio is { } ratio ? $"{ratio:0.00}x{Show(row.RatioRange)}" : "",
+                Markup.Escape(row.PeerName ?? ""));
         }
 
         AnsiConsole.Write(table);
@@ -99,6 +142,8 @@ internal sealed record BenchReport(string Bench)
     private static double? Ratio(double? redoubt, double? peer) => redoubt is { } r && peer is > 0 ? Math.Round(r / peer.Value, 3) : null;
 
     private static string Show(double? value) => value is not { } v ? "-" : v.ToString(v >= 1000 ? "N0" : v >= 100 ? "0" : "0.##", CultureInfo.InvariantCulture);
+
+    private static string Show(double[]? range) => range is null ? "" : $" ({Show(range[0])}-{Show(range[1])})";
 
     private static string DescribeMachine()
     {

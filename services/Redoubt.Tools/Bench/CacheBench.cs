@@ -35,6 +35,7 @@ internal static class CacheBench
             options.Say($"stock: loading scale {options.Scale}");
             var bench = new PgBench(stock.ConnectionString);
             await bench.InitializeAsync(options.Scale, cancellation, FillFactor);
+            await stock.SettleAsync(cancellation);
             foreach (double share in Shares)
             {
                 theirs.Add(new Turn(await ReadAsync(bench, options, share, cancellation), null, null));

@@ -15,13 +15,14 @@ internal static partial class CommitTurn
     private const int SystemCallSeconds = 2;
     private static readonly TimeSpan WakeUpDeadline = TimeSpan.FromSeconds(60);
 
-    public static async Task<TurnFigures> RunAsync(IBenchSide side, int clients, int seconds, bool countSystemCalls, CancellationToken cancellation)
+    /// <summary>Runs a script of pgbench's, by default its TPC-B-like one.</summary>
+    public static async Task<TurnFigures> RunAsync(
+        IBenchSide side, int clients, int seconds, bool countSystemCalls, CancellationToken cancellation, string? script = null)
     {
-        // What the other side left in the page cache goes to the disk now.
-        sync();
-        await BenchSql.UntilDoneAsync(side.ConnectionString, "UPDATE pgbench_branches SET filler = filler WHERE bid = 1", WakeUpDeadline, cancellation);
+        await PrepareAsync(side, cancellation);
         await using var waits = await WaitSampler.OpenAsync(side.ConnectionString, cancellation);
-        using var run = new PgBench(side.ConnectionString).Start(clients, LeadInSeconds + seconds + (countSystemCalls ? SystemCallSeconds + 1 : 0) + 1);
+        int lasts = LeadInSeconds + seconds + (countSystemCalls ? SystemCallSeconds + 1 : 0) + 1;
+        using var run = new PgBench(side.ConnectionString).Start(clients, lasts, script);
         var roots = (IReadOnlyList<ProcessRoot>)[.. await side.ProcessesAsync(), new ProcessRoot(run.Pid, _ => Roles.PgBench)];
         Moment? begin = null, end = null;
         TurnFigures? figures = null;
@@ -38,6 +39,10 @@ internal static partial class CommitTurn
                     end = await Moment.NowAsync(side, roots, waits.BackendPid, cancellation);
                     figures = Between(begin, end) with { Transactions = transactions, Waits = await waits.EndAsync() };
                     counting = countSystemCalls ? SystemCalls.RatesAsync(end.Usage.Pids, SystemCallSeconds, cancellation) : null;
+                    if (counting is null)
+                    {
+                        break;
+                    }
                 }
             }
             else if (counting is { IsCompleted: false })
@@ -60,6 +65,14 @@ internal static partial class CommitTurn
 
         return counting is null || tpsWhileCounting.Count == 0 ? figures
             : figures with { SystemCalls = (await counting).ToDictionary(role => role.Key, role => role.Value / tpsWhileCounting.Average()) };
+    }
+
+    /// <summary>Writes out what the other side left in the page cache, and waits until a side that was suspended commits again.</summary>
+    public static Task PrepareAsync(IBenchSide side, CancellationToken cancellation)
+    {
+        sync();
+        return BenchSql.UntilDoneAsync(
+            side.ConnectionString, "UPDATE pgbench_branches SET filler = filler WHERE bid = 1", WakeUpDeadline, cancellation);
     }
 
     /// <summary>Writes what is dirty in the kernel's page cache to the disks.</summary>

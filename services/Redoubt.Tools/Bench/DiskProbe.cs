@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
 
 namespace Redoubt.Tools.Bench;
 
-/// <summary>How long the disk takes to make 4 KiB durable in the temporary folder, the comparator's place: no commit is faster.</summary>
+/// <summary>How long the disk takes to make 4 KiB durable where both sides keep their files: no commit is faster.</summary>
 /// <param name="AloneUs">Mean of one writer.</param>
 /// <param name="TogetherUs">Mean of as many writers at once as there are copies.</param>
 internal readonly record struct DiskProbe(double AloneUs, double TogetherUs)
@@ -15,7 +16,7 @@ internal readonly record struct DiskProbe(double AloneUs, double TogetherUs)
     /// <summary>Takes about two seconds.</summary>
     public static DiskProbe Measure(int copies)
     {
-        string folder = Directory.CreateTempSubdirectory("redoubt-disk-").FullName;
+        string folder = Directory.CreateDirectory(Path.Combine(RepositoryLayout.Home, $"bench-{Environment.ProcessId}-disk")).FullName;
         try
         {
             return new DiskProbe(MeanUs(folder, 1), MeanUs(folder, copies));

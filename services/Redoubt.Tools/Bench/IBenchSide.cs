@@ -15,6 +15,12 @@ internal interface IBenchSide
     /// <summary>Its counters now.</summary>
     Task<SideCounters> CountersAsync(CancellationToken cancellation);
 
+    /// <summary>Waits until all copies have applied the WAL that is written.</summary>
+    Task CatchUpAsync(CancellationToken cancellation);
+
+    /// <summary>Makes a checkpoint, and waits until all copies have applied what was written and the disks have it.</summary>
+    Task SettleAsync(CancellationToken cancellation);
+
     /// <summary>Stops all its processes until the result is disposed.</summary>
     async Task<PausedProcesses> PauseAsync() => new((await ProcessesAsync()).Select(p => p.Pid));
 }

@@ -52,8 +52,35 @@ internal sealed partial class PgBench
     public Task<Result> ReadRowsAsync(int clients, int seconds, int rows, CancellationToken cancellation) =>
         RunScriptAsync($"\\set aid random(1, {rows})\nSELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n", Transactions(clients, seconds), cancellation);
 
-    /// <summary>Starts its TPC-B-like transactions, to be watched while they run.</summary>
-    public PgBenchRun Start(int clients, int seconds) => new(_program, [.. Transactions(clients, seconds), "-P", "1"], _environment);
+    /// <summary>The latencies of a script at a fixed rate, after a second of warm-up. Each counts from when it was due.</summary>
+    public async Task<LatencyFigures> LatenciesAsync(string script, int clients, int seconds, int rate, CancellationToken cancellation)
+    {
+        var logs = Directory.CreateTempSubdirectory("redoubt-pgbench-");
+        try
+        {
+            string[] logging = ["-l", $"--log-prefix={Path.Combine(logs.FullName, "log")}"];
+            await RunScriptAsync(script, [.. Transactions(clients, seconds + 1), "-R", $"{rate}", .. logging], cancellation);
+            return ParseLog(logs.GetFiles().SelectMany(file => File.ReadLines(file.FullName)), seconds);
+        }
+        finally
+        {
+            logs.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>The latencies of the last seconds in its log: "client transaction microseconds script second microsecond lag".</summary>
+    public static LatencyFigures ParseLog(IEnumerable<string> lines, int seconds)
+    {
+        var ended = lines.Select(line => Array.ConvertAll(line.Split(' '), word => double.Parse(word, CultureInfo.InvariantCulture)))
+            .Select(fields => (At: fields[4] + (fields[5] / 1e6), Ms: fields[2] / 1000)).ToList();
+        double from = ended.Select(t => t.At).DefaultIfEmpty().Max() - seconds;
+        return LatencyFigures.Of([.. ended.Where(t => t.At > from).Select(t => t.Ms)]);
+    }
+
+    /// <summary>Starts a script, by default its TPC-B-like one, to be watched while it runs.</summary>
+    public PgBenchRun Start(int clients, int seconds, string? script = null) => new(
+        _program, [.. Transactions(clients, seconds), "-P", "1", .. script is null ? Array.Empty<string>() : ["-f", "-"]],
+        _environment, script ?? "");
 
     /// <summary>Starts reading single rows by their key, at random among those of the first units of the scale, to be watched.</summary>
     public PgBenchRun StartReading(int clients, int seconds, int scale) =>

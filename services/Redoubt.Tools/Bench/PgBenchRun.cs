@@ -10,9 +10,9 @@ internal sealed class PgBenchRun : IDisposable
     private readonly Process _process;
     private string _lastLine = "no output";
 
-    public PgBenchRun(string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment)
+    public PgBenchRun(string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, string input = "")
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true };
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;
@@ -20,6 +20,8 @@ internal sealed class PgBenchRun : IDisposable
 
         _process = Process.Start(start) ?? throw new CliException($"{program} did not start.");
         _process.BeginOutputReadLine();
+        _process.StandardInput.Write(input);
+        _process.StandardInput.Close();
     }
 
     /// <summary>Process id.</summary>

@@ -5,8 +5,8 @@ namespace Redoubt.Tools.Bench;
 
 /// <summary>
 /// SIGKILL under load, then the time until the first new commit, for growing amounts of log since the last checkpoint: a stock
-/// PostgreSQL replays it, Redoubt's compute replays nothing, but its storage is still busy with what the load left. The comparator runs first and is gone when
-/// Redoubt starts. Under load the writers try to come back at once, as an application does.
+/// PostgreSQL replays it, Redoubt's compute replays nothing, but its storage is still busy with what the load left. One side is gone when
+/// the other starts. Under load the writers try to come back at once, as an application does.
 /// </summary>
 internal static class RecoveryBench
 {
@@ -21,34 +21,35 @@ internal static class RecoveryBench
 
     public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
     {
-        var theirs = new List<Recovery>();
-        await using (var stock = await StockCluster.StartAsync(options, cancellation))
-        {
-            await PrepareAsync(stock.ConnectionString, cancellation);
-            foreach (int mib in options.MiB)
+        var (ours, theirs) = await options.InTurnAsync(
+            async () =>
             {
-                options.Say($"stock: {mib} MiB of WAL since the last checkpoint");
-                theirs.Add(await MeasureAsync(stock, mib, options.UnderLoad, killed => stock.CrashAsync(killed, cancellation), cancellation));
-                options.Say($"stock: {theirs[^1].Ms:N0} ms");
-            }
-        }
-
-        var ours = new List<Recovery>();
-        await using (var redoubt = await BenchCluster.StartAsync(options, cancellation))
-        {
-            await PrepareAsync(redoubt.ConnectionString, cancellation);
-            foreach (int mib in options.MiB)
+                await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+                return await SizesAsync("Redoubt", redoubt, killed => CrashAsync(redoubt, killed));
+            },
+            async () =>
             {
-                options.Say($"Redoubt: {mib} MiB of WAL since the last checkpoint");
-                var recovery = await MeasureAsync(redoubt, mib, options.UnderLoad, killed => CrashAsync(redoubt, killed), cancellation);
-                ours.Add(recovery with { Stages = await redoubt.StagesAsync(cancellation) });
-                options.Say($"Redoubt: {recovery.Ms:N0} ms");
-            }
-        }
-
+                await using var stock = await StockCluster.StartAsync(options, cancellation);
+                return await SizesAsync("stock", stock, killed => stock.CrashAsync(killed, cancellation));
+            });
         var report = Report(options, ours, theirs);
         await TakeoverBench.AddAsync(report, options, cancellation);
         return report;
+
+        async Task<List<Recovery>> SizesAsync(string name, IBenchSide side, Func<Action, Task> crash)
+        {
+            await PrepareAsync(side.ConnectionString, cancellation);
+            var all = new List<Recovery>();
+            foreach (int mib in options.MiB)
+            {
+                options.Say($"{name}: {mib} MiB of WAL since the last checkpoint");
+                var recovery = await MeasureAsync(side, mib, options.UnderLoad, crash, cancellation);
+                all.Add(side is BenchCluster redoubt ? recovery with { Stages = await redoubt.StagesAsync(cancellation) } : recovery);
+                options.Say($"{name}: {recovery.Ms:N0} ms");
+            }
+
+            return all;
+        }
     }
 
     private static BenchReport Report(BenchOptions options, List<Recovery> ours, List<Recovery> theirs)
@@ -92,7 +93,7 @@ internal static class RecoveryBench
     private static async Task<Recovery> MeasureAsync(IBenchSide side, int mib, bool underLoad, Func<Action, Task> crash, CancellationToken cancellation)
     {
         string connection = side.ConnectionString;
-        await BenchSql.ExecuteAsync(connection, "CHECKPOINT", cancellation);
+        await side.SettleAsync(cancellation);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         long start = await BenchSql.LogEndAsync(connection, cancellation), written = 0, began = Stopwatch.GetTimestamp();
         bool killing = false;

@@ -19,30 +19,31 @@ internal static class ReplicaBench
     public static async Task<BenchReport> RunAsync(BenchOptions options, int[] scales, int[] rates, CancellationToken cancellation)
     {
         var report = new BenchReport("replica");
-        List<Figures> ours, theirs;
-        await using (var redoubt = await BenchCluster.StartAsync(options, cancellation))
-        {
-            foreach (int scale in scales)
+        var (ours, theirs) = await options.InTurnAsync(
+            async () =>
             {
-                options.Say($"scale {scale}");
-                await new PgBench(redoubt.ConnectionString).InitializeAsync(scale, cancellation);
-                long began = Stopwatch.GetTimestamp();
-                string replica = await redoubt.AddReplicaAsync();
-                _ = await BenchSql.QueryAsync<int>(replica, "SELECT abalance FROM pgbench_accounts WHERE aid = 1", cancellation);
-                report.Add($"from the command to the first answer, scale {scale}", "ms", Stopwatch.GetElapsedTime(began).TotalMilliseconds,
-                    label: $"replica add to the first query, scale {scale}");
-                await redoubt.RemoveReplicasAsync();
-            }
+                await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+                foreach (int scale in scales)
+                {
+                    options.Say($"scale {scale}");
+                    await new PgBench(redoubt.ConnectionString).InitializeAsync(scale, cancellation);
+                    long began = Stopwatch.GetTimestamp();
+                    string replica = await redoubt.AddReplicaAsync();
+                    _ = await BenchSql.QueryAsync<int>(replica, "SELECT abalance FROM pgbench_accounts WHERE aid = 1", cancellation);
+                    report.Add($"from the command to the first answer, scale {scale}", "ms", Stopwatch.GetElapsedTime(began).TotalMilliseconds,
+                        label: $"replica add to the first query, scale {scale}");
+                    await redoubt.RemoveReplicasAsync();
+                }
 
-            ours = await MeasureAsync(redoubt, redoubt.AddReplicaAsync, options, scales[^1], rates, cancellation);
-        }
-
-        options.Say("the same with stock PostgreSQL");
-        await using (var stock = await StockCluster.StartAsync(options, cancellation))
-        {
-            await new PgBench(stock.ConnectionString).InitializeAsync(scales[^1], cancellation);
-            theirs = await MeasureAsync(stock, () => stock.AddStandbyAsync(cancellation), options, scales[^1], rates, cancellation);
-        }
+                return await MeasureAsync(redoubt, redoubt.AddReplicaAsync, options, scales[^1], rates, cancellation);
+            },
+            async () =>
+            {
+                options.Say($"stock PostgreSQL, scale {scales[^1]}");
+                await using var stock = await StockCluster.StartAsync(options.WithoutFullPages, cancellation);
+                await new PgBench(stock.ConnectionString).InitializeAsync(scales[^1], cancellation);
+                return await MeasureAsync(stock, () => stock.AddStandbyAsync(cancellation), options, scales[^1], rates, cancellation);
+            });
 
         foreach (var (our, their) in ours.Zip(theirs))
         {

@@ -1,8 +1,12 @@
-using System.Globalization;
+using System.Diagnostics;
+using Redoubt.Local;
 using Redoubt.Local.Children;
+using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Processes;
+using Redoubt.Protocol.Tls;
 using Redoubt.Tools.Bench.Usage;
+using Redoubt.Tools.Bench.Zones;
 using Redoubt.Verify;
 using Redoubt.Wal;
 
@@ -10,87 +14,114 @@ namespace Redoubt.Tools.Bench;
 
 /// <summary>
 /// The comparator: a stock PostgreSQL, with as many streaming standbys as make the same number of durable copies. Clients and standbys come over TCP, as
-/// Redoubt's clients and segments do.
+/// Redoubt's clients and segments do. A standby has the primary's settings, and streams with the TLS that Redoubt's processes use.
 /// </summary>
 internal sealed class StockCluster : IBenchSide, IAsyncDisposable
 {
+    private static readonly TimeSpan ReplayDeadline = TimeSpan.FromMinutes(10);
+
+    private readonly BenchOptions _options;
     private readonly string _folder;
     private readonly List<StockPostgres> _standbys = [];
     private readonly Dictionary<string, string> _settings;
+    private string? _security;
 
-    private StockCluster(string folder, StockPostgres primary, Dictionary<string, string> settings)
+    private StockCluster(BenchOptions options, string bin)
     {
-        _folder = folder;
-        _settings = settings;
-        Primary = primary;
+        _options = options;
+
+        // Beside Redoubt's files: the temporary folder may be on another disk, or in memory.
+        _folder = Path.Combine(RepositoryLayout.Home, $"bench-{Environment.ProcessId}-stock-{Path.GetRandomFileName()}");
+        Directory.CreateDirectory(_folder);
+        File.SetUnixFileMode(_folder, (UnixFileMode)0b111_101_101);
+
+        // A side that stood still for minutes is not to be taken for dead. A checkpoint keeps old WAL files for reuse.
+        _settings = new(options.Settings)
+        {
+            ["wal_sender_timeout"] = "0", ["wal_receiver_timeout"] = "0", ["min_wal_size"] = "1GB", ["unix_socket_directories"] = "",
+        };
+        Primary = NewServer(bin, "p");
     }
 
     /// <summary>Where clients connect.</summary>
     public StockPostgres Primary { get; }
 
     /// <inheritdoc/>
-    public string ConnectionString => Primary.ConnectionString();
+    public string ConnectionString => ConnectionTo(Primary);
+
+    /// <summary>Npgsql's, to each standby.</summary>
+    public IEnumerable<string> Standbys => _standbys.Select(ConnectionTo);
 
     /// <summary>Makes a primary of its own.</summary>
     public static async Task<StockCluster> StartAsync(BenchOptions options, CancellationToken cancellation)
     {
-        string bin = await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation);
-        string folder = Directory.CreateTempSubdirectory("redoubt-stock-").FullName;
-        File.SetUnixFileMode(folder, (UnixFileMode)0b111_101_101);
-        var primary = new StockPostgres((PgVersion)options.Postgres, bin, Path.Combine(folder, "p")) { TcpPort = FreePorts.Take(1)[0] };
-        await primary.InitDbAsync(checksums: false, cancellation);
-
-        // A side that stood still for minutes is not to be taken for dead.
-        var all = new Dictionary<string, string>(options.Settings) { ["wal_sender_timeout"] = "0", ["wal_receiver_timeout"] = "0" };
-        await primary.StartAsync(all, cancellation);
-        return new StockCluster(folder, primary, all);
+        var cluster = new StockCluster(options, await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation));
+        try
+        {
+            await cluster.Primary.InitDbAsync(checksums: false, cancellation);
+            await cluster.StartPrimaryAsync(cancellation);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
     }
+
+    /// <summary>Starts the primary, which is stopped.</summary>
+    public Task StartPrimaryAsync(CancellationToken cancellation, bool waitForConnections = true) =>
+        Primary.StartAsync(_settings, cancellation, waitForConnections);
 
     /// <summary>
     /// Adds as many standbys as the options want, as copies of the stopped primary, and starts everything again, commits waiting for as many as they
     /// want. Without any it is a restart.
     /// </summary>
-    public async Task AddStandbysAsync(BenchOptions options, CancellationToken cancellation)
+    public async Task AddStandbysAsync(CancellationToken cancellation)
     {
-        if (options.StandbysNeeded == 0)
+        int count = _options.Standbys;
+        if (count > 0)
         {
-            await Primary.StopAsync(fast: true, cancellation);
-            await Primary.StartAsync(_settings, cancellation);
-            return;
+            _options.Say($"adding {count} streaming standbys");
+            string names = string.Join(", ", Enumerable.Range(0, count).Select(i => $"s{i}"));
+            _settings["synchronous_standby_names"] = $"ANY {_options.StandbysNeeded} ({names})";
         }
 
-        int count = options.Standbys;
-        options.Say($"adding {count} streaming standbys");
-        await Primary.StopAsync(fast: true, cancellation);
-        string names = string.Join(", ", Enumerable.Range(0, count).Select(i => $"s{i}"));
-        _settings["synchronous_standby_names"] = $"ANY {options.StandbysNeeded} ({names})";
-
-        // Not below PostgreSQL's default, which the copied control file has: a standby refuses to start with fewer.
-        _settings["max_wal_senders"] = $"{Math.Max(10, count + 5)}";
-        for (int i = 0; i < count; i++)
-        {
-            await CopyAsync(cancellation);
-        }
-
-        await Primary.StartAsync(_settings, cancellation, waitForConnections: false);
-        for (int i = 0; i < count; i++)
-        {
-            await StartStandbyAsync(i, cancellation);
-        }
-
-        // A first commit proves that enough standbys stream.
-        await Primary.ExecuteAsync("CREATE TABLE streaming AS SELECT 1 AS i", cancellation);
+        // The primary is the first copy.
+        await AddAsync([.. Enumerable.Range(1, count).Select(ClusterDefinition.ZoneOf)], cancellation);
     }
 
     /// <summary>Adds a standby that no commit waits for, as a copy of the primary, which stops for it.</summary>
     /// <returns>Npgsql's, to it.</returns>
     public async Task<string> AddStandbyAsync(CancellationToken cancellation)
     {
-        await Primary.StopAsync(fast: true, cancellation);
-        await CopyAsync(cancellation);
-        await Primary.StartAsync(_settings, cancellation);
-        await StartStandbyAsync(_standbys.Count - 1, cancellation);
-        return _standbys[^1].ConnectionString();
+        await AddAsync([ZoneNetwork.ReplicaZone], cancellation);
+        return ConnectionTo(_standbys[^1]);
+    }
+
+    /// <inheritdoc/>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        string end = await BenchSql.QueryAsync<string>(ConnectionString, "SELECT pg_current_wal_flush_lsn()::text", cancellation);
+        string sql = $"SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND replay_lsn >= '{end}'";
+        for (var clock = Stopwatch.StartNew(); await BenchSql.QueryAsync<long>(ConnectionString, sql, cancellation) < _standbys.Count;)
+        {
+            if (clock.Elapsed > ReplayDeadline || _standbys.Exists(standby => standby.ProcessId == 0))
+            {
+                throw new CliException("A stock standby stopped, or did not catch up in ten minutes; check free memory and disk space.");
+            }
+
+            await Task.Delay(50, cancellation);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task SettleAsync(CancellationToken cancellation)
+    {
+        await BenchSql.ExecuteAsync(ConnectionString, "CHECKPOINT", cancellation);
+        await CatchUpAsync(cancellation);
+        await Task.WhenAll(Standbys.Select(standby => BenchSql.ExecuteAsync(standby, "CHECKPOINT", cancellation)));
+        CommitTurn.FlushDisks();
     }
 
     /// <inheritdoc/>
@@ -112,7 +143,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         ProcessTree.Kill(Primary.ProcessId);
         killed();
         await Primary.StopAsync(fast: false, cancellation);
-        await Primary.StartAsync(_settings, cancellation, waitForConnections: false);
+        await StartPrimaryAsync(cancellation, waitForConnections: false);
     }
 
     /// <summary>The primary stops in order, or is killed, and the standby that has most of its log is promoted.</summary>
@@ -125,10 +156,12 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         }
 
         await Primary.StopAsync(fast: isPlanned, cancellation);
-        var received = await Task.WhenAll(_standbys.Select(async s => (Standby: s, Log: long.Parse((await s.ScalarAsync("SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')::bigint", cancellation))!, CultureInfo.InvariantCulture))));
-        var next = received.MaxBy(r => r.Log).Standby;
-        await next.ExecuteAsync("SELECT pg_promote(wait => false)", cancellation);
-        return next.ConnectionString();
+        const string Received = "SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')::bigint";
+        var received = await Task.WhenAll(
+            Standbys.Select(async s => (Standby: s, Log: await BenchSql.QueryAsync<long>(s, Received, cancellation))));
+        string next = received.MaxBy(r => r.Log).Standby;
+        await BenchSql.ExecuteAsync(next, "SELECT pg_promote(wait => false)", cancellation);
+        return next;
     }
 
     /// <inheritdoc/>
@@ -143,22 +176,60 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Makes a standby's files of the stopped primary's.</summary>
-    private async Task CopyAsync(CancellationToken cancellation)
+    private static string ConnectionTo(StockPostgres server) => LocalDatabase.ConnectionString(server.Port);
+
+    private StockPostgres NewServer(string bin, string name) =>
+        new((PgVersion)_options.Postgres, bin, Path.Combine(_folder, name)) { TcpPort = FreePorts.Take(1)[0] };
+
+    /// <summary>Stops the primary, copies it for a standby in each of the zones, and waits until all of them stream.</summary>
+    private async Task AddAsync(string[] zones, CancellationToken cancellation)
     {
-        var standby = new StockPostgres(Primary.Version, Primary.BinFolder, Path.Combine(_folder, $"s{_standbys.Count}"));
-        standby.CopyDataFrom(Primary.DataFolder);
-        await File.WriteAllTextAsync(Path.Combine(standby.DataFolder, "standby.signal"), "", cancellation);
-        standby.OwnData();
-        _standbys.Add(standby);
+        await CatchUpAsync(cancellation);
+        await Primary.StopAsync(fast: true, cancellation);
+        _security ??= _options.WithoutTls ? "sslmode=disable" : RequireTls();
+        int first = _standbys.Count;
+        foreach (string _ in zones)
+        {
+            var standby = NewServer(Primary.BinFolder, $"s{_standbys.Count}");
+            _standbys.Add(standby);
+            standby.CopyDataFrom(Primary.DataFolder);
+            await File.WriteAllTextAsync(Path.Combine(standby.DataFolder, "standby.signal"), "", cancellation);
+            standby.OwnData();
+        }
+
+        await StartPrimaryAsync(cancellation);
+        foreach (var (i, zone) in zones.Index())
+        {
+            int port = _options.Zones?.Route(zone, ZoneNetwork.PrimaryZone, Primary.Port) ?? Primary.Port;
+            var settings = new Dictionary<string, string>(_settings)
+            {
+                ["synchronous_standby_names"] = "",
+                ["primary_conninfo"] = $"host={Primary.Host} port={port} user=postgres application_name=s{first + i} {_security}",
+            };
+            await _standbys[first + i].StartAsync(settings, cancellation);
+        }
+
+        // Writing the copied files back would delay WAL flushes.
+        await CatchUpAsync(cancellation);
+        CommitTurn.FlushDisks();
     }
 
-    private Task StartStandbyAsync(int index, CancellationToken cancellation) => _standbys[index].StartAsync(
-        new Dictionary<string, string>(_settings)
-        {
-            ["synchronous_standby_names"] = "",
-            ["primary_conninfo"] = $"host={Primary.Host} port={Primary.Port} user=postgres application_name=s{index}",
-            ["shared_buffers"] = "32MB",
-        },
-        cancellation);
+    /// <summary>Lets the stopped primary take replication connections only with mutual TLS 1.3. Its copies inherit the files.</summary>
+    /// <returns>What a standby adds to its connection string.</returns>
+    private string RequireTls()
+    {
+        var now = DateTimeOffset.UtcNow;
+        var root = CertificateAuthority.Create("stock", now, CertificateAuthority.Lifetime);
+        using var authority = CertificateAuthority.Load(root.Certificate, root.Key);
+        var issued = authority.Issue("stock", Guid.NewGuid().ToString("D"), serves: true, now, CertificateAuthority.Lifetime);
+        ClusterCertificates.Write(Primary.DataFolder, issued, root.Certificate);
+        File.WriteAllText(
+            Path.Combine(Primary.DataFolder, "pg_hba.conf"),
+            "host all all 127.0.0.1/32 trust\nhostssl replication all 127.0.0.1/32 trust clientcert=verify-ca\n");
+        Primary.OwnData();
+        var (trusted, certificate, key) = (TlsIdentity.AuthoritiesFile, TlsIdentity.CertificateFile, TlsIdentity.KeyFile);
+        (_settings["ssl"], _settings["ssl_min_protocol_version"]) = ("on", "TLSv1.3");
+        (_settings["ssl_ca_file"], _settings["ssl_cert_file"], _settings["ssl_key_file"]) = (trusted, certificate, key);
+        return $"sslmode=verify-ca sslrootcert={trusted} sslcert={certificate} sslkey={key}";
+    }
 }

@@ -31,7 +31,7 @@ internal static class TakeoverBench
             {
                 await using var stock = await StockCluster.StartAsync(peer, cancellation);
                 await RecoveryBench.PrepareAsync(stock.ConnectionString, cancellation);
-                await stock.AddStandbysAsync(peer, cancellation);
+                await stock.AddStandbysAsync(cancellation);
                 theirs[isPlanned].Add(await MeasureAsync(stock.ConnectionString, async clients => clients.MoveTo(await stock.PromoteAsync(isPlanned, cancellation)), cancellation));
                 options.Say($"stock, {name}: {theirs[isPlanned][^1].PauseMs:N0} ms");
             }
@@ -51,7 +51,8 @@ internal static class TakeoverBench
 
         foreach (var (isPlanned, name) in Ways)
         {
-            report.Add(name, "ms", Median(ours[isPlanned], t => t.PauseMs), Median(theirs[isPlanned], t => t.PauseMs), $"stock {options.Postgres}, a promoted standby");
+            var pauses = ours[isPlanned].Zip(theirs[isPlanned], (our, their) => (our.PauseMs, their.PauseMs));
+            report.Add(name, "ms", pauses, $"stock {options.Postgres}, a promoted standby");
             report.AddPart(name, "longest wait of a client", "ms", Median(ours[isPlanned], t => t.LongestMs), Median(theirs[isPlanned], t => t.LongestMs));
         }
     }

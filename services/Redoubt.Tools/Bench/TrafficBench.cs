@@ -20,10 +20,16 @@ internal static class TrafficBench
 
         options.Say($"stock PostgreSQL {options.Postgres}, scale {options.Scale}, {Clients} clients, {options.Seconds} s");
         long wal, pages, transactions;
+        double steady;
         await using (var stock = await StockCluster.StartAsync(options, cancellation))
         {
             var bench = new PgBench(stock.ConnectionString);
             await bench.InitializeAsync(options.Scale, cancellation);
+
+            // The load has changed every page since the last checkpoint, so these transactions write no full-page images.
+            long loaded = await BenchSql.LogEndAsync(stock.ConnectionString, cancellation);
+            transactions = (await bench.TransactionsAsync(Clients, options.Seconds, cancellation)).Transactions;
+            steady = (double)(await BenchSql.LogEndAsync(stock.ConnectionString, cancellation) - loaded) / transactions;
             string written = options.Postgres >= 18 ? PagesWritten18 : PagesWritten17;
             await stock.Primary.ExecuteAsync("CHECKPOINT", cancellation);
             long walBefore = await BenchSql.LogEndAsync(stock.ConnectionString, cancellation);
@@ -49,8 +55,11 @@ internal static class TrafficBench
         report.Add($"all {options.Copies} copies", "B/tx", sent / done, stockBytes, peer);
         report.Add("log only, one copy", "B/tx", sent / options.Copies / done, (double)wal / transactions, $"stock {options.Postgres}: WAL with full-page images",
             label: "WAL only, one copy");
+        report.Add("WAL only, one copy, steady", "B/tx", sent / options.Copies / done, steady,
+            $"stock {options.Postgres}: WAL without a checkpoint");
         report.Add("pages read back", "B/tx", received / done);
-        report.Notes.Add($"One copy receives {1 - (sent / options.Copies / done / stockBytes):P1} less traffic than the stock server's disk. Stock writes {wal / transactions:N0} B of WAL and {pages / transactions:N0} B of pages per transaction.");
+        report.Notes.Add($"The steady row is stock's best case. The others have a checkpoint every {options.Seconds} s, "
+            + $"with which stock writes {wal / transactions:N0} B of WAL and {pages / transactions:N0} B of pages per transaction.");
         return report;
     }
 

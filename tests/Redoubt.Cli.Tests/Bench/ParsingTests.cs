@@ -27,7 +27,7 @@ public sealed class ParsingTests
     public void Waiting_for_a_disk_is_idle_and_guests_are_counted_once()
     {
         var machine = MachineTime.Parse("cpu  1000 100 500 6000 400 50 25 25 300 30");
-        Assert.Equal(new MachineTime(17, 64), machine);
+        Assert.Equal(new MachineTime(17, 64, StealSeconds: 0.25), machine);
         Assert.Equal(17 / 81.0, machine.BusyShare, 6);
     }
 
@@ -37,6 +37,14 @@ public sealed class ParsingTests
     [InlineData("progress: 1.0 s, 99.0 tps, lat 10.000 ms stddev 1.000", 1.0, 99.0, 10.0)]
     public void Progress_of_pgbench_is_understood(string line, double at, double tps, double latency) =>
         Assert.Equal(new PgBenchProgress(at, tps, latency), PgBenchProgress.TryParse(line));
+
+    [Fact]
+    public void Latencies_at_a_rate_include_the_wait_for_a_client_and_leave_out_the_warm_up()
+    {
+        string[] log = ["0 1 90000 0 1700000000 100000 5", "1 1 3000 0 1700000002 500000 2000", "0 2 1500 0 1700000001 0 7"];
+        Assert.Equal(new LatencyFigures(2, 1.5, 3, 3), PgBench.ParseLog(log, seconds: 2));
+        Assert.Equal(default, PgBench.ParseLog([], seconds: 2));
+    }
 
     [Fact]
     public void Other_words_of_pgbench_are_no_progress() => Assert.Null(PgBenchProgress.TryParse("pgbench: error: connection to server failed"));

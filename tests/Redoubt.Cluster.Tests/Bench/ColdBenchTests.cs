@@ -34,7 +34,7 @@ public sealed class ColdBenchTests
     [Fact]
     public async Task A_new_replica_is_probed_beside_a_stock_standby()
     {
-        var rows = await RunAsync("replica", "--part", "new", "--scale", "1", "--rate", "100", "--seconds", "1");
+        var rows = await RunAsync("replica", "--part", "new", "--scale", "1", "--rate", "100", "--seconds", "1", "--rounds", "1");
 
         Assert.True(rows["replay lag of a new replica at 100 writes/s, p99"] is { Redoubt: > 0, Peer: > 0 });
         Assert.True(rows["replay lag in its first second, p50"] is { Redoubt: > 0, Peer: > 0 });

@@ -9,14 +9,14 @@ internal static class FailoverReport
     /// <summary>Adds a row for each fault: the median of its rounds beside the time that Kubernetes needed for the same fault.</summary>
     public static void Fill(BenchReport report, IReadOnlyList<FailoverSample> samples)
     {
-        double? notReady = Median(samples.Where(s => FailoverSample.LosesNode(s.Part)).Select(s => s.KubernetesSeconds));
+        double? notReady = BenchReport.Median(samples.Where(s => FailoverSample.LosesNode(s.Part)).Select(s => s.KubernetesSeconds));
         foreach (var rounds in samples.GroupBy(s => s.Part))
         {
             var (name, target) = Describe(rounds.Key);
             var (peer, peerName) = FailoverSample.LosesNode(rounds.Key)
                 ? (notReady, "until Kubernetes marks a node NotReady")
-                : (Median(rounds.Select(s => s.KubernetesSeconds)), "until a new pod is Ready");
-            report.Add(name, "s", Median(rounds.Select(s => (double?)s.Seconds))!.Value, peer, peerName);
+                : (BenchReport.Median(rounds.Select(s => s.KubernetesSeconds)), "until a new pod is Ready");
+            report.Add(name, "s", BenchReport.Median(rounds.Select(s => (double?)s.Seconds))!.Value, peer, peerName);
             report.AddPart(name, "slowest round, beside the target", "s", rounds.Max(s => s.Seconds), target, "target");
             report.AddPart(name, "longest time without a commit", "s", rounds.Max(s => s.GapSeconds), null);
             report.AddPart(name, "rounds", "count", rounds.Count(), null);
@@ -36,10 +36,4 @@ internal static class FailoverReport
         FailoverSample.NodeWithOperator => ("node with the leading operator", 25),
         _ => throw new ArgumentOutOfRangeException(nameof(part), part, "no part of bench failover"),
     };
-
-    private static double? Median(IEnumerable<double?> values)
-    {
-        var sorted = values.OfType<double>().Order().ToList();
-        return sorted.Count == 0 ? null : (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
-    }
 }

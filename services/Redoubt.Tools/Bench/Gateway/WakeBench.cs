@@ -34,7 +34,7 @@ internal sealed class WakeBench(BenchCluster cluster, BenchOptions options, Gate
             await stock.Primary.StopAsync(fast: true, cancellation);
             started.Add(await TimeAsync(async () =>
             {
-                await stock.Primary.StartAsync(options.Settings, cancellation, waitForConnections: false);
+                await stock.StartPrimaryAsync(cancellation, waitForConnections: false);
                 await BenchSql.UntilDoneAsync(stock.ConnectionString, Query, TimeSpan.FromMinutes(1), cancellation);
             }));
         }

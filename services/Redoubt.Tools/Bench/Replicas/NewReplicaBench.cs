@@ -18,39 +18,8 @@ internal static class NewReplicaBench
     /// <summary>Adds its rows to a report.</summary>
     public static async Task RunAsync(BenchReport report, BenchOptions options, int rate, CancellationToken cancellation)
     {
-        Turn ours, theirs;
-        PageCounters pages;
-        await using (var redoubt = await BenchCluster.StartAsync(options, cancellation))
-        {
-            var accounts = new AccountsTable(redoubt, options.Say);
-            await accounts.EnsureAsync((int)Math.Round(options.Scale * AccountsTable.HeapMiBOfScale), fillFactor: 100, cancellation);
-
-            // With a replica that is not measured, so that the probe's own code has been compiled for both sides.
-            // It must leave no list of pages for the next one.
-            redoubt.SetSelfWarming(false);
-            string replica = await redoubt.AddReplicaAsync();
-            await WriteAsync(redoubt.ConnectionString, replica, options with { Seconds = LeadInSeconds }, rate, cancellation);
-            await redoubt.RemoveReplicasAsync();
-            redoubt.SetSelfWarming(true);
-
-            options.Say($"a new replica at {rate} writes/s");
-            replica = await redoubt.AddReplicaAsync();
-            var before = await redoubt.ReplicaPagesAsync(cancellation);
-            ours = await WriteAsync(redoubt.ConnectionString, replica, options, rate, cancellation);
-            pages = await redoubt.ReplicaPagesAsync(cancellation) - before;
-        }
-
-        options.Say("the same with stock PostgreSQL");
-        await using (var stock = await StockCluster.StartAsync(options, cancellation))
-        {
-            await new PgBench(stock.ConnectionString).InitializeAsync(options.Scale, cancellation);
-            string standby = await stock.AddStandbyAsync(cancellation);
-
-            // Writing the copied files back would delay the standby's WAL flushes.
-            CommitTurn.FlushDisks();
-            theirs = await WriteAsync(stock.ConnectionString, standby, options, rate, cancellation);
-        }
-
+        var ((ours, pages), theirs) = await options.InTurnAsync(
+            () => MeasureRedoubtAsync(options, rate, cancellation), () => MeasureStockAsync(options, rate, cancellation));
         string of = $"new replica at {rate} writes/s";
         report.Add($"replay lag of a {of}, p50", "ms", ours.Replayed.MedianMs, theirs.Replayed.MedianMs, Peer);
         report.Add($"replay lag of a {of}, p99", "ms", ours.Replayed.P99Ms, theirs.Replayed.P99Ms, Peer);
@@ -63,6 +32,42 @@ internal static class NewReplicaBench
         report.AddPart(of, "other pages, from self-warming", "pages", pages.Warmed, null);
         report.AddPart(of, "commits probed", "commits", ours.Samples.Count, theirs.Samples.Count, Peer);
         report.Notes.Add($"The new replica is measured at scale {options.Scale}; the writes begin when it first answers.");
+    }
+
+    private static async Task<(Turn Turn, PageCounters Pages)> MeasureRedoubtAsync(
+        BenchOptions options, int rate, CancellationToken cancellation)
+    {
+        await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+        var accounts = new AccountsTable(redoubt, options.Say);
+        await accounts.EnsureAsync((int)Math.Round(options.Scale * AccountsTable.HeapMiBOfScale), fillFactor: 100, cancellation);
+
+        // With a replica that is not measured, so that the probe's own code has been compiled.
+        // It must leave no list of pages for the next one.
+        redoubt.SetSelfWarming(false);
+        string replica = await redoubt.AddReplicaAsync();
+        await WriteAsync(redoubt.ConnectionString, replica, options with { Seconds = LeadInSeconds }, rate, cancellation);
+        await redoubt.RemoveReplicasAsync();
+        redoubt.SetSelfWarming(true);
+
+        options.Say($"a new replica at {rate} writes/s");
+        replica = await redoubt.AddReplicaAsync();
+        var before = await redoubt.ReplicaPagesAsync(cancellation);
+        var turn = await WriteAsync(redoubt.ConnectionString, replica, options, rate, cancellation);
+        return (turn, await redoubt.ReplicaPagesAsync(cancellation) - before);
+    }
+
+    private static async Task<Turn> MeasureStockAsync(BenchOptions options, int rate, CancellationToken cancellation)
+    {
+        options.Say($"a new stock standby at {rate} writes/s");
+        await using var stock = await StockCluster.StartAsync(options.WithoutFullPages, cancellation);
+        await new PgBench(stock.ConnectionString).InitializeAsync(options.Scale, cancellation);
+        string standby = await stock.AddStandbyAsync(cancellation);
+
+        // The copy restarted the primary. This fills its buffers, as Redoubt's are, and has the probe's code compiled.
+        await BenchSql.ExecuteAsync(
+            stock.ConnectionString, "SET enable_seqscan = off; SELECT sum(abalance) FROM pgbench_accounts WHERE aid > 0", cancellation);
+        await LagProbe.RunAsync(stock.ConnectionString, standby, Task.CompletedTask, cancellation);
+        return await WriteAsync(stock.ConnectionString, standby, options, rate, cancellation);
     }
 
     private static async Task<Turn> WriteAsync(

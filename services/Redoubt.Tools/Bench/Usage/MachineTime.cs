@@ -5,16 +5,22 @@ namespace Redoubt.Tools.Bench.Usage;
 /// <summary>Processor time of the whole machine since it started, from <c>/proc/stat</c>.</summary>
 /// <param name="BusySeconds">Spent on anything, all processors together.</param>
 /// <param name="IdleSeconds">Spent on nothing, waiting for a disk included.</param>
-internal readonly record struct MachineTime(double BusySeconds, double IdleSeconds)
+/// <param name="StealSeconds">Of the busy time, what the host gave to other virtual machines.</param>
+internal readonly record struct MachineTime(double BusySeconds, double IdleSeconds, double StealSeconds = 0)
 {
     private const double TicksPerSecond = 100;
 
-    public static MachineTime operator -(MachineTime a, MachineTime b) => new(a.BusySeconds - b.BusySeconds, a.IdleSeconds - b.IdleSeconds);
+    public static MachineTime operator -(MachineTime a, MachineTime b) =>
+        new(a.BusySeconds - b.BusySeconds, a.IdleSeconds - b.IdleSeconds, a.StealSeconds - b.StealSeconds);
 
-    public static MachineTime operator +(MachineTime a, MachineTime b) => new(a.BusySeconds + b.BusySeconds, a.IdleSeconds + b.IdleSeconds);
+    public static MachineTime operator +(MachineTime a, MachineTime b) =>
+        new(a.BusySeconds + b.BusySeconds, a.IdleSeconds + b.IdleSeconds, a.StealSeconds + b.StealSeconds);
 
     /// <summary>Share of the processors that was busy, 0 to 1.</summary>
     public double BusyShare => BusySeconds + IdleSeconds > 0 ? BusySeconds / (BusySeconds + IdleSeconds) : 0;
+
+    /// <summary>Share of the wanted CPU time that the host took, 0 to 1.</summary>
+    public double StealShare => BusySeconds > 0 ? StealSeconds / BusySeconds : 0;
 
     public static MachineTime Now() => Parse(File.ReadLines("/proc/stat").First());
 
@@ -23,6 +29,6 @@ internal readonly record struct MachineTime(double BusySeconds, double IdleSecon
     {
         double[] ticks = [.. line.Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8).Select(t => double.Parse(t, CultureInfo.InvariantCulture))];
         double idle = ticks[3] + ticks[4];
-        return new MachineTime((ticks.Sum() - idle) / TicksPerSecond, idle / TicksPerSecond);
+        return new MachineTime((ticks.Sum() - idle) / TicksPerSecond, idle / TicksPerSecond, ticks[7] / TicksPerSecond);
     }
 }
