@@ -100,15 +100,18 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async Task CatchUpAsync(CancellationToken cancellation)
+    public Task CatchUpAsync(CancellationToken cancellation) => CatchUpAsync(ReplayDeadline, cancellation);
+
+    private async Task CatchUpAsync(TimeSpan deadline, CancellationToken cancellation)
     {
         string end = await BenchSql.QueryAsync<string>(ConnectionString, "SELECT pg_current_wal_flush_lsn()::text", cancellation);
         string sql = $"SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND replay_lsn >= '{end}'";
         for (var clock = Stopwatch.StartNew(); await BenchSql.QueryAsync<long>(ConnectionString, sql, cancellation) < _standbys.Count;)
         {
-            if (clock.Elapsed > ReplayDeadline || _standbys.Exists(standby => standby.ProcessId == 0))
+            if (clock.Elapsed > deadline || _standbys.Exists(s => s.ProcessId == 0))
             {
-                throw new CliException("A stock standby stopped, or did not catch up in ten minutes; check free memory and disk space.");
+                var standby = _standbys.Find(s => s.ProcessId == 0) ?? _standbys[^1];
+                throw new CliException($"A stock standby does not follow its primary: {File.ReadLines(standby.LogFile).LastOrDefault()}");
             }
 
             await Task.Delay(50, cancellation);
@@ -210,7 +213,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         }
 
         // Writing the copied files back would delay WAL flushes.
-        await CatchUpAsync(cancellation);
+        await CatchUpAsync(TimeSpan.FromMinutes(1), cancellation);
         CommitTurn.FlushDisks();
     }
 
@@ -219,7 +222,7 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
     private string RequireTls()
     {
         var now = DateTimeOffset.UtcNow;
-        var root = CertificateAuthority.Create("stock", now, CertificateAuthority.Lifetime);
+        var root = CertificateAuthority.Create("benchmark CA", now, CertificateAuthority.Lifetime);
         using var authority = CertificateAuthority.Load(root.Certificate, root.Key);
         var issued = authority.Issue("stock", Guid.NewGuid().ToString("D"), serves: true, now, CertificateAuthority.Lifetime);
         ClusterCertificates.Write(Primary.DataFolder, issued, root.Certificate);
