@@ -25,7 +25,7 @@ PATH=$(redoubt bindir):$PATH
 work=$(mktemp -d "$REDOUBT_HOME/compare-XXXXXX") as=()
 if [ "$(id -u)" = 0 ]; then
   chown nobody "$work"
-  as=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups)
+  as=(setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups env "HOME=$work")
 fi
 cd "$work"
 finish() {
