@@ -1880,6 +1880,7 @@ spec:
                       point: {description: "The snapshot, LSN or time that the spec names.", type: string}
                       lsn: {description: LSN that it shows., type: string}
                       volumeId: {description: Volume whose history the point refers to., type: string}
+                      snapshotLsn: {description: LSN of the snapshot when the entry first found it., type: string}
                 segmentsReady:
                   description: Complete and total segments, such as 6/6.
                   type: string

@@ -148,7 +148,7 @@ internal static class InPlacePlan
         draft.ComputeGeneration = ComputePlan.Newest(draft);
         draft.ChosenComputeImages = draft.OldComputeImages;
         var running = draft.ComputePods.Concat(draft.Replicas).Where(p => !p.IsTerminal()).ToList();
-        foreach (var pod in draft.Snapshot.Pods.Where(p => p.IsCompute() || p.Role() == Names.Restore))
+        foreach (var pod in draft.Snapshot.Pods.Where(p => p.Role() is Names.Compute or Names.Replica or Names.Restore))
         {
             draft.DeletePod(pod, What(decided));
         }

@@ -15,7 +15,7 @@ namespace Redoubt.Operator.Planning;
 internal static class PointInTimePlan
 {
     /// <summary>Reason of the problem that a point cannot be shown.</summary>
-    public const string Failed = "PointInTimeFailed";
+    public const string Failed = PointInTimeReplicaStatus.FailedReason;
 
     /// <summary>A pod that its node has ended is not replaced sooner after its creation.</summary>
     private static readonly TimeSpan ShortLife = TimeSpan.FromSeconds(30);
@@ -70,18 +70,21 @@ internal static class PointInTimePlan
         string name = Names.PointInTimeReplica(draft.Name, entry.Name);
         var pod = Pods(draft).FirstOrDefault(p => p.Name() == name);
         var snapshot = draft.Snapshot.Snapshots?.FirstOrDefault(s => s.Name() == entry.Snapshot);
+        var same = old?.Point == entry.Point() ? old : null;
+        string? kept = snapshot?.Status is { Phase: SnapshotPhases.Ready } ready ? ready.Lsn : null;
         var status = new PointInTimeReplicaStatus
         {
             Name = entry.Name,
             State = ProcessStates.Starting,
             Service = name,
             Point = entry.Point(),
-            VolumeId = snapshot?.Status?.VolumeId ?? (old?.Point == entry.Point() ? old.VolumeId : null) ?? draft.VolumeId,
+            VolumeId = (same?.SnapshotLsn is null ? snapshot?.Status?.VolumeId : null) ?? same?.VolumeId ?? draft.VolumeId,
+            SnapshotLsn = same?.SnapshotLsn ?? kept,
         };
         draft.Apply(ServiceBuilder.PointInTime(draft.Cluster, name));
         if (entry.Snapshot is not null && draft.Snapshot.Snapshots is null)
         {
-            return old?.Point == status.Point ? old! : Await(draft, status, "the snapshots are not listed yet");
+            return same ?? Await(draft, status, "the snapshots are not listed yet");
         }
 
         string? against = entry.AgainstTime(draft.Snapshot.Now, draft.IsFollowing);
@@ -93,8 +96,11 @@ internal static class PointInTimePlan
         // In another volume the same LSN or time would silently show another history.
         against ??= entry.Snapshot is not null && snapshot is null ? "the cluster has no DatabaseSnapshot of that name"
             : status.VolumeId != draft.VolumeId ? "it belongs to a volume that the cluster no longer runs on"
+            : kept is not null && (kept, snapshot!.Status!.VolumeId) != (status.SnapshotLsn, status.VolumeId)
+                ? "its snapshot has been deleted, and another has the name now"
+            : PrimaryLacksRoom(draft) ? "the primary needs its room in a quota or on a node"
             : null;
-        string? asOf = entry.Lsn ?? entry.Time ?? (snapshot?.Status is { Phase: SnapshotPhases.Ready } kept ? kept.Lsn : null);
+        string? asOf = entry.Lsn ?? entry.Time ?? kept;
         if (against is not null || asOf is null || !draft.HasHadDatabase)
         {
             Delete(draft, pod, "its point cannot be shown");
@@ -130,6 +136,13 @@ internal static class PointInTimePlan
         : !PlanDraft.IsCurrent(pod, wanted) && (HasNoPoint(draft, pod) || (entry.Snapshot is not null && draft.ComputeMayRoll))
             ? "the pod spec has changed"
         : null;
+
+    /// <summary>Such a pod is as large as the primary's, and cannot take over.</summary>
+    private static bool PrimaryLacksRoom(PlanDraft draft) => !draft.ComputePods.Any(draft.IsUp)
+        && (draft.Snapshot.Refusals.Any(r => r.Subject == Refusal.PodsOf(Names.Compute)
+                && r.ToProblem(draft.Spec).Reason == "QuotaExceeded")
+            || draft.ComputePods.Any(p => p.IsLiving() && p.Trouble() is ("Unschedulable", var why)
+                && why.Contains("Insufficient", StringComparison.Ordinal)));
 
     private static bool HasNoPoint(PlanDraft draft, V1Pod pod) =>
         pod.Status?.Phase != "Running" || pod.Trouble() is not null || draft.ReportOf(pod)?.Compute?.State == ProcessStates.Failed;

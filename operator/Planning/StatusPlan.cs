@@ -33,6 +33,11 @@ internal static class StatusPlan
         var gateway = GatewayPlan.Tell(draft);
         var archive = ArchivePlan.Status(draft);
         var replicas = ReplicaPlan.Status(draft);
+
+        // The first problem is the reason, and a point that cannot be shown must not hide another.
+        var points = draft.Problems.FindAll(p => p.Reason == PointInTimePlan.Failed);
+        draft.Problems.RemoveAll(points.Contains);
+        draft.Problems.AddRange(points);
         var conditions = new Conditions(draft);
         var sentence = Sentence(draft, ready, complete, segments.Count);
         conditions.Set(ConditionTypes.Ready, ready, ready ? SleepPhase(draft) ?? "AcceptingConnections" : ReasonNotReady(draft, deleting), ready

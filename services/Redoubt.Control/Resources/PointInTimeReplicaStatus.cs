@@ -5,6 +5,9 @@ namespace Redoubt.Control.Resources;
 /// <summary>One point-in-time replica.</summary>
 public sealed record PointInTimeReplicaStatus
 {
+    /// <summary>Reason of <c>Degraded</c> while a point cannot be shown and nothing else is wrong.</summary>
+    public const string FailedReason = "PointInTimeFailed";
+
     /// <summary>Name of its entry in the spec.</summary>
     [JsonPropertyName("name")] public string Name { get; init; } = "";
 
@@ -21,4 +24,7 @@ public sealed record PointInTimeReplicaStatus
 
     /// <summary>The volume that the cluster had when the point was first seen.</summary>
     [JsonPropertyName("volumeId")] public string? VolumeId { get; init; }
+
+    /// <summary>Of the snapshot when it was first seen. Another one of its name is not shown.</summary>
+    [JsonPropertyName("snapshotLsn")] public string? SnapshotLsn { get; init; }
 }

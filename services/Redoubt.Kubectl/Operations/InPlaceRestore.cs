@@ -45,7 +45,8 @@ internal static class InPlaceRestore
         bool IsAsked(DatabaseCluster c) => c.Spec.RestoreTo?.Id == id;
         bool IsMet(DatabaseCluster c) => c.Status?.RestoredTo == id;
         bool IsPending(DatabaseCluster c) => IsAsked(c) && !IsMet(c) && c.Status?.Restoring?.Id != id;
-        bool IsFailing(DatabaseCluster c) => clock.Elapsed > RetryLimit && IsPending(c) && c.Is(ConditionTypes.Degraded);
+        bool IsFailing(DatabaseCluster c) => clock.Elapsed > RetryLimit && IsPending(c)
+            && c.Condition(ConditionTypes.Degraded) is { Status: "True", Reason: not PointInTimeReplicaStatus.FailedReason };
     }
 
     private static async Task CheckAsync(ClusterApi api, DatabaseCluster cluster, RestoreTarget target)

@@ -65,16 +65,45 @@ public sealed class PointInTimePlanTests
     }
 
     [Fact]
+    public void A_snapshot_that_is_made_again_under_its_name_is_not_shown()
+    {
+        var seen = AtSnapshot();
+        seen.Reconcile();
+        seen = seen.Without(Pod);
+        (seen with { Snapshots = [] }).Reconcile();
+        seen.Snapshots!.Single().Status!.Lsn = "0/1900000";
+
+        var plan = seen.Reconcile();
+
+        Assert.Empty(plan.Acts());
+        Assert.Contains("another has the name now", plan.Condition(ConditionTypes.Degraded).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void It_makes_way_for_a_primary_that_a_quota_refuses()
+    {
+        var full = new Operator.Runtime.KubeApiException(System.Net.HttpStatusCode.Forbidden, "Forbidden", "exceeded quota: team");
+        var seen = Observations.Of(Ready).Without(GatewayCases.Primary);
+        Assert.DoesNotContain($"delete {Pod}", seen.Reconcile().Acts());
+
+        var refused = seen with { Refusals = [new Refusal(Refusal.PodsOf(Names.Compute), 1, full)] };
+
+        Assert.Contains($"delete {Pod}", refused.Reconcile().Acts());
+        Assert.DoesNotContain($"create {Pod}", refused.Without(Pod).Reconcile().Acts());
+    }
+
+    [Fact]
     public void An_in_place_restore_stops_it_and_its_point_is_not_looked_for_in_the_new_volume()
     {
         var seen = Observations.Of(Ready);
         seen.Reconcile();
         seen.Cluster.Spec.RestoreTo = new RestoreToSpec { Id = "a", Snapshot = "b" };
         seen.Cluster.Status!.Restoring = new RestoreStatus { Id = "a", Lsn = "0/1000000", Before = "before" };
-        Assert.Contains($"delete {Pod}", seen.Reconcile().Acts());
+        Assert.DoesNotContain($"delete {Pod}", seen.Reconcile().Acts());
 
         var status = seen.Cluster.Status!;
         (status.Restoring, status.RestoredTo, status.VolumeId, status.StorageGeneration) = (null, "a", Guid.NewGuid().ToString(), 2);
+        Assert.Contains($"delete {Pod}", seen.Reconcile().Acts());
         seen = seen.Without(Pod);
         Assert.DoesNotContain($"create {Pod}", seen.Reconcile().Acts());
         Assert.Equal(ProcessStates.Failed, seen.Cluster.Status!.PointInTimeReplicas!.Single().State);
