@@ -100,7 +100,7 @@ internal sealed class InPlaceRestore(ClusterSpec before, ClusterPaths paths, Clu
                 string name = Path.GetFileName(kept.Folder);
                 StreamCompatibility.Copy(paths, made);
                 Console.WriteLine($"The previous state of {before.Name} is kept as a stopped cluster. To undo: ./redoubt down {paths.Options(before.Name)}, then ./redoubt up --name {name} --dir {kept.Folder}");
-                Console.WriteLine($"The snapshots stay with {name}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL.")}");
+                Console.WriteLine($"The snapshots stay with {name}.{(before.Archive is null ? "" : " It writes no archive until it is started with --archive URL" + (before.ArchiveKey is null ? "." : " --archive-key FILE."))}");
                 Directory.Move(paths.Folder, kept.Folder);
                 _view = _view with { IsKept = true };
                 break;

@@ -94,6 +94,7 @@ internal sealed class BranchDetach(BranchHost host, BranchCatalog catalog, Branc
         Directory.CreateDirectory(paths.Logs);
         RestoreFiles.IssueCertificate(host.Paths, host.Spec, paths, branch: volume);
         RestoreFiles.Write(paths, from, host.Spec.WithoutTls, host.Storage.Select(p => p.Is.Endpoint!));
+        new SecretFolder(host.Paths).PassLoginTo(new SecretFolder(paths), host.Folder.Require(branch).Password);
         RestoreFiles.Register(host.Paths, spec.Name, paths);
         host.Folder.MarkDetaching(volume, spec.Name);
         (spec with { RestoredFrom = from, CopyId = spec.Volume, WithoutTls = host.Spec.WithoutTls }).Save(paths.Spec);

@@ -21,8 +21,7 @@ public static class LocalDatabase
     }
 
     /// <summary>Npgsql's connection string to whoever listens on a port, as superuser, without a pool.</summary>
-    public static string ConnectionString(
-        int port, string database = "postgres", string? passFile = null) => new NpgsqlConnectionStringBuilder
+    public static string ConnectionString(int port, string database = "postgres", string? passFile = null) => new NpgsqlConnectionStringBuilder
     {
         Host = "127.0.0.1", Port = port, Username = "postgres", Database = database, Pooling = false, Timeout = 15, CommandTimeout = 0,
         Passfile = passFile,

@@ -89,6 +89,13 @@ internal sealed partial class SecretFolder(ClusterPaths paths)
         }
     }
 
+    /// <summary>Gives a copy of the database its superuser's password, where the commands could not log in without it.</summary>
+    /// <param name="copy">Keeps a password that its own manifest has given.</param>
+    /// <param name="password">Of a branch; null: the cluster's.</param>
+    public void PassLoginTo(SecretFolder copy, string? password = null) =>
+        _ = PassFile is not null && Read(copy.SuperuserPassword) is null or ""
+            && copy.Write(copy.SuperuserPassword, password ?? Read(SuperuserPassword));
+
     /// <summary>Deletes the values that were stored for a cluster that was never made.</summary>
     public void DeleteIfOrphaned() => _ = Directory.Exists(Root) && !File.Exists(paths.Spec) ? Folders.Delete(Root) : null;
 

@@ -105,6 +105,7 @@ internal static class SnapshotRestore
             spec = spec with { RestoredFrom = from, CopyId = spec.Volume };
             RestoreFiles.IssueCertificate(source, of, paths);
             RestoreFiles.Write(paths, from, of.WithoutTls, status.Processes.Where(p => p.Role == "storage").Select(p => p.Endpoint!));
+            new SecretFolder(source).PassLoginTo(new SecretFolder(paths));
             RestoreFiles.Register(source, name, paths);
             spec.Save(paths.Spec);
             return spec;

@@ -34,6 +34,7 @@ internal static class DesiredArchive
         {
             string how = spec.ArchiveKey is null ? "not encrypted" : $"encrypted with the key in {spec.ArchiveKey}";
             string remedy = given?.Seal is null ? "leave --archive-key out, or name another URL with --archive"
+                : spec.ArchiveKey is not null && !File.Exists(spec.ArchiveKey) ? "it is gone, so name the key's file with --archive-key"
                 : "undo the change of spec.objectStore.encryptionSecretName or of its Secret, or write another url";
             throw new CliException(
                 $"The archive in {PlaceOf(url)} is {how}, and could not be restored if that changed; {remedy}.", CliException.WrongUsage);
@@ -68,8 +69,8 @@ internal static class DesiredArchive
         }
         catch (Exception e) when (e is FormatException or IOException or UnauthorizedAccessException)
         {
-            // The old file may have been moved; a new one that is no key is refused with the spec.
-            return true;
+            // The old file may have been moved; a new one that is no key is refused with the spec. A Secret's file is named after its key.
+            return unsaved is null || Path.GetFileName(before) == Path.GetFileName(now);
         }
     }
 }

@@ -56,7 +56,10 @@ internal sealed class DesiredSecrets : IDisposable
         }
 
         TakePasswords(existing?.Name ?? request.Name);
-        TakeCertificates(spec.Tls);
+        if (request.Tls ?? existing?.WithoutTls != true)
+        {
+            TakeCertificates(spec.Tls);
+        }
     }
 
     /// <summary>Of <c>spec.objectStore</c>; null: it is not applied.</summary>
@@ -66,6 +69,10 @@ internal sealed class DesiredSecrets : IDisposable
     public Store? Source { get; }
 
     public bool HasAppPassword => _files.ContainsKey(_folder.AppPassword);
+
+    /// <summary>Whether the file has the key of the cluster's own archive. <c>--archive-key</c> then serves only a source.</summary>
+    public static bool HasOwnKey(Manifest manifest) =>
+        manifest.Spec.ObjectStore?.EncryptionSecretName is { } name && ManifestSecret.Find(manifest, name) is not null;
 
     /// <summary>Where the cluster will differ from what the Secrets' author may expect.</summary>
     public IEnumerable<string> Notices(ClusterSpec spec)
@@ -90,7 +97,7 @@ internal sealed class DesiredSecrets : IDisposable
         try
         {
             (_isSaved, _makesFolder) = (true, !Directory.Exists(_paths.Folder));
-            return _files.Count(file => _folder.Write(file.Key, file.Value)) > 0;
+            return _files.Aggregate(false, (isChanged, file) => _folder.Write(file.Key, file.Value) || isChanged);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -198,8 +205,9 @@ internal sealed class DesiredSecrets : IDisposable
             }
             else
             {
-                _notices.Add($"The key {ManifestNode.Show(role)} of the Secret {roles!.Name} is not applied: "
-                    + "it must name a login role of spec.roles other than the owner.");
+                // The key is not shown: after a comma in a flow mapping it is the rest of a password.
+                _notices.Add($"A key of the Secret {roles!.Name} is not applied: "
+                    + "each must name a login role of spec.roles other than the owner.");
             }
         }
     }

@@ -25,7 +25,8 @@ internal static class ManifestBootstrap
         {
             RestoreKey = request.ArchiveKey,
             ArchiveKey = request.Archive is not (null or "none")
-                || (request.Archive is null && spec.ObjectStore?.EncryptionSecretName is not null)
+                || (request.Archive is null && spec.ObjectStore?.EncryptionSecretName is not null
+                    && !DesiredSecrets.HasOwnKey(request.Manifest))
                 ? request.ArchiveKey : null,
         },
         _ => request,

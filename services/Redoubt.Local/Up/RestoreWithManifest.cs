@@ -29,7 +29,7 @@ internal static class RestoreWithManifest
         return spec;
     }
 
-    /// <summary><c>--archive-key</c> is the source's, and the new cluster's if the manifest encrypts its archive.</summary>
+    /// <summary><c>--archive-key</c> is the source's, and the new cluster's if the manifest encrypts and has no key.</summary>
     /// <param name="request">With the options as they are given; <c>--restore-key none</c> says that the source is not encrypted.</param>
     /// <param name="isSourceNamed"><c>--from</c> is given.</param>
     public static UpRequest AssignKeys(UpRequest request, bool isSourceNamed)
@@ -40,7 +40,8 @@ internal static class RestoreWithManifest
         return request with
         {
             RestoreKey = request.RestoreKey == "none" ? null : request.RestoreKey ?? (isSourcePlain ? null : request.ArchiveKey),
-            ArchiveKey = encrypts || request.RestoreKey is not null ? request.ArchiveKey : null,
+            ArchiveKey = (encrypts && (isSourcePlain || !DesiredSecrets.HasOwnKey(request.Manifest))) || request.RestoreKey is not null
+                ? request.ArchiveKey : null,
         };
     }
 

@@ -65,8 +65,12 @@ internal sealed record BenchReport(string Bench)
         double? redoubt = Median(rounds.Select(r => r.Redoubt)), peer = Median(rounds.Select(r => r.Peer));
         return rounds[0] with
         {
-            Redoubt = Rounded(redoubt), Peer = Rounded(peer), Ratio = Ratio(redoubt, peer),
-            RedoubtRange = Range(r => r.Redoubt), PeerRange = Range(r => r.Peer), RatioRange = Range(r => r.Ratio),
+            Redoubt = Rounded(redoubt),
+            Peer = Rounded(peer),
+            Ratio = Ratio(redoubt, peer),
+            RedoubtRange = Range(r => r.Redoubt),
+            PeerRange = Range(r => r.Peer),
+            RatioRange = Range(r => r.Ratio),
         };
 
         double[]? Range(Func<Row, double?> figure) => rounds.Select(figure).OfType<double>().ToList() is { Count: > 1 } all

@@ -86,7 +86,6 @@ public sealed class DesiredSecretsTests : IDisposable
     [Fact]
     public void An_archive_keeps_its_key_and_an_option_counts_before_the_Secret()
     {
-        static string Key(char digit) => Secret("key", $"stringData: {{key: '{new string(digit, 64)}'}}");
         const string Field = "encryptionSecretName: key";
         string first = Up(Store("a", Field), Key('1')).ArchiveKey!;
         Assert.Equal(first, Up(Store("a", Field), "").ArchiveKey);
@@ -100,6 +99,45 @@ public sealed class DesiredSecretsTests : IDisposable
         Assert.Equal(own, Up(Store("c", Field), Key('2'), new UpRequest("a") { ArchiveKey = own }).ArchiveKey);
         Assert.Equal(own, Up(Store("c", Field), Key('2')).ArchiveKey);
         Assert.Contains("takes precedence: Secret key.", _notices, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Another_key_is_refused_also_when_the_file_of_the_archives_key_is_gone()
+    {
+        string store = Store("a", "encryptionSecretName: key");
+        string file = Up(store, Key('1')).ArchiveKey!;
+        File.Delete(file);
+
+        Assert.Contains("it is gone", Assert.Throws<CliException>(() => Up(store, Key('2'))).Message, StringComparison.Ordinal);
+        Assert.Equal(new string('1', 64), File.ReadAllText(Up(store, Key('1')).ArchiveKey!));
+    }
+
+    [Fact]
+    public void The_key_that_opens_a_restores_source_does_not_replace_the_Secret_of_the_new_archive()
+    {
+        string text = $"{ManifestReaderTests.Head()}spec: {Store("a", "encryptionSecretName: key")}\n";
+        (string?, string?) Assigned(string manifest)
+        {
+            var request = new UpRequest("a") { ArchiveKey = "old.key", Manifest = ManifestReader.Parse("m.yaml", manifest) };
+            request = RestoreWithManifest.AssignKeys(request, isSourceNamed: true);
+            return (request.RestoreKey, request.ArchiveKey);
+        }
+
+        Assert.Equal(("old.key", null), Assigned(text + Key('1')));
+        Assert.Equal(("old.key", "old.key"), Assigned(text));
+    }
+
+    [Fact]
+    public void A_copy_gets_the_superusers_password_only_where_a_rule_asks_for_it()
+    {
+        var copy = new SecretFolder(new ClusterPaths(Path.Combine(_paths.Folder, "copy")));
+        foreach (var (rule, passed) in ((string, string?)[])[("trust", null), ("scram-sha-256", "hunter2")])
+        {
+            string spec = $"{{postgres: {{pgHBA: [host all all all {rule}]}}}}";
+            Folder.Complete(Up(spec, Secret("a-superuser", "data: {password: aHVudGVyMg==}")));
+            Folder.PassLoginTo(copy);
+            Assert.Equal(passed, SecretFolder.Read(copy.SuperuserPassword));
+        }
     }
 
     [Fact]
@@ -145,6 +183,8 @@ public sealed class DesiredSecretsTests : IDisposable
         ClusterFolder.RequireUnused(_paths);
         Assert.Empty(Directory.GetFileSystemEntries(_paths.Folder));
     }
+
+    private static string Key(char digit) => Secret("key", $"stringData: {{key: '{new string(digit, 64)}'}}");
 
     private static string Store(string prefix, string field) =>
         $"{{objectStore: {{url: s3://backups/{prefix}, endpoint: 'http://127.0.0.1:9', {field}}}}}";
