@@ -68,7 +68,12 @@ MANIFEST
 
 # The load comes after the last checkpoint, so stock writes no full-page images.
 declare -A ports=([stock]=$port [Redoubt]=$((port + 9))) tps
-run() { sync; pgbench -p "${ports[$1]}" -n -M prepared -c "$2" -j 2 -T "$seconds" | sed -n 's/^tps = \([0-9]*\).*/\1/p'; }
+# The first two seconds warm the new backends up, and do not count.
+run() {
+  sync
+  pgbench -p "${ports[$1]}" -n -M prepared -c "$2" -j 2 -T $((seconds + 2)) -P 1 2>&1 |
+    awk '$1 == "progress:" && $2 > 2.5 { sum += $4; n++ } END { printf "%d\n", sum / n }'
+}
 median() { xargs -n 1 <<<"$1" | sort -n | sed -n 2p; }
 for side in stock Redoubt; do
   pgbench -p "${ports[$side]}" -i -q -s "${SCALE:-20}" -F 90 2>load.log || { cat load.log >&2; exit 1; }

@@ -94,6 +94,7 @@ public sealed class UsageTests : IDisposable
     [InlineData("bench cold --part scan --seconds 3", "leave out --seconds")]
     [InlineData("bench replica --part new --rate 1000,2000", "give one --scale and one --rate")]
     [InlineData("bench pages --mb 0", "--mb takes 1 to 65536")]
+    [InlineData("bench load --copies 4", "has no safe quorum")]
     [InlineData("bench repair --mb 1 --copies 1", "--copies 3 or 6")]
     [InlineData("bench recovery --mb 64,0", "--mb takes numbers from 1 to 65536 with commas between them, such as 64,256,1024,4096")]
     [InlineData("bench recovery --scale 20 --log 0", "--log takes 1 to 65536")]

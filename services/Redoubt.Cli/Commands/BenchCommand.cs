@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Npgsql;
 using Redoubt.Local;
+using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
 using Redoubt.Tools.Bench.Archiving;
 using Redoubt.Tools.Bench.Branches;
@@ -322,6 +323,9 @@ internal static class BenchCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             bool json = parsed.GetValue(output) == "json";
+
+            // Before any server starts: the baseline may be the first.
+            new ClusterSpec { Name = name, Volume = Guid.Empty, Copies = parsed.GetValue(copies), Groups = parsed.GetValue(groups), Postgres = parsed.GetValue(postgres) }.Validate();
             var delay = zoneDelay is null ? TimeSpan.Zero : parsed.GetValue(zoneDelay);
             if (delay > TimeSpan.Zero && parsed.GetValue(copies) == 1 && name != "replica")
             {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Redoubt.Local;
 using Redoubt.Tools.Bench.Usage;
@@ -28,16 +27,18 @@ internal static partial class CommitTurn
         TurnFigures? figures = null;
         Task<Dictionary<string, double>>? counting = null;
         var tpsWhileCounting = new List<double>();
-        double last = 0, transactions = 0;
+        double last = 0, first = 0, transactions = 0;
         await foreach (var progress in run.ProgressAsync(cancellation))
         {
             if (begin is not null && figures is null)
             {
                 transactions += progress.Tps * (progress.AtSeconds - last);
-                if (Stopwatch.GetElapsedTime(begin.At).TotalSeconds > seconds - 0.5)
+                if (progress.AtSeconds - first > seconds - 0.5)
                 {
                     end = await Moment.NowAsync(side, roots, waits.BackendPid, cancellation);
-                    figures = Between(begin, end) with { Transactions = transactions, Waits = await waits.EndAsync() };
+
+                    // By pgbench's clock, which counted the transactions: on busy cores its lines are read late.
+                    figures = Between(begin, end) with { Seconds = progress.AtSeconds - first, Transactions = transactions, Waits = await waits.EndAsync() };
                     counting = countSystemCalls ? SystemCalls.RatesAsync(end.Usage.Pids, SystemCallSeconds, cancellation) : null;
                     if (counting is null)
                     {
@@ -52,6 +53,7 @@ internal static partial class CommitTurn
             else if (begin is null && progress.AtSeconds > LeadInSeconds - 0.5)
             {
                 begin = await Moment.NowAsync(side, roots, waits.BackendPid, cancellation);
+                first = progress.AtSeconds;
                 waits.Begin();
             }
 
@@ -80,16 +82,15 @@ internal static partial class CommitTurn
 
     private static TurnFigures Between(Moment begin, Moment end) => new()
     {
-        Seconds = Stopwatch.GetElapsedTime(begin.At, end.At).TotalSeconds,
         Roles = UsageSnapshot.Between(begin.Usage, end.Usage),
         Machine = end.Machine - begin.Machine,
         Counters = end.Counters - begin.Counters,
     };
 
-    private sealed record Moment(long At, MachineTime Machine, UsageSnapshot Usage, SideCounters Counters)
+    private sealed record Moment(MachineTime Machine, UsageSnapshot Usage, SideCounters Counters)
     {
         public static async Task<Moment> NowAsync(IBenchSide side, IReadOnlyList<ProcessRoot> roots, int watcher, CancellationToken cancellation) =>
-            new(Stopwatch.GetTimestamp(), MachineTime.Now(), UsageSnapshot.Take(roots, new HashSet<int> { watcher }), await side.CountersAsync(cancellation));
+            new(MachineTime.Now(), UsageSnapshot.Take(roots, new HashSet<int> { watcher }), await side.CountersAsync(cancellation));
     }
 
     [LibraryImport("libc")]
