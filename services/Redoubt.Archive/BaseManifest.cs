@@ -87,7 +87,7 @@ public sealed record BaseManifest
 /// <param name="First">Key of the first (<c>PageKey.Write</c>, hexadecimal).</param>
 /// <param name="Id">Made of its contents.</param>
 /// <param name="Pages">How many.</param>
-/// <param name="At">Volume LSN of the base that it was written for.</param>
+/// <param name="At">Volume LSN of a base that has these pages as they are here.</param>
 /// <param name="Keys">Made of the keys of its pages.</param>
 public sealed record PagePart(string First, string Id, int Pages, ulong At = 0, string Keys = "");
 

@@ -13,7 +13,7 @@ public sealed record ArchiveOptions(string Url, string? KeyFile = null)
     /// <summary>From one look for new log to the next.</summary>
     public TimeSpan Every { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>After so much log, or a quarter of the volume when that is more, a new base is made: a restore applies no more than that.</summary>
+    /// <summary>After so much log, or a quarter of the volume when that is more, a new base is made; a cheap one sooner.</summary>
     public long BaseBytes { get; init; } = 256L << 20;
 
     /// <summary>A base is also made when a restore would read more log objects than this, after merging.</summary>

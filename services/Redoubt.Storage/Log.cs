@@ -152,8 +152,9 @@ internal static partial class Log
     [LoggerMessage(64, LogLevel.Information, "group {Group}: WAL archiving has resumed")]
     public static partial void ArchiveWorking(this ILogger log, int group);
 
-    [LoggerMessage(65, LogLevel.Information, "group {Group}: the archive has a base backup at {At}: {Pages} pages, {Bytes} bytes of objects were new")]
-    public static partial void BaseArchived(this ILogger log, int group, Lsn at, long pages, long bytes);
+    [LoggerMessage(65, LogLevel.Information,
+        "group {Group}: the archive has a base backup at {At}: {Pages} pages, {Bytes} bytes of objects were new, {Read} pages were read")]
+    public static partial void BaseArchived(this ILogger log, int group, Lsn at, long pages, long bytes, long read);
 
     [LoggerMessage(66, LogLevel.Information, "group {Group}: {Objects} objects of the archive that no restore to {From} or later needs are deleted")]
     public static partial void ArchiveTrimmed(this ILogger log, int group, long objects, Lsn from);

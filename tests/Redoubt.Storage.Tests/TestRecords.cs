@@ -68,12 +68,12 @@ internal static class TestRecords
     }
 
     /// <summary><c>XLOG_HEAP_INSERT</c> of a tuple of so many bytes (at least 24) as an item of a heap page; item 1 begins the page.</summary>
-    public static byte[] HeapInsert(in PageKey key, ushort item, int length)
+    public static byte[] HeapInsert(in PageKey key, ushort item, int length, byte flags = 0)
     {
         // xl_heap_header (t_hoff 24), then what follows the tuple's fixed header.
         var data = new byte[5 + length - 23];
         data[4] = 24;
-        byte[] main = [(byte)item, (byte)(item >> 8), 0];
+        byte[] main = [(byte)item, (byte)(item >> 8), flags];
         return OfBlock(key, data, main, rmgr: 10, info: (byte)(item == 1 ? 0x80 : 0x00), flags: (byte)(item == 1 ? 0x60 : 0x20));
     }
 

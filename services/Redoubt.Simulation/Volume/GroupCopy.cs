@@ -67,7 +67,8 @@ internal sealed class GroupCopy
         {
             _archive = new LogArchiver(context, Ledger, set, archive, archiving!);
             var snapshots = new SnapshotMaker(options.Volume, options.Shape, [.. set.All.Append(self).OrderBy(p => p.Index)], clock);
-            _bases = new BaseArchiver(context, Ledger, () => default, new ModelPinnedPages(Ledger, Pages), snapshots, _archive, archive, archiving!);
+            var source = new ModelPinnedPages(Ledger, Pages).Source;
+            _bases = new BaseArchiver(context, Ledger, source, snapshots, _archive, archive, archiving!);
             _backlog = new LogBacklog(context, () => _archive.State with { Base = _bases.Newest }, archive, archiving!);
         }
 

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
@@ -10,12 +12,15 @@ using Redoubt.Wal;
 namespace Redoubt.Simulation.Volume;
 
 /// <summary>Gives the model's pages to production's bases, as pages of PostgreSQL's size that begin with their value.</summary>
-internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages pages) : IPinnedPages
+internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages pages) : IPinnedPages, IBasePages
 {
     private static readonly RelFileLocator Table = new(1663, 5, 16384);
 
     /// <summary>Which of the model's pages it is, and its value.</summary>
     public static (int Page, long Value) Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> page) => ((int)PageKey.Read(key).Block, BinaryPrimitives.ReadInt64LittleEndian(page));
+
+    /// <summary>With the marks of the real applier: the model's pages are one pack, whose range has all keys.</summary>
+    public BaseSource Source => new(this, this, () => pages.Changed, () => default);
 
     public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation)
     {
@@ -24,7 +29,10 @@ internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages page
         return AsyncEnumerable.Repeat(new BaseChunk { Rows = ByteString.CopyFrom(rows.Pieces(int.MaxValue).Single().Bytes.Span), Last = true }, 1);
     }
 
-    public IAsyncEnumerable<PinnedPagesChunk> AllAsync(FetchPinnedPagesRequest request, CancellationToken cancellation) => AsyncEnumerable.Repeat(Look(request.Pin, pin =>
+    public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
+        AsyncEnumerable.Repeat(Look(pin.Id, PagesAt), 1);
+
+    private BasePages PagesAt(SnapshotPin pin)
     {
         var there = Enumerable.Range(0, Writer.Pages).Where(page => pages.Newest(page, pin.At) is not null).ToArray();
         var (keys, images) = (new byte[there.Length * PageKey.EncodedLength], new byte[there.Length * PageRedo.PageSize]);
@@ -34,20 +42,7 @@ internal sealed class ModelPinnedPages(SegmentLedger ledger, SimulatedPages page
             BinaryPrimitives.WriteInt64LittleEndian(images.AsSpan(i * PageRedo.PageSize), pages.Newest(there[i], pin.At)!.Value.Value);
         }
 
-        var chunk = new PinnedPagesChunk { Keys = ByteString.CopyFrom(keys), Pages = ByteString.CopyFrom(images), Last = true };
-        chunk.Crc32C = PinnedPages.Checksum(chunk);
-        return chunk;
-    }), 1);
-
-    public ulong[] ChangedAt(SnapshotPin pin, ReadOnlySpan<byte> keys)
-    {
-        var at = new ulong[keys.Length / PageKey.EncodedLength];
-        for (int i = 0; i < at.Length; i++)
-        {
-            at[i] = pages.Newest((int)PageKey.Read(keys[(i * PageKey.EncodedLength)..]).Block, pin.At)!.Value.End;
-        }
-
-        return at;
+        return new BasePages(keys, images, Array.ConvertAll(there, page => pages.Newest(page, pin.At)!.Value.End));
     }
 
     private T Look<T>(string id, Func<SnapshotPin, T> look)

@@ -40,6 +40,8 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     public ulong Applied => _ledger.Applied;
 
+    public ChangeMarks Changed => _applier.Changed;
+
     /// <summary>What a crash comes back to.</summary>
     public ulong Flushed => Store.FlushedApplied;
 

@@ -15,19 +15,14 @@ namespace Redoubt.Storage.Archiving;
 /// </summary>
 /// <remarks>Objects are named by their contents, and where one ends is said by the keys in it, so that what has not changed since the last base is not stored again (<see cref="BaseWriter"/>).</remarks>
 internal sealed class BaseArchiver(
-    SegmentContext context, SegmentLedger ledger, Func<(long Bytes, long RowsWritten)> pages, IPinnedPages pinned, SnapshotMaker snapshots, LogArchiver log, VolumeArchive archive, ArchiveOptions options)
+    SegmentContext context, SegmentLedger ledger, BaseSource source, SnapshotMaker snapshots, LogArchiver log, VolumeArchive archive,
+    ArchiveOptions options)
 {
     /// <summary>What the pins of bases say that they are needed by.</summary>
     public const string NeededBy = "the archive, until a base is written";
 
-    private const int VolumeParts = 4;
-
-    /// <summary>A base is cheap when the pages that have changed are at most so many times the log.</summary>
-    private const ulong MostForLog = 4;
-
-    /// <summary>Turns without much new log after which a volume is at rest: a load is over, for example.</summary>
-    private const int TurnsAtRest = 5;
-    private const ulong LogAtRest = 1 << 20;
+    /// <summary>By so much the nice value of a cheap base is below the appliers': it gets three times the CPU time of each.</summary>
+    private const int CheapLead = 5;
 
     /// <summary>With a retention a base is made this often within it, also when there is little log: older log can go only behind one.</summary>
     private const int BasesInRetention = 4;
@@ -49,8 +44,7 @@ internal sealed class BaseArchiver(
     private bool _hasMissed;
     private int _turnsWithoutCheckpoint;
     private ulong _firstBase;
-    private (ulong End, int Turns) _rest;
-    private long? _rowsBefore;
+    private int? _costlyNice;
     private PartUploads? _uploads;
     private long _written;
     private long _trimmed;
@@ -61,20 +55,24 @@ internal sealed class BaseArchiver(
     /// <summary>Log objects that a restore from the newest base would read.</summary>
     public Func<long> LogObjects { get; init; } = () => 0;
 
-    /// <summary>Goes on until cancelled; on a thread of its own. Once there is a base it is behind everything else: before, nothing can be restored.</summary>
-    /// <param name="nice">Of the thread from then on.</param>
+    /// <summary>Relation pages that the last base backup of this process has read.</summary>
+    public long PagesRead { get; private set; }
+
+    private BaseSchedule Schedule => field ??= new BaseSchedule(options.BaseBytes, ReadBytes);
+
+    /// <summary>Goes on until cancelled; on a thread of its own, which gives way once there is a base to restore from.</summary>
+    /// <param name="nice">Of the appliers, and from then on of base backups that are not cheap.</param>
     /// <param name="cancellation">Ends it.</param>
     public void Run(int nice, CancellationToken cancellation)
     {
         var pause = options.Every;
-        bool isBehind = false;
         while (context.Budget.Sleep(pause, _failures == 0 ? WhileIdle : pause, cancellation))
         {
             pause = TurnSafely(cancellation) ? options.Every : options.Every * 5;
-            if (!isBehind && Newest > 0)
+            if (_costlyNice is null && Newest > 0)
             {
-                NativeIo.SetThreadNice(nice);
-                isBehind = true;
+                NativeIo.SetThreadNice(Math.Max(0, nice - CheapLead));
+                _costlyNice = nice;
             }
         }
     }
@@ -218,19 +216,27 @@ internal sealed class BaseArchiver(
             return Newest > 0 || context.Group == 0 || _hasMissed;
         }
 
-        // Log that is small beside the volume is cheaper to keep than another base; not when it has changed few pages, each a good part, and nobody waits for the disk.
-        ulong at = ledger.Durable().At, since = at - Math.Min(at, Newest);
-        _rest = at > _rest.End + LogAtRest ? (at, 0) : (_rest.End, _rest.Turns + 1);
-        if (context.Group == 0 && since > 0 && LogObjects() > options.BaseObjects)
+        var facts = Facts();
+        if (context.Group == 0 && facts.LogBytes > 0 && LogObjects() > options.BaseObjects)
         {
             return true;
         }
 
-        var (bytes, rows) = pages();
         bool isOld = options.Retention > TimeSpan.Zero && context.Time.GetUtcNow() - _newest?.Made > options.Retention / BasesInRetention;
-        bool isCheap = _rest.Turns >= TurnsAtRest && (ulong)(rows - _rowsBefore ?? long.MaxValue / PageRedo.PageSize) * PageRedo.PageSize < since * MostForLog;
-        return context.Group == 0 && since > (ulong)Math.Max(isOld ? 0 : options.BaseBytes, isCheap ? 0 : bytes * context.Options.Shape.Groups / VolumeParts);
+        return context.Group == 0 && Schedule.IsDue(facts, isOld);
     }
+
+    private BaseSchedule.Facts Facts()
+    {
+        var (bytes, rows) = source.Size();
+        long groups = context.Options.Shape.Groups;
+        return new(Newest, ledger.Durable().At, (_newest?.Pages ?? 0) * PageRedo.PageSize * groups, bytes * groups, rows);
+    }
+
+    /// <summary>The other groups are taken to be like this one. Every base reads all rows, of which the last object may be tiny.</summary>
+    private long ReadBytes() =>
+        (new BasePlan(_newest, source.Marks(), _stored.Contains).PagesRead * PageRedo.PageSize * context.Options.Shape.Groups)
+        + (((_newest?.Rows.Count ?? 1) - 1L) * BaseWriter.RowsBytes);
 
     /// <summary>What is in the archive already, and from where on the log has no gap.</summary>
     private void Audit(CancellationToken cancellation)
@@ -262,8 +268,12 @@ internal sealed class BaseArchiver(
             _written += bytes;
             _stored.Add(id);
         });
-        long rows = pages().RowsWritten;
-        var manifest = new BaseWriter(pinned, _newest, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), contents => archive.IdOf(contents)).Write(
+        var facts = Facts();
+        var writer = new BaseWriter(
+            source, _newest, _stored.Contains, (contents, isPacked) => Store(contents, isPacked, cancellation), keys => archive.IdOf(keys));
+        var manifest = WriteObjects(
+            writer,
+            Schedule.IsCheap(facts) ? null : _costlyNice,
             pin,
             new BaseManifest
             {
@@ -294,11 +304,26 @@ internal sealed class BaseArchiver(
 
         Wait(archive.PutBaseAsync(manifest, cancellation));
         log.Stored(_written);
+        PagesRead = writer.PagesRead;
         Take(manifest);
-        _rowsBefore = rows;
+        Schedule.Written(facts.Rows);
         log.HasBase(pin.GroupEnd);
         _hasMissed = false;
-        context.Logger.BaseArchived(context.Group, new Lsn(pin.At), manifest.Pages, _written);
+        context.Logger.BaseArchived(context.Group, new Lsn(pin.At), manifest.Pages, _written, PagesRead);
+    }
+
+    /// <summary>With a nice value it uses a thread that ends afterwards: no thread may raise its priority again.</summary>
+    private BaseManifest WriteObjects(BaseWriter writer, int? nice, SnapshotPin pin, BaseManifest manifest, CancellationToken cancellation)
+    {
+        return nice is null
+            ? writer.Write(pin, manifest, cancellation)
+            : Wait(Task.Factory.StartNew(WriteNicely, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+
+        BaseManifest WriteNicely()
+        {
+            NativeIo.SetThreadNice(nice.Value);
+            return writer.Write(pin, manifest, cancellation);
+        }
     }
 
     private string Store(ReadOnlyMemory<byte> contents, bool isPacked, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using Redoubt.Archive;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Pages;
 using Redoubt.Storage.Snapshots;
 using Redoubt.Wal;
 
@@ -8,24 +9,28 @@ namespace Redoubt.Storage.Archiving;
 /// <summary>
 /// Writes what a group is at one LSN. Pages go into packs of neighbours. Of a pack in which few have changed since it was written only these are stored, together with those of other packs;
 /// the pack is written anew when half of it has changed, or pages have come or gone (docs/decisions/0093).
+/// Only the key ranges that <see cref="BasePlan"/> names are read.
 /// </summary>
-/// <param name="pinned">What is there.</param>
+/// <param name="source">What is there.</param>
 /// <param name="before">The base before; null: none.</param>
 /// <param name="isStored">Whether an object of the base before is still there: the pages of one that is lost are stored again.</param>
 /// <param name="store">Stores an object, if it is not there yet, and says its id. True: it is packed already.</param>
 /// <param name="idOf">Makes an id.</param>
-internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func<string, bool> isStored, Func<ReadOnlyMemory<byte>, bool, string> store, Func<byte[], string> idOf)
+internal sealed class BaseWriter(
+    BaseSource source, BaseManifest? before, Func<string, bool> isStored, Func<ReadOnlyMemory<byte>, bool, string> store,
+    Func<byte[], string> idOf)
 {
-    private const int RowsBytes = 4 << 20;
+    /// <summary>Of an object with rows.</summary>
+    public const int RowsBytes = 4 << 20;
 
-    /// <summary>Who reads a page looks into as many packs, and one more.</summary>
-    private const int MostChanges = 4;
-    private readonly Dictionary<string, PagePart> _before = before?.Parts.Where(p => isStored(p.Id)).ToDictionary(p => p.First) ?? [];
-    private readonly bool _isMerging = before?.Changes.Count >= MostChanges || before?.Changes.SelectMany(c => c.Parts).All(p => isStored(p.Id)) == false;
     private readonly Pages _range = new();
+    private readonly List<ulong> _changedAt = [];
     private readonly Pages _changed = new();
     private readonly List<PagePart> _parts = [];
     private readonly List<PagePart> _changes = [];
+
+    /// <summary>Relation pages that were read.</summary>
+    public long PagesRead { get; private set; }
 
     /// <summary>Writes all but the manifest.</summary>
     /// <param name="pin">The snapshot that holds it.</param>
@@ -33,33 +38,63 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
     /// <param name="cancellation">Ends it.</param>
     public BaseManifest Write(SnapshotPin pin, BaseManifest manifest, CancellationToken cancellation)
     {
+        // The rows wait for the applier, and so for its marks.
         var rows = WriteRows(pin, cancellation);
-        long count = 0;
-        foreach (var chunk in pinned.AllAsync(new FetchPinnedPagesRequest { Pin = pin.Id }, cancellation).ToBlockingEnumerable(cancellation))
+        var marks = source.Marks();
+        var plan = new BasePlan(before?.At <= pin.At ? before : null, marks.Through >= pin.GroupEnd ? marks : null, isStored);
+        foreach (var (range, reused) in plan.Steps())
         {
-            for (int i = 0; i < chunk.Keys.Length / PageKey.EncodedLength; i++, count++)
+            if (reused is null)
+            {
+                WritePages(pin, plan, range, cancellation);
+            }
+            else
+            {
+                _parts.Add(reused);
+            }
+        }
+
+        EndChanges(pin.At);
+        ulong oldest = _parts.Select(p => p.At).DefaultIfEmpty(ulong.MaxValue).Min();
+        var earlier = plan.Kept.Where(c => c.At > oldest);
+        return manifest with
+        {
+            Rows = rows,
+            Parts = _parts,
+            Changes = _changes.Count == 0 ? [.. earlier] : [.. earlier, new PageChanges(pin.At, _changes)],
+            Pages = _parts.Sum(p => (long)p.Pages),
+        };
+    }
+
+    private void WritePages(SnapshotPin pin, BasePlan plan, KeyRange range, CancellationToken cancellation)
+    {
+        PageKey? last = null;
+        foreach (var chunk in source.Pages.ReadAsync(pin, range, cancellation).ToBlockingEnumerable(cancellation))
+        {
+            for (int i = 0; i < chunk.Keys.Length / PageKey.EncodedLength; i++, PagesRead++)
             {
                 var key = chunk.Keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
+                var page = PageKey.Read(key);
+                last = range.Contains(page) && !(last?.CompareTo(page) >= 0)
+                    ? page
+                    : throw new ArchiveException($"{page} came out of order for the base backup at {new Lsn(pin.At)}");
                 _range.Add(key, chunk.Pages.Span.Slice(i * PageRedo.PageSize, PageRedo.PageSize));
+                _changedAt.Add(chunk.ChangedAt.Span[i]);
                 if (PagePack.EndsAfter(_range.Count, key))
                 {
-                    EndRange(pin);
+                    EndRange(pin.At, plan);
                 }
             }
         }
 
-        EndRange(pin);
-        EndChanges(pin.At);
-        ulong oldest = _parts.Select(p => p.At).DefaultIfEmpty().Min();
-        var earlier = _isMerging || before is null ? [] : before.Changes.Where(c => c.At > oldest);
-        return manifest with { Rows = rows, Parts = _parts, Changes = _changes.Count == 0 ? [.. earlier] : [.. earlier, new PageChanges(pin.At, _changes)], Pages = count };
+        EndRange(pin.At, plan);
     }
 
     private List<string> WriteRows(SnapshotPin pin, CancellationToken cancellation)
     {
         var rows = new List<string>();
         var pending = new MemoryStream();
-        foreach (var chunk in pinned.BaseAsync(new GetBaseRequest { Pin = pin.Id }, cancellation).ToBlockingEnumerable(cancellation))
+        foreach (var chunk in source.Rows.BaseAsync(new GetBaseRequest { Pin = pin.Id }, cancellation).ToBlockingEnumerable(cancellation))
         {
             pending.Write(chunk.Rows.Span);
             if (pending.Length >= RowsBytes || chunk.Last)
@@ -73,23 +108,21 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
     }
 
     /// <summary>Pages that follow each other are there: the same ones as in the base before, or others.</summary>
-    private void EndRange(SnapshotPin pin)
+    private void EndRange(ulong at, BasePlan plan)
     {
         if (_range.Count == 0)
         {
             return;
         }
 
-        ulong at = pin.At;
         string keys = idOf(_range.Keys.ToArray());
-        if (_before.GetValueOrDefault(_range.First) is { } old && old.Keys == keys
-            && pinned.ChangedAt(pin, _range.Keys) is var changedAt && changedAt.Count(lsn => lsn > old.At) <= _range.Count / 2)
+        if (plan.Stored.GetValueOrDefault(_range.First) is { } old && old.Keys == keys
+            && _changedAt.Count(lsn => lsn > old.At) is var changed && changed <= _range.Count / 2)
         {
-            // What changed before the last base is in its changes.
-            ulong since = _isMerging ? old.At : Math.Max(old.At, before!.At);
+            ulong since = Math.Max(old.At, plan.KeptUpTo);
             for (int i = 0; i < _range.Count; i++)
             {
-                if (changedAt[i] > since)
+                if (_changedAt[i] > since)
                 {
                     _changed.Add(_range.Key(i), _range.Page(i));
                     if (PagePack.EndsAfter(_changed.Count, _range.Key(i)))
@@ -99,7 +132,8 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
                 }
             }
 
-            _parts.Add(old);
+            // A pack that was read in vain is as good as new: the same marks do not have it read again.
+            _parts.Add(changed == 0 ? old with { At = at } : old);
         }
         else
         {
@@ -107,6 +141,7 @@ internal sealed class BaseWriter(IPinnedPages pinned, BaseManifest? before, Func
         }
 
         _range.Clear();
+        _changedAt.Clear();
     }
 
     private void EndChanges(ulong at)

@@ -14,11 +14,12 @@ internal sealed class SegmentArchive
     private readonly ArchiveNotes? _notes;
 
     public SegmentArchive(
-        SegmentContext context, SegmentLedger ledger, Func<(long Bytes, long RowsWritten)> pages, PeerSet peers, IPinnedPages pinned, SnapshotMaker snapshots, VolumeArchive archive, ArchiveOptions options)
+        SegmentContext context, SegmentLedger ledger, BaseSource source, PeerSet peers, SnapshotMaker snapshots, VolumeArchive archive,
+        ArchiveOptions options)
     {
         Volume = archive;
         _log = new LogArchiver(context, ledger, peers, archive, options);
-        _bases = new BaseArchiver(context, ledger, pages, pinned, snapshots, _log, archive, options) { LogObjects = () => Estimate?.Objects ?? 0 };
+        _bases = new BaseArchiver(context, ledger, source, snapshots, _log, archive, options) { LogObjects = () => Estimate?.Objects ?? 0 };
         _backlog = new LogBacklog(context, () => State, archive, options);
         _notes = context.Group == 0 && options.Identity is { } identity ? new ArchiveNotes(context, ledger, peers, archive, identity, _log) : null;
     }
@@ -31,6 +32,9 @@ internal sealed class SegmentArchive
 
     /// <inheritdoc cref="LogBacklog.Estimate"/>
     public RestoreEstimate? Estimate => _backlog.Estimate;
+
+    /// <inheritdoc cref="BaseArchiver.PagesRead"/>
+    public long BasePagesRead => _bases.PagesRead;
 
     /// <inheritdoc cref="LogArchiver.Works"/>
     public bool Works => _log.Works;

@@ -21,6 +21,7 @@ internal sealed partial class ApplyBatch
                     var key = item.PageKeyAt(i);
                     if (_router.GroupOf(key) == _group)
                     {
+                        Changed.MarkPage(key, _lsn);
                         Grow(key);
                         PutImage(key, item.PageAt(i));
                     }
@@ -130,6 +131,7 @@ internal sealed partial class ApplyBatch
     private void DatabaseCopied(DatabaseId database, DatabaseId template)
     {
         Commit();
+        Changed.Mark(KeyRange.Of(database), _lsn);
         AwaitPages?.Invoke();
         Made(new RelFileLocator(database, 0), _xid);
         Small(StoreKeys.Database, StoreKeys.Numbers(database.DbOid, database.SpcOid), []);

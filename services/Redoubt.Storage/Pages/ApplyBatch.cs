@@ -57,6 +57,7 @@ internal sealed partial class ApplyBatch : IDisposable
         _version = version;
         _heat = heat;
         Applied = Position = _added = store.ReadApplied();
+        Changed = new ChangeMarks(Applied);
         _imagesAhead = store.Get(StoreKeys.ImagesAhead) is { Length: 8 } ahead ? BinaryPrimitives.ReadUInt64LittleEndian(ahead) : 0;
         if (store.Newest(StoreKeys.Control, [], Applied, out _) is { } control)
         {
@@ -75,6 +76,9 @@ internal sealed partial class ApplyBatch : IDisposable
 
     /// <summary>Waits until all pages of a database that is about to be copied are in the store; null: they are.</summary>
     public Action? AwaitPages { get; init; }
+
+    /// <summary>Where the entries that were added here have changed pages, whether or not their rows are written.</summary>
+    public ChangeMarks Changed { get; }
 
     /// <summary>Rows written so far.</summary>
     public long Rows { get; private set; }
@@ -143,7 +147,7 @@ internal sealed partial class ApplyBatch : IDisposable
         BinaryPrimitives.WriteUInt64LittleEndian(value, _added);
         Put(StoreKeys.Applied, value);
         Write();
-        Applied = _added;
+        Changed.Through = Applied = _added;
     }
 
     public void Dispose() => _batch.Dispose();
@@ -171,6 +175,7 @@ internal sealed partial class ApplyBatch : IDisposable
             return;
         }
 
+        Changed.MarkPage(key, _lsn);
         if (!change.MakesPage && !(SizeOf(key.Rel, (byte)key.Fork) > key.Block))
         {
             return;
@@ -299,6 +304,7 @@ internal sealed partial class ApplyBatch : IDisposable
         BinaryPrimitives.WriteUInt32LittleEndian(value[4..], from);
         Put(key, value);
         var (named, cut) = (rel, new PageCut(fork, blocks, _lsn, from));
+        Changed.MarkCut(rel, cut);
         _store.Change(cuts => cuts.With(named, cut));
     }
 

@@ -167,26 +167,6 @@ internal sealed class PinnedPages(SegmentContext context, SegmentLedger ledger, 
         }
     }
 
-    /// <inheritdoc/>
-    public ulong[] ChangedAt(SnapshotPin pin, ReadOnlySpan<byte> keys)
-    {
-        using var lease = reads.Acquire(pin.GroupEnd);
-        using var iterator = lease.Store.NewIterator();
-        var at = new ulong[keys.Length / PageKey.EncodedLength];
-        Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
-        for (int i = 0; i < at.Length; i++)
-        {
-            // The newest row says it: an image, or a run of changes that may go on behind the snapshot.
-            StoreKeys.WritePage(seek, PageKey.Read(keys[(i * PageKey.EncodedLength)..]), pin.At, StoreKeys.AfterAll);
-            iterator.SeekForPrev((ReadOnlySpan<byte>)seek);
-            bool isThere = iterator.Valid() && iterator.GetKeySpan().StartsWith(seek[..StoreKeys.PagePrefix]);
-            at[i] = isThere ? RowValue.Peek(StoreKeys.PageLsn(iterator.GetKeySpan()), iterator.GetValueSpan()).Last : ulong.MaxValue;
-        }
-
-        PageStore.Check(iterator);
-        return at;
-    }
-
     private async Task<PinnedPagesChunk> ReadAsync(SnapshotPin pin, List<PageKey> keys, bool last, CancellationToken cancellation)
     {
         var pages = new byte[keys.Count * PageRedo.PageSize];

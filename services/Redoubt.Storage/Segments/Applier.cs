@@ -65,6 +65,9 @@ internal sealed class Applier : IDisposable
     /// <summary>Rows written to the store so far.</summary>
     public long Rows => Volatile.Read(ref _apply).Rows;
 
+    /// <inheritdoc cref="ApplyBatch.Changed"/>
+    public ChangeMarks Changed => Volatile.Read(ref _apply).Changed;
+
     /// <summary>Blocks while more than <paramref name="lag"/> bytes wait to be applied, for <paramref name="atMostMs"/> at most. An apply that fails is not
     /// waited for: log is durable without it. While the volume rests, twice as much may wait; more ends it.</summary>
     public void AwaitLag(AppendSession session, ulong lag, int atMostMs)

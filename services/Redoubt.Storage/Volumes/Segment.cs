@@ -112,7 +112,10 @@ internal sealed partial class Segment : IDisposable
             _pinSync = new PinSync(_context, _ledger, peers);
             _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
             _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-            _archive = archive is null ? null : new SegmentArchive(_context, _ledger, () => (_slot.Bytes, _applier.Rows), peers, _pinned, volume.Snapshots, archive, options.Archive!);
+            var bases = new BaseSource(
+                _pinned, new LocalBasePages(_context, _ledger, _reads), () => _applier.Changed, () => (_slot.Bytes, _applier.Rows));
+            _archive = archive is null ? null
+                : new SegmentArchive(_context, _ledger, bases, peers, volume.Snapshots, archive, options.Archive!);
             _ledger.OpenLog();
             _diskCheck = new DiskCheck(_context, _ledger, peers);
         }

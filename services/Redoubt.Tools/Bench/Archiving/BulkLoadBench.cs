@@ -14,13 +14,23 @@ internal static class BulkLoadBench
         {
             using var store = ObjectStores.Open(url);
             RestorePoint point;
+            double without;
+            options.Say("starting a cluster without an archive");
+            await using (var plain = await BenchCluster.StartAsync(options, cancellation))
+            {
+                without = await LoadAsync(options, plain, cancellation);
+            }
+
             await using (var cluster = await BenchCluster.StartAsync(options, cancellation, archive: url))
             {
                 var archive = new VolumeArchive(store, new ObjectSeal(), cluster.Volume.ToString("D"));
                 await ArchiveBench.CaughtUpAsync(archive, cluster, cancellation);
-                await ArchiveBench.LoadAsync(options, cluster, (long)options.MiB[0] << 20, cancellation);
+                double with = await LoadAsync(options, cluster, cancellation);
+                report.Add("COPY with an archive", "MB/s", with, without, "without an archive");
+                var waited = Task.Delay(own.AfterLoad, cancellation);
+                report.Notes.Add(await BacklogAsync(archive, cluster, cancellation));
                 options.Say($"waiting {own.AfterLoad.TotalSeconds:0} s");
-                await Task.WhenAll(Task.Delay(own.AfterLoad, cancellation), ArchiveBench.CaughtUpAsync(archive, cluster, cancellation));
+                await Task.WhenAll(waited, ArchiveBench.CaughtUpAsync(archive, cluster, cancellation));
                 point = await new RestorePlanner(archive).EndAsync(cancellation);
             }
 
@@ -41,5 +51,22 @@ internal static class BulkLoadBench
         {
             Directory.Delete(folder, recursive: true);
         }
+    }
+
+    /// <returns>MB of table pages a second.</returns>
+    private static async Task<double> LoadAsync(BenchOptions options, BenchCluster cluster, CancellationToken cancellation)
+    {
+        var (bytes, clock) = ((long)options.MiB[0] << 20, Stopwatch.StartNew());
+        await ArchiveBench.LoadAsync(options, cluster, bytes, cancellation);
+        return bytes / 1e6 / clock.Elapsed.TotalSeconds;
+    }
+
+    /// <summary>Says how far the archive has kept up with the load.</summary>
+    private static async Task<string> BacklogAsync(VolumeArchive archive, BenchCluster cluster, CancellationToken cancellation)
+    {
+        double end = await BenchSql.LogEndAsync(cluster.ConnectionString, cancellation);
+        var archived = await new RestorePlanner(archive).EndAsync(cancellation);
+        return $"When the load ended, the archive lacked {Math.Max(0, end - archived.At) / 1e6:0} MB of WAL, "
+            + $"and its newest base backup was {Math.Max(0, end - archived.Base.At) / 1e6:0} MB behind.";
     }
 }

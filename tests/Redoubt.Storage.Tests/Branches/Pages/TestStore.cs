@@ -54,6 +54,8 @@ internal sealed class TestStore : IDisposable
 
     public ulong Horizon { get; private set; }
 
+    public ChangeMarks Marks => _batch.Changed;
+
     /// <summary>Applies records as one batch.</summary>
     public void Write(params PageModel[] changes)
     {
@@ -71,6 +73,9 @@ internal sealed class TestStore : IDisposable
         Pages = change.Apply(Pages);
         Seen.UnionWith(Pages.Keys);
     }
+
+    /// <summary>Adds an import item of which the model knows nothing.</summary>
+    public void Import(ReadOnlySpan<byte> item) => Add(LogEntryKind.Import, item);
 
     public void Commit() => _batch.Commit();
 

@@ -1,0 +1,9 @@
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>Some relation pages at a pin, in key order; perhaps none.</summary>
+/// <param name="Keys">n × 17 bytes.</param>
+/// <param name="Pages">n × 8192 bytes.</param>
+/// <param name="ChangedAt">
+/// For each page the LSN of its last change, or a later one. <see cref="ulong.MaxValue"/> is always right, and has the page stored again.
+/// </param>
+internal readonly record struct BasePages(ReadOnlyMemory<byte> Keys, ReadOnlyMemory<byte> Pages, ReadOnlyMemory<ulong> ChangedAt);

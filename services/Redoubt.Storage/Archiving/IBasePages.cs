@@ -1,0 +1,11 @@
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>Where a base backup gets all its relation pages.</summary>
+internal interface IBasePages
+{
+    /// <summary>The pages that a pin has in a key range, in key order. It throws rather than leave one out.</summary>
+    IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation);
+}

@@ -1,0 +1,78 @@
+using System.Runtime.CompilerServices;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>The pages of a base backup from this copy's own page store, which must hold all of them.</summary>
+internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledger, PageReads reads) : IBasePages
+{
+    /// <summary>Concurrent scans while no writer needs the disk and the CPUs. A single one mostly waits for the disk.</summary>
+    private const int AheadAtRest = 4;
+
+    /// <exception cref="SegmentNotReadyException">The store is not applied up to the pin, or is still being filled.</exception>
+    public async IAsyncEnumerable<BasePages> ReadAsync(
+        SnapshotPin pin, KeyRange range, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        pin = ledger.BeginPinnedRead(pin.Id);
+        var started = new Queue<Task<BasePages>>();
+        try
+        {
+            await reads.AwaitAppliedAsync(pin.GroupEnd, cancellation).ConfigureAwait(false);
+            for (KeyRange? rest = range; rest is not null;)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var scan = InStore(pin, store => new PageScan(store, pin.At, rest.Value));
+                rest = scan.Rest;
+
+                // The caller's thread has the priority of background work; the pool's threads do not.
+                bool isBusy = context.Budget.Slowdown > 1;
+                Task<BasePages> Start() => ReadAsync(pin, scan, cancellation);
+                started.Enqueue(isBusy ? Start() : Task.Run(Start, cancellation));
+                while (started.Count > (rest is null || isBusy ? 0 : AheadAtRest))
+                {
+                    yield return await started.Dequeue().ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            // No read may outlast the hold on the pin's versions.
+            await ((Task)Task.WhenAll(started)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ledger.EndPinnedRead(pin.At);
+        }
+    }
+
+    private async Task<BasePages> ReadAsync(SnapshotPin pin, PageScan scan, CancellationToken cancellation)
+    {
+        foreach (int damaged in InStore(pin, store => scan.Read(store, context.Options.PgVersion)))
+        {
+            await scan.RepairAsync(damaged, async (key, page) =>
+            {
+                var found = new byte[1];
+                await reads.ReadPinnedAsync(pin, new[] { key }, page, found, cancellation).ConfigureAwait(false);
+                return found[0] == 1;
+            }).ConfigureAwait(false);
+        }
+
+        return scan.Finish();
+    }
+
+    private T InStore<T>(SnapshotPin pin, Func<PageStore, T> read)
+    {
+        using var lease = reads.Acquire(pin.GroupEnd);
+        if (context.Hydration.Current is not null)
+        {
+            throw new SegmentNotReadyException(
+                NotReadyReason.NotApplied, $"{context.Name} is still being restored; a base backup follows when it has all pages");
+        }
+
+        var result = read(lease.Store);
+        ledger.RequireHeld(pin);
+        return result;
+    }
+}

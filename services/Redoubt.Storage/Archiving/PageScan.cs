@@ -1,0 +1,90 @@
+using Redoubt.Storage.Pages;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Archiving;
+
+/// <summary>Reads some relation pages of a store forwards, past the block cache, each with the LSN of its version.</summary>
+internal sealed class PageScan
+{
+    private const int MostPages = 128;
+
+    /// <summary>Keys that are looked at before the store is let go again: pages that are newer than the pin may be many.</summary>
+    private const int MostLooked = 4096;
+    private readonly List<PageKey> _keys = [];
+    private readonly ulong _at;
+    private byte[] _pages = [];
+    private ulong[] _versions = [];
+
+    /// <summary>Lists the first pages of a range that may exist at an LSN.</summary>
+    public PageScan(PageStore store, ulong at, KeyRange range)
+    {
+        _at = at;
+        using var view = new PageView(store, walk: true);
+        var next = view.FirstPage(range.First, at, out bool isOld);
+        for (int looked = 0; next is { } key && range.Contains(key); next = view.NextPage(key, at, out isOld))
+        {
+            if (_keys.Count == MostPages || looked++ == MostLooked)
+            {
+                Rest = range with { First = key };
+                break;
+            }
+
+            if (isOld && !key.IsSlru)
+            {
+                _keys.Add(key);
+            }
+        }
+    }
+
+    /// <summary>What is left of the range; null: nothing.</summary>
+    public KeyRange? Rest { get; }
+
+    /// <summary>Makes the listed pages.</summary>
+    /// <returns>Those whose rows are damaged, for <see cref="RepairAsync"/>.</returns>
+    public List<int> Read(PageStore store, PgVersion version)
+    {
+        (_pages, _versions) = (GC.AllocateUninitializedArray<byte>(_keys.Count * PageRedo.PageSize), new ulong[_keys.Count]);
+        var (reader, damaged, isAtNext) = (new PageReader(version), new List<int>(), false);
+        using var view = new PageView(store, scan: true);
+        for (int i = 0; i < _keys.Count; i++)
+        {
+            var key = _keys[i];
+            try
+            {
+                isAtNext = reader.TryReadOn(view, key, _at, isAtNext && _keys[i - 1] == key with { Block = key.Block - 1 }, Page(i).Span);
+                _versions[i] = (isAtNext ? reader.HasRows : reader.Read(view, key, _at, Page(i).Span)) ? Math.Max(1, reader.VersionLsn) : 0;
+            }
+            catch (StoreCorruptException)
+            {
+                damaged.Add(i);
+            }
+        }
+
+        return damaged;
+    }
+
+    /// <summary>Takes a damaged page from a reader that repairs it, and says whether it exists.</summary>
+    public async Task RepairAsync(int index, Func<PageKey, Memory<byte>, Task<bool>> read) =>
+        _versions[index] = await read(_keys[index], Page(index)).ConfigureAwait(false) ? ulong.MaxValue : 0;
+
+    /// <summary>The pages that exist. It is called once.</summary>
+    public BasePages Finish()
+    {
+        int count = 0;
+        var keys = new byte[_keys.Count * PageKey.EncodedLength];
+        for (int i = 0; i < _keys.Count; i++)
+        {
+            if (_versions[i] != 0)
+            {
+                _keys[i].Write(keys.AsSpan(count * PageKey.EncodedLength));
+                Page(i).CopyTo(Page(count));
+                _versions[count++] = _versions[i];
+            }
+        }
+
+        return new BasePages(
+            keys.AsMemory(0, count * PageKey.EncodedLength), _pages.AsMemory(0, count * PageRedo.PageSize), _versions.AsMemory(0, count));
+    }
+
+    private Memory<byte> Page(int index) => _pages.AsMemory(index * PageRedo.PageSize, PageRedo.PageSize);
+}

@@ -1,0 +1,118 @@
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>
+/// Where one unbroken stretch of WAL has changed, added or removed relation pages: key ranges, each with the LSN of its last change. A
+/// mark may say too much, never too little (docs/decisions/0183). Thread-safe.
+/// </summary>
+/// <remarks>
+/// Marks say what the WAL does, not what a store holds, and no reader clears them. So they stay true whichever pages this copy keeps, and
+/// whoever wrote the base backup that they are compared with.
+/// </remarks>
+/// <param name="since">Where the stretch begins. Any page may have changed up to here.</param>
+/// <param name="most">Marks that are kept, about 60 bytes each. Beyond that, old ones are joined.</param>
+internal sealed class ChangeMarks(ulong since, int most = 32_768)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<KeyRange, ulong> _marks = [];
+    private readonly ulong _since = since;
+    private ulong _through = since;
+
+    /// <summary>Where the stretch ends: every change up to here is marked.</summary>
+    public ulong Through { get => Volatile.Read(ref _through); set => Volatile.Write(ref _through, value); }
+
+    /// <summary>Marks that are kept now.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _marks.Count;
+            }
+        }
+    }
+
+    /// <summary>Marks the stripe of a page. SLRU pages are in no pack.</summary>
+    public void MarkPage(in PageKey key, ulong lsn)
+    {
+        if (!key.IsSlru)
+        {
+            Mark(KeyRange.From(key with { Block = key.Block - (key.Block % GroupRouter.StripeBlocks) }, GroupRouter.StripeBlocks), lsn);
+        }
+    }
+
+    /// <summary>Marks what a cut hides, as <see cref="CutTable.With"/> takes it.</summary>
+    public void MarkCut(in RelFileLocator rel, in PageCut cut) => Mark(
+        rel.RelNumber == 0 ? KeyRange.Of(rel.Database)
+        : cut.Fork == PageCut.AllForks ? KeyRange.Of(rel)
+        : KeyRange.From(new PageKey(rel, (Fork)cut.Fork, cut.Blocks)),
+        cut.Lsn);
+
+    /// <summary>Marks a range. LSNs do not descend from one call to the next.</summary>
+    public void Mark(in KeyRange range, ulong lsn)
+    {
+        lock (_gate)
+        {
+            _marks[range] = lsn;
+            if (_marks.Count > most)
+            {
+                JoinOld();
+            }
+        }
+    }
+
+    /// <summary>For each of some ascending, disjoint ranges an LSN after which nothing in it has changed.</summary>
+    public ulong[] LastChanges(IReadOnlyList<KeyRange> ranges)
+    {
+        KeyValuePair<KeyRange, ulong>[] marks;
+        lock (_gate)
+        {
+            marks = [.. _marks];
+        }
+
+        Array.Sort(marks, ByFirst);
+        var begun = new PriorityQueue<PageKey, ulong>(Comparer<ulong>.Create(static (a, b) => b.CompareTo(a)));
+        var last = new ulong[ranges.Count];
+        for (int i = 0, next = 0; i < last.Length; i++)
+        {
+            for (; next < marks.Length && marks[next].Key.First.CompareTo(ranges[i].End) < 0; next++)
+            {
+                begun.Enqueue(marks[next].Key.End, marks[next].Value);
+            }
+
+            while (begun.TryPeek(out var end, out _) && end.CompareTo(ranges[i].First) <= 0)
+            {
+                begun.Dequeue();
+            }
+
+            last[i] = begun.TryPeek(out _, out ulong lsn) ? Math.Max(lsn, _since) : _since;
+        }
+
+        return last;
+    }
+
+    private static int ByFirst(KeyValuePair<KeyRange, ulong> a, KeyValuePair<KeyRange, ulong> b) => a.Key.First.CompareTo(b.Key.First);
+
+    /// <summary>Joins the older half in pairs of neighbours. The newer half, which the next base backup asks for, stays exact.</summary>
+    private void JoinOld()
+    {
+        KeyValuePair<KeyRange, ulong>[] marks = [.. _marks];
+        Array.Sort(marks, static (a, b) => a.Value.CompareTo(b.Value));
+        var old = marks.AsSpan(0, (marks.Length + 3) / 4 * 2);
+        old.Sort(ByFirst);
+        foreach (var mark in old)
+        {
+            _marks.Remove(mark.Key);
+        }
+
+        for (int i = 0; i < old.Length; i += 2)
+        {
+            var (left, right) = (old[i].Key, old[i + 1].Key);
+            var both = left.End.CompareTo(right.End) < 0 ? left with { End = right.End } : left;
+            _marks[both] = Math.Max(_marks.GetValueOrDefault(both), Math.Max(old[i].Value, old[i + 1].Value));
+        }
+    }
+}
