@@ -30,6 +30,9 @@ public static class LogStream
     /// <summary>Room on the copy's disk is running out: old versions shall go soon.</summary>
     public const uint LowBit = 2;
 
+    /// <summary>Beside the room: the copy does not hold all pages that are assigned to it yet.</summary>
+    public const uint LacksPagesBit = 4;
+
     /// <summary>Beside <see cref="ReplicaRequests"/>: a replica follows the log here.</summary>
     public const uint FollowedBit = 1U << 31;
 

@@ -68,4 +68,7 @@ public enum Refusal
 
     /// <summary>A copy runs a release that cannot do it.</summary>
     OlderRelease,
+
+    /// <summary>It does not hold the page's partition.</summary>
+    Partition,
 }

@@ -10,6 +10,9 @@ public sealed class CampaignResult
     /// <summary>A campaign of at least so many schedules must reach every coverage goal.</summary>
     public const int CoverageFrom = 500;
 
+    /// <summary>The same for <see cref="Profile.Shards"/>.</summary>
+    public const int ShardCoverageFrom = 30;
+
     /// <summary>The same for <see cref="Profile.Branches"/> and its goals.</summary>
     public const int BranchCoverageFrom = 40;
 
@@ -18,8 +21,9 @@ public sealed class CampaignResult
 
     /// <summary>Goals that fail the campaign. A light schedule is shorter than a lease.</summary>
     public IEnumerable<Goal> Missed(Profile profile) =>
-        Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => profile == Profile.Branches
-            ? goal >= Goal.BranchOfBranch && Schedules >= BranchCoverageFrom
+        Coverage.Where(c => c.Times == 0).Select(c => c.Goal).Where(goal => profile == Profile.Shards
+            ? goal >= Goal.ShardDropped && Schedules >= ShardCoverageFrom
+            : profile == Profile.Branches ? goal is >= Goal.BranchOfBranch and < Goal.ShardDropped && Schedules >= BranchCoverageFrom
             : goal < Goal.BranchOfBranch && Schedules >= CoverageFrom && !(profile.IsLight && goal == Goal.LeaseLost));
 
     public int Schedules { get; private set; }

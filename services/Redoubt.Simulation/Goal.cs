@@ -115,4 +115,19 @@ public enum Goal
 
     /// <summary>A request whose outcome was open was given up.</summary>
     OpenRequestGivenUp,
+
+    /// <summary>A copy gave up a shard. This and the following goals need <see cref="Profile.Shards"/>.</summary>
+    ShardDropped,
+
+    /// <summary>A copy joined its shard with another one's.</summary>
+    ShardsMerged,
+
+    /// <summary>A copy refused a page of another shard.</summary>
+    ForeignPageRefused,
+
+    /// <summary>A zone and one more disk were lost at once.</summary>
+    ZoneAndOneLost,
+
+    /// <summary>A copy removed WAL that a third holder had not flushed.</summary>
+    HolderLeftBehind,
 }

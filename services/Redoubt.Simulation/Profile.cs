@@ -17,6 +17,9 @@ public sealed record Profile(string Name, TimeSpan Faults, TimeSpan LastWrites, 
     /// <summary>Light histories that all have a tree of branches.</summary>
     public static Profile Branches { get; } = new("branches", TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(0.3), IsLight: true, 1);
 
+    /// <summary>Long histories of six copies whose layout of pages keeps changing, with the real retention of the log.</summary>
+    public static Profile Shards { get; } = new("shards", TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(1), IsLight: false, 5);
+
     /// <summary>The profile of a name; null: there is none.</summary>
-    public static Profile? Named(string name) => Array.Find([Full, Light, Branches], p => p.Name == name);
+    public static Profile? Named(string name) => Array.Find([Full, Light, Branches, Shards], p => p.Name == name);
 }

@@ -23,6 +23,7 @@ public sealed partial class Schedule
     private readonly List<Writer> _writers = [];
     private readonly Truth _truth;
     private readonly Watch _watch;
+    private readonly ShardWatch? _shardWatch;
     private readonly Snapshots _snapshots;
     private readonly Archived? _archived;
     private readonly Issuer _issuer;
@@ -48,7 +49,8 @@ public sealed partial class Schedule
         _profile = profile ?? Profile.Full;
         Seed = seed;
         _random = new Random(seed);
-        _shape = shape ?? (_profile.IsLight
+        bool hasShards = _profile == Profile.Shards;
+        _shape = shape ?? (hasShards ? VolumeShape.ForCopies(6) : _profile.IsLight
             ? VolumeShape.ForCopies(_random.Next(10) == 0 ? 6 : 3, _random.Next(4) == 0 ? 2 : 1)
             : VolumeShape.ForCopies(new[] { 1, 3, 3, 3, 6 }[_random.Next(5)], _random.Next(2) == 0 ? 1 : 3));
         _network = new SimulatedNetwork(_time, _random)
@@ -59,10 +61,16 @@ public sealed partial class Schedule
             Patience = TimeSpan.FromSeconds(_profile.IsLight ? 0.3 : 5),
         };
         _truth = new Truth(_shape.Groups);
-        _archived = seed % 3 == 0 && !_profile.IsLight ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
+        _archived = seed % 3 == 0 && !_profile.IsLight && !hasShards ? new Archived(_shape, _time, new Random(seed), _truth, () => _nodes!.SelectMany(n => n.Groups), Violated) : null;
         _nodes = new StorageNode[_shape.Copies];
         bool haveBranches = shape is null ? seed % _profile.BranchesEvery == 0 : _profile == Profile.Branches;
-        _processes = new StorageNodes(_nodes) { HaveBranches = haveBranches, Violated = Violated };
+        _processes = new StorageNodes(_nodes)
+        {
+            HaveBranches = haveBranches,
+            HaveShards = hasShards,
+            AreTight = hasShards && seed % 3 == 0,
+            Violated = Violated,
+        };
         for (int i = 0; i < _nodes.Length; i++)
         {
             _nodes[i] = Make(i, trace);
@@ -72,6 +80,7 @@ public sealed partial class Schedule
         _issuer = new Issuer(_shape, _time, _network, _random, _processes, _truth, trace);
         _olderDisks = new OlderDisks(_processes, _issuer, _random, _time);
         _watch = new Watch(_processes, new DurabilityWatch(_shape, _processes, _issuer, _truth), _truth);
+        _shardWatch = hasShards ? new ShardWatch(_processes, _issuer, _truth) : null;
         _faultEveryMs = _profile.IsLight ? _random.Next(60, 400) : _random.Next(100, 1500);
 
         // Swarm testing: half of the schedules leave kinds of faults out, so that the others come in longer runs.
@@ -148,13 +157,18 @@ public sealed partial class Schedule
             NextWriter();
         }
 
+        if (_processes.HaveShards)
+        {
+            new ShardFaults(_processes, _issuer, _time, _random, () => !_isPeace && IsStill, StartSafely).Begin(_profile.Faults);
+        }
+
         _snapshots.Start();
         _branchUser = Tree is null ? null : new BranchUser(Tree, _snapshots, MayDamage, _profile.IsLight ? 250 : 700);
         _branchUser?.Start();
         _archived?.NextFault();
         _archived?.NextRestore();
         _time.After(_profile.Faults, BeginPeace);
-        if (Seed % 4 == 1 && !_profile.IsLight && _shape.Copies > 1)
+        if (Seed % 4 == 1 && !_profile.IsLight && _shape.Copies > 1 && !_processes.AreTight)
         {
             _time.After(TimeSpan.FromMilliseconds(_random.Next(2000, 10_000)), LeaveTheRottenBehind);
         }
@@ -183,6 +197,7 @@ public sealed partial class Schedule
     private void Look()
     {
         _watch.Look();
+        _shardWatch?.Look();
         Tree?.Look();
     }
 
@@ -562,7 +577,8 @@ public sealed partial class Schedule
     /// has nothing.</summary>
     private bool MayDamage(StorageNode node) =>
         node.IsDamaged || node.BranchDisk.IsDamaged
-        || _nodes.Count(n => n.IsDamaged || n.BranchDisk.IsDamaged || !_issuer.Names(n) || _replacing.Contains(n.Index)) < _shape.Copies - _shape.WriteQuorum;
+        || _nodes.Count(n => n.IsDamaged || n.BranchDisk.IsDamaged || !_issuer.Names(n) || _replacing.Contains(n.Index))
+            < (_processes.AreTight ? 1 : _shape.Copies - _shape.WriteQuorum);
 
     private StorageNode Make(int index, Action<string>? trace)
     {

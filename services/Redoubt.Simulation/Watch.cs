@@ -123,6 +123,7 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
         return !state.Joined ? $"does not count ({state.State}: {state.Message})"
             : state.Scl < truth.GroupEnd(group.Group) ? $"is complete to {state.Scl:X}; acknowledged is {truth.GroupEnd(group.Group):X}"
             : group.Ledger.Need() != PeerNeed.None ? $"still needs {group.Ledger.Need()}"
+            : group.Ledger.LacksPartitions ? $"lacks pages ({state.Message})"
             : null;
     }
 
@@ -134,7 +135,12 @@ internal sealed class Watch(StorageNodes processes, DurabilityWatch durability, 
             return $"has applied {group.Pages.Applied:X} of {end:X}: {group.Ledger.Positions()}, need {group.Ledger.Need()}, {group.Ledger.State()}";
         }
 
-        for (int page = 0; page < Writer.Pages; page++)
+        if (group.Ledger.HasPartitionWork)
+        {
+            return $"holds {group.Ledger.Pages} and not {group.Ledger.Assigned}: {group.Ledger.PartitionProblem}";
+        }
+
+        foreach (int page in group.Pages.HeldCells)
         {
             long value = group.Pages.Value(page, end), expected = truth.Value(group.Group, page, end);
             if (value != expected)

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -18,7 +19,8 @@ public sealed class FreeSpaceSource(SegmentReads reads, int groups)
     /// <exception cref="PageUnavailableException">A group did not answer in time.</exception>
     public async Task CompleteAsync(PageKey map, Memory<byte> page, CancellationToken cancellationToken)
     {
-        var replies = await Task.WhenAll(Enumerable.Range(0, groups).Select(group => AskAsync(group, map, cancellationToken))).ConfigureAwait(false);
+        var asked = Enumerable.Range(0, groups).SelectMany(reads.Parts, (group, part) => AskAsync(group, part, map, cancellationToken));
+        var replies = await Task.WhenAll(asked).ConfigureAwait(false);
         Merge(FreeSpaceMap.Locate(map.Block).Level, replies, page.Span);
     }
 
@@ -57,10 +59,10 @@ public sealed class FreeSpaceSource(SegmentReads reads, int groups)
         }
     }
 
-    private Task<GetFreeSpaceReply> AskAsync(int group, PageKey map, CancellationToken cancellationToken)
+    private Task<GetFreeSpaceReply> AskAsync(int group, Partitions part, PageKey map, CancellationToken cancellationToken)
     {
         var (level, number) = FreeSpaceMap.Locate(map.Block);
-        return reads.GetAsync(group, $"the free space of {map.Rel}", async (segment, readPoint, token) =>
+        return reads.GetAsync(group, part, $"the free space of {map.Rel}", async (segment, readPoint, token) =>
         {
             var request = new GetFreeSpaceRequest
             {

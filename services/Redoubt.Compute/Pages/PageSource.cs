@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Net.Sockets;
 using Redoubt.Processes;
@@ -14,6 +15,7 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
 {
     private const int AttemptTimeoutMs = 10_000;
     private const int RetryDelayMs = 20;
+    private const string NoHolder = "no copy that holds them is connected and up to date";
     private readonly PageConnections _connections = new();
     private readonly ManualResetEventSlim _stopping = new();
 
@@ -31,6 +33,18 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
         {
             var readPoint = targets.ReadPoint(group, keys);
             var candidates = targets.Candidates(group, readPoint);
+            if (candidates.Exists(static c => c.Holds != Partitions.All))
+            {
+                var needed = Partitions.Of(keys);
+                if (Partitions.Shards.All(needed.Overlaps) && candidates.Exists(static c => c.Holds.ShardNumbers().Length == 1))
+                {
+                    GetByShard(group, keys, pages, waits);
+                    return;
+                }
+
+                last = candidates.RemoveAll(c => !c.Holds.Covers(needed)) > 0 && candidates.Count == 0 ? NoHolder : last;
+            }
+
             if (candidates.Count > 0 && TryGet(candidates, readPoint, keys, pages, ref last))
             {
                 return;
@@ -52,6 +66,36 @@ public sealed class PageSource(IReadTargets targets, int timeoutMs, PageMetrics 
     {
         _stopping.Set();
         _connections.Dispose();
+    }
+
+    private void GetByShard(int group, ReadOnlySpan<byte> keys, Span<byte> pages, bool waits)
+    {
+        int count = keys.Length / PageKey.EncodedLength;
+        Span<byte> some = stackalloc byte[keys.Length];
+        Span<int> places = stackalloc int[count];
+        byte[] scattered = ArrayPool<byte>.Shared.Rent(pages.Length);
+        foreach (var shard in Partitions.Shards)
+        {
+            int taken = 0;
+            for (int i = 0; i < count; i++)
+            {
+                // An SLRU page is on every copy, and goes with the first shard.
+                var key = keys.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
+                if (Partitions.Shards[0].Holds(PageKey.Read(key)) == (shard == Partitions.Shards[0]))
+                {
+                    key.CopyTo(some[(taken * PageKey.EncodedLength)..]);
+                    places[taken++] = i;
+                }
+            }
+
+            Get(group, some[..(taken * PageKey.EncodedLength)], scattered.AsSpan(0, taken * PageRedo.PageSize), waits);
+            for (int i = 0; i < taken; i++)
+            {
+                scattered.AsSpan(i * PageRedo.PageSize, PageRedo.PageSize).CopyTo(pages[(places[i] * PageRedo.PageSize)..]);
+            }
+        }
+
+        ArrayPool<byte>.Shared.Return(scattered);
     }
 
     private bool TryGet(List<ReadTarget> candidates, GroupPosition readPoint, ReadOnlySpan<byte> keys, Span<byte> pages, ref string error)

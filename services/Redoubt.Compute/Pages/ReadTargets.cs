@@ -27,7 +27,9 @@ public sealed class ReadTargets(VolumeWriter writer) : IReadTargets
             var stream = writer.Streams[group][copy];
             if (stream.IsConnected && writer.Scl(group, copy) >= readPoint.GroupEnd)
             {
-                found.Add(ReadTarget.Of(stream.Segment, _latencies[group][copy], stream.Applied, readPoint));
+                // One that is still copying pages refuses most reads, so it is asked last.
+                var target = ReadTarget.Of(stream.Segment, _latencies[group][copy], stream.LacksPages ? 0 : stream.Applied, readPoint);
+                found.Add(target with { Holds = stream.Assigned });
             }
         }
 
@@ -42,6 +44,9 @@ public sealed class ReadTargets(VolumeWriter writer) : IReadTargets
 /// <param name="Behind">Log that it has to apply before it can answer, bytes.</param>
 public readonly record struct ReadTarget(GrpcSegment Segment, SegmentLatency Latency, ulong Behind)
 {
+    /// <summary>The partitions whose pages it serves.</summary>
+    public Partitions Holds { get; init; } = Partitions.All;
+
     /// <summary>One that has applied its log up to a position.</summary>
     public static ReadTarget Of(GrpcSegment segment, SegmentLatency latency, ulong applied, GroupPosition readPoint) =>
         new(segment, latency, readPoint.GroupEnd > applied ? readPoint.GroupEnd - applied : 0);

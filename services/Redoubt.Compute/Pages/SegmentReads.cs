@@ -23,8 +23,20 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
     /// <param name="ask">Asks one segment at a read point; may throw <see cref="RpcException"/> or <see cref="PageUnavailableException"/>.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <exception cref="PageUnavailableException">Nobody could serve it in time.</exception>
-    public async Task<T> GetAsync<T>(
+    public Task<T> GetAsync<T>(
         int group, string what, Func<GrpcSegment, GroupPosition, CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
+        where T : class => GetAsync(group, Partitions.None, what, ask, cancellationToken);
+
+    /// <summary>Sets of partitions that together are all which a connected copy holds, each whole on some copy.</summary>
+    internal IEnumerable<Partitions> Parts(int group) => targets.Candidates(group, targets.ReadPoint(group)) is var all
+        && (all.Count == 0 || all.Exists(c => c.Holds == Partitions.All))
+        ? [Partitions.All]
+        : Partitions.Shards.Where(shard => all.Exists(c => c.Holds.Covers(shard)));
+
+    /// <summary>The same from a holder of some partitions, or of one of them.</summary>
+    internal async Task<T> GetAsync<T>(
+        int group, Partitions held, string what, Func<GrpcSegment, GroupPosition, CancellationToken, Task<T>> ask,
+        CancellationToken cancellationToken)
         where T : class
     {
         long deadline = Environment.TickCount64 + timeoutMs;
@@ -32,7 +44,7 @@ public sealed class SegmentReads(IReadTargets targets, int timeoutMs, PageMetric
         while (true)
         {
             var readPoint = targets.ReadPoint(group);
-            var candidates = targets.Candidates(group, readPoint);
+            var candidates = targets.Candidates(group, readPoint).FindAll(c => held == Partitions.None || c.Holds.Overlaps(held));
             if (candidates.Count > 0)
             {
                 var (answer, error) = await AskAsync(candidates, (segment, token) => ask(segment, readPoint, token), cancellationToken).ConfigureAwait(false);

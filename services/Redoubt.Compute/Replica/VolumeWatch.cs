@@ -84,7 +84,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
     public bool IsIdle => _copies.All(g => g.All(c => c.IsHeard && c.State!.Idle));
 
     /// <summary>Some copy of every group keeps versions from there on; or, of the snapshot that this replica shows, there.</summary>
-    public ulong Horizon => _copies.Max(g => g.Where(c => c.IsHeard).Select(c => c.Horizon).DefaultIfEmpty().Min());
+    public ulong Horizon => _copies.SelectMany(Holders).Max(h => h.Where(c => c.IsHeard).Select(c => c.Horizon).DefaultIfEmpty().Min());
 
     /// <summary>Some copy of every group keeps the log from there on.</summary>
     public ulong LogStart => _copies.Max(g => g.Where(c => c.IsHeard).Select(c => c.State!.LogStart).DefaultIfEmpty().Min());
@@ -202,7 +202,7 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         {
             if (copy.IsHeard && Math.Max(copy.State!.Scl, copy.Delivered) >= readPoint.GroupEnd && copy.Horizon <= readPoint.At)
             {
-                found.Add(ReadTarget.Of(copy.Segment, copy.Latency, copy.State.Applied, readPoint));
+                found.Add(ReadTarget.Of(copy.Segment, copy.Latency, copy.State.Applied, readPoint) with { Holds = copy.State.Pages() });
             }
         }
 
@@ -321,6 +321,10 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         _stop.Dispose();
     }
 
+    /// <summary>For each shard, the copies of a group that hold it, or that have not said otherwise.</summary>
+    private static IEnumerable<WatchedCopy[]> Holders(WatchedCopy[] group) =>
+        Partitions.Shards.Select(shard => Array.FindAll(group, c => c.State?.Pages().Covers(shard) != false));
+
     private async Task<LocateLsnReply?> LocateAsync(WatchedCopy copy, ulong at, bool control, CancellationToken cancellationToken)
     {
         try
@@ -403,21 +407,25 @@ public sealed class VolumeWatch : IReadTargets, IAsyncDisposable
         {
             for (int g = 0; g < _copies.Length; g++)
             {
-                var heard = _copies[g].Where(c => c.IsHeard).Select(c => new GroupPosition(c.State!.ReadPoint, c.State.Applied)).OrderByDescending(p => p.At).ToArray();
-                if (heard.Length == 0)
+                var halfway = Holders(_copies[g]).Where(h => h.Any(c => c.IsHeard)).Select(holders =>
+                {
+                    var heard = holders.Where(c => c.IsHeard).Select(c => c.State!).OrderByDescending(s => s.ReadPoint).ToArray();
+                    return heard[Math.Min(heard.Length - 1, holders.Length / 2)];
+                }).MinBy(s => s.ReadPoint);
+                if (halfway is null)
                 {
                     continue;
                 }
 
-                var next = heard[Math.Min(heard.Length - 1, Copies / 2)];
+                var next = new GroupPosition(halfway.ReadPoint, halfway.Applied);
                 if (next.At > (_pending[g].Count > 0 ? _pending[g].Last().At : _points[g].At) && _pending[g].Count < MostPending)
                 {
                     _pending[g].Enqueue(next);
                 }
 
-                if (_copies[g].All(c => c.IsHeard && c.Horizon > _points[g].At))
+                if (Holders(_copies[g]).FirstOrDefault(h => h.Length > 0 && h.All(c => c.IsHeard && c.Horizon > _points[g].At)) is { } late)
                 {
-                    _tooLate.TrySetResult($"it reads at {new Lsn(_points[g].At)}, and storage keeps versions from {new Lsn(_copies[g].Min(c => c.Horizon))} on");
+                    _tooLate.TrySetResult($"it reads at {new Lsn(_points[g].At)}, and storage keeps versions from {new Lsn(late.Min(c => c.Horizon))} on");
                 }
             }
         }

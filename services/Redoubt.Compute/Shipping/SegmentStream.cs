@@ -65,6 +65,12 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
     /// <summary>It said last that room is running out.</summary>
     public bool IsLow { get; private set; }
 
+    /// <summary>The partitions that the newest configuration assigns to it.</summary>
+    internal Partitions Assigned { get; set; } = Partitions.All;
+
+    /// <summary>It said last that it does not hold all of those yet.</summary>
+    internal bool LacksPages { get; private set; }
+
     /// <summary>It said last that a replica follows the log there.</summary>
     public bool IsFollowed { get; private set; }
 
@@ -249,7 +255,8 @@ public sealed class SegmentStream(VolumeWriter writer, GroupLog log, GrpcSegment
         ulong epoch = BinaryPrimitives.ReadUInt64LittleEndian(ack[16..]);
         ulong clock = BinaryPrimitives.ReadUInt64LittleEndian(ack[24..]);
         uint room = BinaryPrimitives.ReadUInt32LittleEndian(ack[32..]);
-        (IsTight, IsLow) = ((room & LogStream.TightBit) != 0, room != 0);
+        (IsTight, IsLow) = ((room & LogStream.TightBit) != 0, (room & ~LogStream.LacksPagesBit) != 0);
+        LacksPages = (room & LogStream.LacksPagesBit) != 0;
         var requests = ReplicaRequests.Of(BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]));
         IsFollowed = (BinaryPrimitives.ReadUInt32LittleEndian(ack[36..]) & LogStream.FollowedBit) != 0;
         ulong generation = BinaryPrimitives.ReadUInt64LittleEndian(ack[40..]);

@@ -85,6 +85,7 @@ public sealed partial class VolumeWriter : IVolumeOwner
         lock (_gate)
         {
             isNewer = _quorum.Learn(configuration);
+            Assign(_quorum.Configuration);
         }
 
         foreach (var stream in _streams.SelectMany(g => g))
@@ -134,6 +135,12 @@ public sealed partial class VolumeWriter : IVolumeOwner
         {
             Pump(g);
         }
+    }
+
+    private void Assign(VolumeConfiguration? configuration)
+    {
+        _holders.IsDivided = configuration.IsDivided();
+        Array.ForEach(_streams[0], stream => stream.Assigned = configuration.AssignedTo(stream.Segment.Copy));
     }
 
     private void TrimLocked(int g)

@@ -8,12 +8,12 @@ public sealed partial class VolumeWriter
     /// <summary>Called when relations may not grow any more (false), and when they may again.</summary>
     public Action<bool>? RoomChanged { get; set; }
 
-    /// <summary>False while fewer copies of a group than a write quorum have room.</summary>
+    /// <summary>False while fewer copies of a group than a write quorum have room, or fewer than two holders of a shard.</summary>
     public bool MayGrow => Volatile.Read(ref _mayGrow);
 
     private void WatchRoom()
     {
-        bool mayGrow = _streams.All(g => g.Count(s => s.IsConnected && s.IsTight) <= _shape.Copies - _shape.WriteQuorum);
+        bool mayGrow = _streams.All(g => g.Count(s => s.IsConnected && s.IsTight) <= _shape.Copies - _shape.WriteQuorum) && _holders.HaveRoom;
         if (mayGrow != _mayGrow)
         {
             Volatile.Write(ref _mayGrow, mayGrow);

@@ -28,6 +28,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     private readonly QuorumTracker _quorum;
     private readonly GroupLog[] _groups;
     private readonly SegmentStream[][] _streams;
+    private readonly ShardHolders _holders;
     private readonly long[] _quorumSequence;
     private readonly GroupPosition[] _pagePoints;
     private readonly long _window;
@@ -39,6 +40,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
     private readonly List<(ulong Lsn, TaskCompletionSource Reached)> _waiters = [];
     private Task[] _tasks = [];
     private AckThread? _acks;
+    private Func<ulong>? _readVdl;
     private ulong _reportedVdl;
     private ulong _addedEnd;
     private bool _waitingForRoom;
@@ -72,6 +74,8 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         _groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupLog(volume.Epoch, volume.End.GroupEnds[g]))];
         _streams = [.. Enumerable.Range(0, shape.Groups).Select(g => segments.Where(s => s.Group == g).OrderBy(s => s.Copy)
             .Select(s => new SegmentStream(this, _groups[g], s, logger)).ToArray())];
+        _holders = new ShardHolders(_streams[0]);
+        Assign(volume.Configuration);
     }
 
     public OpenedVolume Volume { get; }
@@ -141,7 +145,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
 
     /// <summary>
     /// Where a page is read that nobody touched since the bootstrap: every LSN from the bootstrap's to the VDL shows the same page, so this is what
-    /// a write quorum has applied already: the VDL where that is all that the group has, however long ago its last entry was. Never goes back, never
+    /// a write quorum, or two holders of each shard, have applied already: the VDL where that is all that the group has, however long ago its last entry was. Never goes back, never
     /// before <see cref="FixReadFloor"/>.
     /// </summary>
     public GroupPosition PageReadPoint(int group)
@@ -152,7 +156,7 @@ public sealed partial class VolumeWriter : IAsyncDisposable
             applied[copy] = _streams[group][copy].Applied;
         }
 
-        ulong quorum = _shape.QuorumPosition(applied);
+        ulong quorum = (_holders.IsDivided ? _holders.Applied() : null) ?? _shape.QuorumPosition(applied);
         lock (_gate)
         {
             var point = GroupPosition.Readable(quorum, DurableLocked(group));
@@ -276,9 +280,10 @@ public sealed partial class VolumeWriter : IAsyncDisposable
         }
     }
 
-    /// <summary>Blocks the caller while the window is full of log that no quorum has.</summary>
+    /// <summary>Blocks the caller while the window is full of log that no quorum has, and briefly while a holder of pages lags.</summary>
     public void WaitForRoom(CancellationToken cancellationToken)
     {
+        _holders.Await(Volatile.Read(ref _addedEnd), _readVdl ??= () => Vdl, cancellationToken);
         while (true)
         {
             lock (_gate)

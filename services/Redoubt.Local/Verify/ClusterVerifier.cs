@@ -4,6 +4,7 @@ using Npgsql;
 using Redoubt.Control.Status;
 using Redoubt.Local.Clusters;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Protocol.V1;
 using Redoubt.Verify;
@@ -59,7 +60,10 @@ internal sealed class ClusterVerifier : IDisposable
         for (int group = 0; group < _groups.Length; group++)
         {
             points[group] = await FindPointAsync(group, cancellation);
-            await CompareCopiesAsync(group, points[group], cancellation);
+            foreach (var part in points[group].Parts)
+            {
+                await CompareCopiesAsync(group, points[group], part, cancellation);
+            }
         }
 
         At = new Lsn(points[0].At.At);
@@ -83,7 +87,17 @@ internal sealed class ClusterVerifier : IDisposable
     public void Dispose() => _storage.ForEach(client => client.Dispose());
 
     /// <summary>Where these copies of a group can be read.</summary>
-    private sealed record GroupPoint(GroupPosition At, ulong Epoch, List<SegmentReader> Copies);
+    private sealed record GroupPoint(GroupPosition At, ulong Epoch, List<(SegmentReader Client, SegmentState State)> Copies)
+    {
+        /// <summary>All partitions at once where every copy holds all or none, else the shards.</summary>
+        public IReadOnlyList<Partitions> Parts =>
+            Copies.Exists(c => c.State.Pages().ShardNumbers().Length == 1) ? Partitions.Shards : [Partitions.All];
+
+        public List<SegmentReader> Holders(Partitions part) =>
+            Copies.Where(c => c.State.Pages().Covers(part)).Select(c => c.Client).ToList() is [_, ..] holders
+                ? holders
+                : throw new CliException($"No complete copy holds {part}, so nothing can be compared; see ./redoubt status");
+    }
 
     private string LocalConnection(string database) => new NpgsqlConnectionStringBuilder(_connectionString) { Database = database }.ConnectionString;
 
@@ -113,7 +127,7 @@ internal sealed class ClusterVerifier : IDisposable
             if (quiet || clock.Elapsed > QuietDeadline)
             {
                 return complete.Select(s => s.State).MinBy(s => s.ReadPoint) is { } last
-                    ? new GroupPoint(new GroupPosition(last.ReadPoint, last.Applied), epoch, [.. complete.Select(s => s.Client)])
+                    ? new GroupPoint(new GroupPosition(last.ReadPoint, last.Applied), epoch, complete)
                     : throw new CliException($"No copy of group {group} is complete, so nothing can be compared; see ./redoubt status");
             }
 
@@ -121,14 +135,15 @@ internal sealed class ClusterVerifier : IDisposable
         }
     }
 
-    private async Task CompareCopiesAsync(int group, GroupPoint point, CancellationToken cancellation)
+    private async Task CompareCopiesAsync(int group, GroupPoint point, Partitions part, CancellationToken cancellation)
     {
-        var copies = await Task.WhenAll(point.Copies.Select(client => client.ChecksumsAsync(_groups[group], point.Epoch, point.At, cancellation)));
-        _say($"group {group} at {new Lsn(point.At.At)}: {copies[0].Count} pages on {(copies.Length == 1 ? "the only copy" : $"each of {copies.Length} copies")}");
+        var holders = point.Holders(part);
+        var copies = await Task.WhenAll(holders.Select(c => c.ChecksumsAsync(_groups[group], point.Epoch, point.At, part, cancellation)));
+        _say($"group {group}{(part == Partitions.All ? "" : $", {part},")} at {new Lsn(point.At.At)}: {copies[0].Count} pages on {(copies.Length == 1 ? "the only copy" : $"each of {copies.Length} copies")}");
         PagesCompared += copies.Sum(copy => (long)copy.Count);
         for (int i = 1; i < copies.Length; i++)
         {
-            Merge(group, point.Copies[0].Name, copies[0], point.Copies[i].Name, copies[i]);
+            Merge(group, holders[0].Name, copies[0], holders[i].Name, copies[i]);
         }
     }
 
@@ -166,7 +181,18 @@ internal sealed class ClusterVerifier : IDisposable
     private async Task<LocalComparison.Fetched> FetchAsync(int group, IReadOnlyList<PageKey> keys, CancellationToken cancellation)
     {
         var point = await FindPointAsync(group, cancellation);
-        var reply = await point.Copies[0].PagesAsync(_groups[group], point.Epoch, point.At, keys, cancellation);
-        return new LocalComparison.Fetched(new Lsn(point.At.At), reply.Pages.Memory, reply.Found.Memory);
+        var (pages, found) = (new byte[keys.Count * PageRedo.PageSize], new byte[keys.Count]);
+        foreach (var part in keys.Index().GroupBy(key => point.Parts.First(p => p.Holds(key.Item))))
+        {
+            var holder = point.Holders(part.Key)[0];
+            var reply = await holder.PagesAsync(_groups[group], point.Epoch, point.At, [.. part.Select(k => k.Item)], cancellation);
+            foreach (var (from, (to, _)) in part.Index())
+            {
+                reply.Pages.Span.Slice(from * PageRedo.PageSize, PageRedo.PageSize).CopyTo(pages.AsSpan(to * PageRedo.PageSize));
+                found[to] = reply.Found[from];
+            }
+        }
+
+        return new LocalComparison.Fetched(new Lsn(point.At.At), pages, found);
     }
 }

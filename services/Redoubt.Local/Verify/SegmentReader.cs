@@ -32,11 +32,13 @@ internal sealed class SegmentReader : IDisposable
     public async Task<SegmentState> StateAsync(SegmentId segment, CancellationToken cancellation) =>
         await _client.GetStateAsync(segment, deadline: DateTime.UtcNow.AddSeconds(5), cancellationToken: cancellation);
 
-    /// <summary>Checksum of every page at <paramref name="at"/>, in key order.</summary>
-    public async Task<List<(PageKey Key, uint Crc)>> ChecksumsAsync(SegmentId segment, ulong epoch, GroupPosition at, CancellationToken cancellation)
+    /// <summary>Checksum of every page of some partitions at <paramref name="at"/>, in key order.</summary>
+    public async Task<List<(PageKey Key, uint Crc)>> ChecksumsAsync(
+        SegmentId segment, ulong epoch, GroupPosition at, Partitions partitions, CancellationToken cancellation)
     {
         var all = new List<(PageKey, uint)>();
         var request = new ChecksumPagesRequest { Segment = segment, Epoch = epoch, ReadPoint = at.At, CompleteAt = at.GroupEnd };
+        request.SkippedPartitions = partitions.Absent;
         using var call = _client.ChecksumPages(request, cancellationToken: cancellation);
         await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation))
         {

@@ -17,6 +17,9 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
     /// <summary>Called with each configuration after it is stored and before any copy hears of it.</summary>
     public Action<VolumeConfiguration>? Issued { get; init; }
 
+    /// <inheritdoc cref="Reconfiguration.Layout"/>
+    public PageLayout? Layout { get; set; }
+
     /// <summary>Asks all processes, issues at most one configuration, and sends the record to those that lack it.</summary>
     /// <param name="targets">One process for each copy that is not leaving, and those that are.</param>
     /// <param name="mayCreate">The volume has never had a database.</param>
@@ -34,7 +37,7 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
         List<Sighting> evidence = [.. seen, .. SegmentsOf(answers).SelectMany(s => s.Seen)];
         answers = await CompareAsync(answers, s => evidence.Exists(e => e.Contradicts(s)), evidence, vouches: false, cancellation)
             .ConfigureAwait(false);
-        var plan = new Reconfiguration(shape, answers);
+        var plan = new Reconfiguration(shape, answers) { Layout = Layout };
         if (plan.Next(record, mayCreate) is { } next
             && await store.TryReplaceAsync(record?.Generation ?? 0, next.WithSightings(seen), cancellation).ConfigureAwait(false))
         {
@@ -55,11 +58,11 @@ public sealed class ConfigurationIssuer(string volume, VolumeShape shape, IConfi
             answers = await CompareAsync(
                 answers, s => isRecorded && s.Unchecked && now.Exists(n => n.IsOf(s)), now, vouches: true, cancellation)
                 .ConfigureAwait(false);
-            plan = new Reconfiguration(shape, answers);
+            plan = new Reconfiguration(shape, answers) { Layout = Layout };
         }
 
         bool[] members = [.. Enumerable.Range(0, shape.Copies).Select(copy => plan.IsMember(record, copy))];
-        bool isSettled = answers.All(a => isRecorded && members[a.Target.Copy] && a.State?.Segments.All(s =>
+        bool isSettled = plan.HasLayout(record) && answers.All(a => isRecorded && members[a.Target.Copy] && a.State?.Segments.All(s =>
             !record.IsNewerThan(s.Configuration) && s.WantedGeneration == 0 && (!s.Unchecked || a.Target.IsLeaving)) == true);
         return new IssuerRound(record, members, isSettled);
     }

@@ -37,7 +37,8 @@ public static class ConfigurationRules
     /// <summary>One line for logs and events.</summary>
     public static string Describe(this VolumeConfiguration configuration)
     {
-        var members = configuration.Members.Select(m => $"storage-{m.Copy} is disk {string.Join('+', m.Disks)}");
+        var members = configuration.Members.Select(m => $"storage-{m.Copy} is disk {string.Join('+', m.Disks)}"
+            + (configuration.IsDivided() ? $" with {m.Assigned()}" : ""));
         var changes = configuration.Next.Except(configuration.Members)
             .Select(m => $"storage-{m.Copy} changes to disk {string.Join('+', m.Disks)}");
         string kind = configuration.Restored == configuration.Generation ? " restores the volume from disks that were put back" : "";
@@ -57,13 +58,18 @@ public static class ConfigurationRules
         }
     }
 
+    private static bool IsSoundDivision(IList<ConfigurationMember> set, VolumeShape shape) => shape is { Copies: 6, Groups: 1 }
+        && Partitions.Shards.All(shard => set.Count(m => m.Assigned().Covers(shard)) >= PageLayouts.Holders
+            && set.All(m => m.Assigned().Covers(shard) == m.Assigned().Overlaps(shard)));
+
     private static string? FaultOf(IList<ConfigurationMember> set, VolumeShape shape)
     {
         var disks = set.SelectMany(m => m.Disks.Select((disk, group) => (Disk: disk, Group: group))).ToList();
         return !set.Select(m => (int)m.Copy).SequenceEqual(Enumerable.Range(0, shape.Copies)) ? "a set must name each copy once, in order"
             : set.Any(m => m.Disks.Count != shape.Groups) ? "a member must name one disk for each group"
             : disks.Exists(d => d.Disk.Length == 0) || disks.Distinct().Count() < disks.Count ? "a disk id is empty or named twice"
-            : set.Any(m => m.Role != MemberRole.Full) ? "this program knows only full copies"
+            : set.Any(m => m.Role is not (MemberRole.Full or MemberRole.Partial)) ? "this program knows only full and partial copies"
+            : set.Any(m => m.Role == MemberRole.Partial) && !IsSoundDivision(set, shape) ? "each shard needs three copies of six"
             : set.Any(m => m.Address.Length > 0 && !Uri.IsWellFormedUriString(m.Address, UriKind.Absolute)) ? "an address is not a URL"
             : null;
     }

@@ -10,8 +10,11 @@ namespace Redoubt.Protocol.Configurations;
 /// <param name="Configuration">The newest that was issued.</param>
 public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration Configuration)
 {
-    /// <summary>The newest format: of a volume that was restored from older disks. An earlier issuer would forget that.</summary>
-    public const int CurrentFormat = 2;
+    /// <summary>The newest format: of a volume whose copies do not all hold every page.</summary>
+    public const int CurrentFormat = 3;
+
+    /// <summary>Of a volume that was restored from older disks. An earlier issuer would forget that.</summary>
+    private const int FormatWithRestore = 2;
 
     /// <summary>Of every other volume, which release 0.2.0 reads.</summary>
     private const int FormatWithoutRestore = 1;
@@ -22,7 +25,10 @@ public sealed record IssuerRecord(int Format, string Volume, StoredConfiguration
 
     /// <summary>Encodes a volume's configuration.</summary>
     public static string Encode(string volume, VolumeConfiguration configuration) => JsonSerializer.Serialize(
-        new IssuerRecord(configuration.Restored == 0 ? FormatWithoutRestore : CurrentFormat, volume, StoredConfiguration.Of(configuration))
+        new IssuerRecord(
+            configuration.IsDivided() ? CurrentFormat : configuration.Restored == 0 ? FormatWithoutRestore : FormatWithRestore,
+            volume,
+            StoredConfiguration.Of(configuration))
         {
             Seen = configuration.Seen.Count == 0 ? null : [.. configuration.Seen.Select(StoredSighting.Of)],
         },

@@ -13,6 +13,9 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     /// <summary>A learner that lacks more log (bytes) is still copying. The joint phase lasts until it has fetched the rest.</summary>
     private const ulong MaxBehindBytes = 16 << 20;
 
+    /// <summary>Which copies shall hold which pages; null: as they do. Only a volume of six copies and one group can be divided.</summary>
+    public PageLayout? Layout { get; init; }
+
     private IEnumerable<int> Groups => Enumerable.Range(0, shape.Groups);
 
     private IEnumerable<int> Copies => Enumerable.Range(0, shape.Copies);
@@ -45,12 +48,15 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
 
         if (mayCreate && IsBlank() && (record is null || !Groups.All(g => NamedDisks(record, g) >= Needed(QuorumKind.Blocking))))
         {
-            return Issue(record, Copies.Select(copy => MemberOf(Wanted(copy)!)));
+            return Issue(record, Copies.Select(copy => MemberOf(Wanted(copy)!, record)));
         }
 
         return record is null ? null
-            : (record.Next.Count == 0 ? Begin(record) : Finish(record)) ?? new Restoration(shape, answers).Next(record);
+            : (record.Next.Count == 0 ? Begin(record) : Finish(record)) ?? new Restoration(shape, answers).Next(record) ?? Divide(record);
     }
+
+    /// <summary>False while the record does not assign pages as <see cref="Layout"/> wants.</summary>
+    public bool HasLayout(VolumeConfiguration? record) => record is null || ChangeOf(record) is not { IsIssued: false };
 
     /// <summary>True when the members are the wanted processes, and a write quorum has stored that: other disks may be erased.</summary>
     /// <param name="record">The issuer's record.</param>
@@ -67,11 +73,19 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
 
     private static bool HasFailed(ProcessState process) => process.Segments.Any(s => s.State == "failed");
 
-    private static ConfigurationMember MemberOf(ProcessState process) =>
-        new() { Copy = process.Index, Disks = { process.Segments.Select(s => s.Disk) }, Role = MemberRole.Full, Zone = process.Zone };
+    private static ConfigurationMember MemberOf(ProcessState process, VolumeConfiguration? record) =>
+        new ConfigurationMember { Copy = process.Index, Disks = { process.Segments.Select(s => s.Disk) }, Zone = process.Zone }
+            .With(record.AssignedTo((int)process.Index));
 
     private static VolumeConfiguration Issue(VolumeConfiguration? record, IEnumerable<ConfigurationMember> members) =>
         new() { Generation = (record?.Generation ?? 0) + 1, Restored = record?.Restored ?? 0, Members = { members } };
+
+    private LayoutChange? ChangeOf(VolumeConfiguration record) =>
+        Layout is { } layout && shape is { Copies: 6, Groups: 1 } ? new LayoutChange(record, layout) : null;
+
+    private VolumeConfiguration? Divide(VolumeConfiguration record) =>
+        ChangeOf(record) is { } change && Copies.All(copy => IsMember(record, copy) && !HasLeaving(copy))
+        && change.Next([.. Copies.Select(copy => Wanted(copy)!)]) is { } members ? Issue(record, members) : null;
 
     private bool IsBlank() => AllAnswer && Segments.All(s => s.Epoch == 0) && Groups.All(g => Of(g).DistinctBy(s => s.Scl).Count() == 1);
 
@@ -104,12 +118,13 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
         if (Copies.FirstOrDefault(copy => IsReady(record, copy), -1) is >= 0 and int ready)
         {
             var joint = Issue(record, record.Members);
-            joint.Next.AddRange(record.Members.Select(m => m.Copy == ready ? MemberOf(Wanted(ready)!) : m));
+            joint.Next.AddRange(record.Members.Select(m => m.Copy == ready ? MemberOf(Wanted(ready)!, record) : m));
             return joint;
         }
 
         // A member that was silent when its volume was upgraded has no zone yet.
-        var zoned = record.Members.Select(m => Wanted((int)m.Copy) is { } process && Has(process, m) ? MemberOf(process) : m).ToList();
+        var zoned = record.Members.Select(m => Wanted((int)m.Copy) is { } process && Has(process, m) ? MemberOf(process, record) : m)
+            .ToList();
         return zoned.SequenceEqual(record.Members) && !WantsNewer(record) ? null : Issue(record, zoned);
     }
 
@@ -126,7 +141,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
     {
         var member = record.Members[copy];
         var needed = HasLeaving(copy) ? QuorumKind.Write : QuorumKind.Blocking;
-        return Wanted(copy) is { } learner && !Has(learner, member) && !HasFailed(learner) && (!HasLeaving(copy) || HasCopied(learner))
+        return Wanted(copy) is { } learner && !Has(learner, member) && !HasFailed(learner)
+            && (!HasLeaving(copy) || HasCopied(learner, member))
             && Groups.All(g => learner.Segments[g].Disk == member.Disks[g] || OthersMeet(record, g, copy, needed));
     }
 
@@ -164,8 +180,8 @@ public sealed class Reconfiguration(VolumeShape shape, IReadOnlyList<(StorageTar
             : Wanted(copy) is not null && !HasLeaving(copy);
     });
 
-    private bool HasCopied(ProcessState learner) => Groups.All(g =>
-        learner.Segments[g] is var mine && mine.Applied >= mine.LogStart
+    private bool HasCopied(ProcessState learner, ConfigurationMember member) => Groups.All(g =>
+        learner.Segments[g] is var mine && mine.Applied >= mine.LogStart && mine.Pages().Covers(member.Assigned())
         && Of(g).Where(s => s.Joined).All(s => s.Scl <= mine.Scl + MaxBehindBytes && s.LogStart <= mine.Scl));
 
     /// <param name="record">The configuration.</param>

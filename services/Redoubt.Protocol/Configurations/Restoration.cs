@@ -37,7 +37,7 @@ internal sealed class Restoration(VolumeShape shape, IReadOnlyList<(StorageTarge
             Copy = copy.Index,
             Zone = copy.Zone,
             Disks = { copy.Segments.Select((s, g) => chosen[g].Contains(s) ? s.Disk : $"lost-{generation}-{copy.Index}") },
-        });
+        }.With(record.AssignedTo((int)copy.Index)));
         return new VolumeConfiguration { Generation = generation, Restored = generation, Members = { members } };
     }
 

@@ -29,8 +29,9 @@ public sealed record StoredConfiguration(ulong Generation, IReadOnlyList<StoredM
         Next = { Next.Select(ToMessage) },
     };
 
-    private static StoredMember Of(ConfigurationMember member) => new([.. member.Disks], member.Role, member.Zone);
+    private static StoredMember Of(ConfigurationMember member) =>
+        new([.. member.Disks], member.Role, member.Zone) { Partitions = member.Partitions };
 
     private static ConfigurationMember ToMessage(StoredMember member, int copy) =>
-        new() { Copy = (uint)copy, Disks = { member.Disks }, Role = member.Role, Zone = member.Zone };
+        new() { Copy = (uint)copy, Disks = { member.Disks }, Role = member.Role, Zone = member.Zone, Partitions = member.Partitions };
 }

@@ -8,4 +8,9 @@ namespace Redoubt.Protocol.Configurations;
 /// <param name="Role">What it keeps.</param>
 /// <param name="Zone">Its availability zone.</param>
 public sealed record StoredMember(
-    IReadOnlyList<string> Disks, [property: JsonConverter(typeof(JsonStringEnumConverter<MemberRole>))] MemberRole Role, string Zone);
+    IReadOnlyList<string> Disks, [property: JsonConverter(typeof(JsonStringEnumConverter<MemberRole>))] MemberRole Role, string Zone)
+{
+    /// <summary>That a partial member should hold.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong Partitions { get; init; }
+}

@@ -76,7 +76,7 @@ internal sealed class PointCheck(World world)
             Require(!isOffered, $"{who} offers {lsn:X} as a point, and refuses it: {e.Message}");
         }
 
-        for (int cell = 0; isOffered && cell < Writer.Pages; cell++)
+        foreach (int cell in isOffered ? copy.Pages.HeldCells : [])
         {
             long value = copy.Pages.Value(cell, lsn), expected = truth.Value(copy.Group, cell, lsn);
             Require(value == expected, $"{who} has page {cell} as {value:X} at {lsn:X}, it is {expected:X}");

@@ -33,10 +33,13 @@ internal static class Cells
     {
         for (uint relation = 16384; ; relation++)
         {
-            var key = new PageKey(new RelFileLocator(1663, 5, relation), Fork.Main, (uint)(cell / PerPage));
-            if (router.GroupOf(key) == group)
+            // With one group, the two pages are in different shards.
+            var first = new PageKey(new RelFileLocator(1663, 5, relation), Fork.Main, 0);
+            var second = first with { Block = router.Groups == 1 ? GroupRouter.StripeBlocks : 1 };
+            var shard = Partitions.Shards[0];
+            if (router.Groups == 1 ? shard.Holds(first) != shard.Holds(second) : router.GroupOf(first) == group)
             {
-                return key;
+                return cell < PerPage ? first : second;
             }
         }
     }

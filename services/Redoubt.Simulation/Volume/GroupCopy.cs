@@ -6,14 +6,15 @@ using Redoubt.Simulation.Machine;
 using Redoubt.Storage;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Shards;
 using Redoubt.Storage.Snapshots;
-using Redoubt.Storage.Chain;
 using Redoubt.Wal;
 
 namespace Redoubt.Simulation.Volume;
@@ -26,6 +27,8 @@ internal sealed class GroupCopy
     private readonly Joining _joining;
     private readonly DiskCheck _diskCheck;
     private readonly PeerSync _sync;
+    private readonly PartitionSync _partitionSync;
+    private readonly LogRetention _retention;
     private readonly PinSync _pinSync;
     private readonly LogForPeers _logForPeers;
     private readonly LogArchiver? _archive;
@@ -37,7 +40,7 @@ internal sealed class GroupCopy
 
     public GroupCopy(StorageOptions options, int group, SimulatedDisk disk, SimulatedTime time, NodeClock clock, Random random, IEnumerable<Peer> peers, Peer self,
         Func<Peer, int, CancellationToken, Task<byte[]>> copyOf, VolumeArchive? archive, ArchiveOptions? archiving, ILogger logger,
-        BranchSeat? seat = null, ParentSegment? parent = null)
+        bool isTight, BranchSeat? seat = null, ParentSegment? parent = null)
     {
         string folder = $"{options.DataDir}/group-{group}";
         disk.CreateFolder(folder);
@@ -63,6 +66,12 @@ internal sealed class GroupCopy
         _joining = new Joining(context, Ledger, set);
         _sync = new PeerSync(context, Ledger, set, _joining, Pages);
         _pinSync = new PinSync(context, Ledger, set);
+
+        // Only the retention is short of space: a third holder is then given up at once, and otherwise never.
+        var room = isTight ? new DiskSpace(options, () => (1 << 30, 0)) : context.Space;
+        _retention = LogRetention.Of(context with { Options = options with { LogRetentionBytes = 0 } }, room, Ledger, set, archives: false);
+        var widening = new Widening(context, Ledger, Pages.Slot, set, Pages, _retention, archive: null);
+        _partitionSync = new PartitionSync(context, Ledger, Pages.Slot, set, widening);
         if (archive is not null)
         {
             _archive = new LogArchiver(context, Ledger, set, archive, archiving!);
@@ -88,7 +97,7 @@ internal sealed class GroupCopy
 
     /// <summary>Gossips until the process ends.</summary>
     public Task RunGossipAsync(CancellationToken cancellation) =>
-        Task.WhenAll(_diskCheck.RunAsync(cancellation), _sync.RunAsync(cancellation));
+        Task.WhenAll(_diskCheck.RunAsync(cancellation), _sync.RunAsync(cancellation), _partitionSync.RunAsync(cancellation));
 
     /// <summary>Archives, or leaves it to another copy, until the process ends.</summary>
     public Task RunArchiveAsync(CancellationToken cancellation) =>
@@ -204,7 +213,9 @@ internal sealed class GroupCopy
             Pages.Flush();
         }
 
-        if (trim && Ledger.BeginLogBehind(Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || end <= Ledger.Archived ? 0 : long.MaxValue) is var (last, begins))
+        var limit = _retention.Limits();
+        if (trim && Ledger.BeginLogBehind(
+            Ledger.Log.Finished(), Pages.Flushed, end => _archive is null || end <= Ledger.Archived ? limit(end) : long.MaxValue) is var (last, begins))
         {
             Ledger.Log.RemoveUpTo(last, spares: 2);
             _logger.LogTrimmed(Group, new Lsn(begins), (long)Pages.Flushed);

@@ -26,6 +26,9 @@ internal sealed class Issuer(
     /// <summary>How far its record has seen the disks come; null: it has no record.</summary>
     public IReadOnlyList<Sighting>? Seen => _record?.Seen;
 
+    /// <summary>Of pages, as the user wants it.</summary>
+    public PageLayout? Layout { get; set => (field, _changes) = (value, _changes + 1); }
+
     /// <summary>It begins no round.</summary>
     public bool IsPaused { get; set; }
 
@@ -78,6 +81,7 @@ internal sealed class Issuer(
                         .. Enumerable.Range(0, shape.Copies).Select(copy => TargetOf(wanted(copy))),
                         .. _leaving.Values.Select(node => TargetOf(node) with { IsLeaving = true }),
                     ];
+                    issuer.Layout = Layout;
                     _round = await issuer.StepAsync(targets, mayCreate: truth.Opened == 0, CancellationToken.None).ConfigureAwait(false);
                     _roundSaw = changes;
                 }

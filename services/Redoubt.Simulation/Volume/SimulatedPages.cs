@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Simulation.Machine;
 using Redoubt.Storage.Pages;
@@ -31,6 +32,7 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     {
         (_context, _ledger, _disk, _copyOf) = (context, ledger, disk, copyOf);
         _slot = new StoreSlot(context.Folder, Open, _ => { }, () => ledger.StoreGeneration) { Parent = context.Parent };
+        ledger.PeekPages = _slot.Peek;
         _applier = new Applier(context, ledger, _slot, () => { });
         Counters = context.Group == 0 ? new CounterReads(context, ledger, _slot) : null;
     }
@@ -54,6 +56,17 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
             return lease.Store;
         }
     }
+
+    public StoreSlot Slot => _slot;
+
+    /// <summary>Also after an orderly stop.</summary>
+    public OpenPages Seen => _slot.Peek() ?? new OpenPages(Store.Held.Now, Flushed, HasLeftovers: false);
+
+    public Partitions Held => Seen.Held;
+
+    /// <summary>The cells of the partitions that it holds.</summary>
+    public IEnumerable<int> HeldCells =>
+        Enumerable.Range(0, Writer.Pages).Where(cell => _ledger.Pages.Held.Holds(Cells.KeyOf(_context.Router, _context.Group, cell)));
 
     /// <summary>As the same group of a branch sees it.</summary>
     public ParentSegment AsParent(string branch) => new(branch, _context, _ledger, _slot, _applier);
@@ -118,18 +131,22 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
 
     public int BegunFrom() => -1;
 
-    public async Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation)
+    public async Task<PageStore> CopyAsync(Peer source, CancellationToken cancellation) =>
+        OpenRebuild(await _copyOf(source, _context.Group, cancellation).ConfigureAwait(false));
+
+    public PageStore OpenEmpty() => OpenRebuild([]);
+
+    public async Task RunAsync(Peer source, Func<Task> learn, RebuildPlan plan, CancellationToken cancellation)
     {
-        string folder = StoreFolders.Rebuild(_context.Folder);
-        MemoryRows.Store(_disk, folder, await _copyOf(source, _context.Group, cancellation).ConfigureAwait(false));
-        using var copied = PageStore.Open(folder, new MemoryRows(_disk, folder));
+        using var copied = await CopyAsync(source, cancellation).ConfigureAwait(false);
         ulong applied = copied.ReadApplied();
         await learn().ConfigureAwait(false);
         var request = new SyncPinsRequest { Segment = new SegmentId { Volume = _context.Options.Volume, Group = (uint)_context.Group } };
         var synced = await source.Snapshots.SyncPinsAsync(request, cancellationToken: cancellation).ConfigureAwait(false);
 
         // Half of the time as if a replication slot needed the peers' older log.
-        _ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], _context.Random.Next(2) == 0 ? peersLogFrom : applied);
+        ulong logFrom = plan.LogFrom(copied.Held.Now, applied, slotsNeedLog: _context.Random.Next(2) == 0);
+        _ledger.TakeRebuilt(applied, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom);
     }
 
     /// <summary>Flushes, as at an orderly stop.</summary>
@@ -137,6 +154,15 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     {
         _applier.Dispose();
         _slot.Dispose();
+    }
+
+    private PageStore OpenRebuild(byte[] rows)
+    {
+        string folder = StoreFolders.Rebuild(_context.Folder);
+        MemoryRows.Store(_disk, folder, rows);
+        var store = PageStore.Open(folder, new MemoryRows(_disk, folder));
+        store.ReadThrough(_context.Parent);
+        return store;
     }
 
     private PageStore Open(string folder)

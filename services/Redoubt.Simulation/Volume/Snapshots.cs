@@ -45,7 +45,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
 
             for (int g = 0; g < shape.Groups; g++)
             {
-                int holders = 0;
+                var held = Partitions.None;
                 foreach (var copy in nodes.SelectMany(n => n.Groups).Where(c => c.Group == g))
                 {
                     var pin = copy.Ledger.Pins.FirstOrDefault(p => p.Id == id);
@@ -54,7 +54,7 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
                         return $"{copy.Ledger.State().Segment.Group}: a copy does not know snapshot {name} of {at:X}";
                     }
 
-                    for (int page = 0; page < Writer.Pages && pin.IsHeld; page++)
+                    foreach (int page in pin.IsHeld ? copy.Pages.HeldCells : [])
                     {
                         if (copy.Pages.Value(page, at) is var value && value != truth.Value(g, page, at))
                         {
@@ -62,10 +62,10 @@ internal sealed class Snapshots(VolumeShape shape, SimulatedTime time, Simulated
                         }
                     }
 
-                    holders += pin.IsHeld ? 1 : 0;
+                    held |= pin.IsHeld ? copy.Pages.Held : Partitions.None;
                 }
 
-                if (holders == 0)
+                if (held != Partitions.All)
                 {
                     return $"no copy of group {g} holds snapshot {name} of {at:X}";
                 }

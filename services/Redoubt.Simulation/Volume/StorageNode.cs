@@ -30,11 +30,15 @@ internal sealed class StorageNode(
     private readonly DiskImage _image = new();
     private readonly string _name = number == index ? $"storage-{index}" : $"storage-{index} at {number}";
     private SimulatedDisk? _disk;
+    private DiskPages? _pages;
     private readonly string[] _diskIds = new string[shape.Groups];
     private readonly (ulong Scl, ulong TruncationEpoch)[] _held = new (ulong, ulong)[shape.Groups];
     private CancellationTokenSource _life = new();
 
     public int Index => index;
+
+    /// <summary>Neighbours share one.</summary>
+    public int Zone => index / 2;
 
     public int Number => number;
 
@@ -113,21 +117,22 @@ internal sealed class StorageNode(
             Shape = shape,
             PgVersion = PgVersion.Pg17,
             Segments = [.. Enumerable.Range(0, shape.Copies).Select(i => new Uri(ConfiguredAt(i)))],
-            LogFileBytes = 16 << 10,
+            LogFileBytes = processes.HaveShards ? 8 << 10 : 16 << 10,
+            Time = time,
             StartReadBytes = 20 << 10,
             ScrubBytesPerSecond = index % 2,
         };
-        options = processes.HaveBranches ? options with { GossipEvery = TimeSpan.FromMilliseconds(400) } : options;
+        options = processes.HaveBranches || processes.HaveShards ? options with { GossipEvery = TimeSpan.FromMilliseconds(400) } : options;
         int life = Life;
 
         // As SegmentHost: all groups share the addresses of the other processes.
         Peer[] peers = [.. Enumerable.Range(0, shape.Copies).Where(i => i != index).Select(PeerOf)];
         GroupCopy[] groups = [.. Enumerable.Range(0, shape.Groups).Select(g => new GroupCopy(
             options, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(options.Volume),
-            archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace)))];
+            archived?.Open(() => Life != life || !IsUp), archived?.Options, new TraceLogger(_name, time, trace), processes.AreTight))];
         Branches = !processes.HaveBranches ? null : new BranchHost(this, groups, peers, PeerOf(index), time, processes, (branch, g, seat, parent) =>
             new GroupCopy(branch, g, _disk, time, Clock, random, peers, PeerOf(index), CopyOf(branch.Volume), null, null,
-                new TraceLogger($"{_name} branch {branch.Volume[..4]}", time, trace), seat, parent));
+                new TraceLogger($"{_name} branch {branch.Volume[..4]}", time, trace), processes.AreTight, seat, parent));
         Groups = groups;
         Branches?.Run(_life.Token);
         trace?.Invoke($"{time.Now.TotalSeconds:00.0000} {_name}: has " + string.Join(", ", groups.Select(g => $"group {g.Group}: {g.Ledger.LogStart:X}…{g.Ledger.Scl:X} applied {g.Pages.Applied:X}")) + "; " + string.Join(" ", _image.Files.Keys));
@@ -162,6 +167,9 @@ internal sealed class StorageNode(
         CopiesOf(volume) is { Count: > 0 } copies ? (copies[group].Ledger.Scl, copies[group].Ledger.TruncationEpoch)
         : volume == StorageNodes.Root ? _held[group] : BranchDisk.Held(volume, group);
 
+    /// <summary>What the disk has of the root's first group: as of now, or of when the process ended; null: it is empty.</summary>
+    public DiskPages? Pages => IsUp ? DiskPages.Of(Groups[0]) : _pages;
+
     /// <summary>As <c>SegmentGrpcService.Configure</c>.</summary>
     public ProcessState Configure(VolumeConfiguration configuration, string volume = StorageNodes.Root)
     {
@@ -191,6 +199,7 @@ internal sealed class StorageNode(
 
         Branches?.NoteHoldings();
         Branches = null;
+        _pages = Pages;
         _disk?.IsDead = true;
         Groups = [];
         _life.Cancel();
@@ -223,6 +232,7 @@ internal sealed class StorageNode(
         IsDamaged = true;
         BranchDisk.Wiped(processes.HaveBranches);
         Array.Clear(_diskIds);
+        _pages = null;
         _lost++;
     }
 
@@ -247,6 +257,7 @@ internal sealed class StorageNode(
         snapshot.UndoBranches();
         snapshot.DiskIds.CopyTo(_diskIds, 0);
         snapshot.Held.CopyTo(_held, 0);
+        _pages = null;
         _lost++;
     }
 
@@ -342,6 +353,7 @@ internal sealed class StorageNode(
             catch (Exception e) when (Refused(e) is { } refusal)
             {
                 processes.Probes.Reach(Goal.GenerationRefused, e is GenerationRefusedException);
+                processes.Probes.Reach(Goal.ForeignPageRefused, e is SegmentNotReadyException { Reason: NotReadyReason.NotHeld });
                 throw refusal;
             }
             catch (Exception e) when (e is not (RpcException or CrashException or OperationCanceledException))
@@ -361,6 +373,7 @@ internal sealed class StorageNode(
             NotReadyReason.Joining => Refusal.Joining,
             NotReadyReason.NotApplied => Refusal.NotApplied,
             NotReadyReason.Incomplete => Refusal.Incomplete,
+            NotReadyReason.NotHeld => Refusal.Partition,
             _ => Refusal.Unsettled,
         }).ToException(e.Message),
         GenerationRefusedException => Refusal.Generation.ToException(e.Message),
@@ -395,7 +408,14 @@ internal sealed class StorageNode(
     }
 
     private ProcessState State(string volume = StorageNodes.Root) =>
-        new() { Index = (uint)index, Segments = { CopiesOf(volume).Select(g => g.State()) } };
+        new()
+        {
+            Index = (uint)index,
+            Zone = processes.HaveShards ? $"zone-{Zone}" : "",
+            Segments = { CopiesOf(volume).Select(g => g.State()) },
+            CanDividePages = true,
+            IncompleteBranches = (uint)(processes.HaveShards ? Branches?.Members.Incomplete ?? 0 : 0),
+        };
 
     /// <summary>A peer's call opens a closed branch.</summary>
     private Func<CancellationToken, Task<T>>? PeerHandler<T>(SegmentId id, Func<GroupCopy, T> work) => id.Volume == StorageNodes.Root

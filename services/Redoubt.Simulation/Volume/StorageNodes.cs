@@ -12,6 +12,12 @@ internal sealed class StorageNodes(StorageNode[] configured)
     /// <summary>They run the catalog, and host branches.</summary>
     public bool HaveBranches { get; init; }
 
+    /// <summary>Their layout of pages changes.</summary>
+    public bool HaveShards { get; init; }
+
+    /// <summary>Their disks are so full that they keep WAL for two holders only.</summary>
+    public bool AreTight { get; init; }
+
     /// <summary>By volume id, of the branches whose creation was answered.</summary>
     public Dictionary<string, Truth> Truths { get; } = [];
 

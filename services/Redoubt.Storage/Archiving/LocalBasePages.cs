@@ -5,20 +5,25 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
 
 namespace Redoubt.Storage.Archiving;
 
-/// <summary>The pages of a base backup from this copy's own page store, which must hold all of them.</summary>
+/// <summary>Relation pages at a pin from this copy's own page store, for base backups and restores.</summary>
 internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledger, PageReads reads) : IBasePages
 {
     /// <summary>Concurrent scans while no writer needs the disk and the CPUs. A single one mostly waits for the disk.</summary>
     private const int AheadAtRest = 4;
 
-    /// <exception cref="SegmentNotReadyException">The store is not applied up to the pin, or is still being filled.</exception>
+    public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) =>
+        ReadAsync(pin.Id, range, Partitions.All, only: null, cancellation);
+
+    /// <summary>The pages of some partitions that also meet a condition.</summary>
+    /// <exception cref="SegmentNotReadyException">The store lacks a partition, is not applied up to the pin, or is being filled.</exception>
     public async IAsyncEnumerable<BasePages> ReadAsync(
-        SnapshotPin pin, KeyRange range, [EnumeratorCancellation] CancellationToken cancellation)
+        string id, KeyRange range, Partitions partitions, Predicate<PageKey>? only, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        pin = ledger.BeginPinnedRead(pin.Id);
+        var pin = ledger.BeginPinnedRead(id);
         var started = new Queue<Task<BasePages>>();
         try
         {
@@ -26,7 +31,7 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
             for (KeyRange? rest = range; rest is not null;)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var scan = InStore(pin, store => new PageScan(store, pin.At, rest.Value));
+                var scan = InStore(pin, store => new PageScan(store, pin.At, rest.Value, partitions, only));
                 rest = scan.Rest;
 
                 // The caller's thread has the priority of background work; the pool's threads do not.
@@ -68,7 +73,8 @@ internal sealed class LocalBasePages(SegmentContext context, SegmentLedger ledge
         if (context.Hydration.Current is not null)
         {
             throw new SegmentNotReadyException(
-                NotReadyReason.NotApplied, $"{context.Name} is still being restored; a base backup follows when it has all pages");
+                NotReadyReason.NotApplied,
+                $"{context.Name} is itself being copied from a snapshot; its pages can be copied when that is done");
         }
 
         var result = read(lease.Store);

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Storage.Pages;
 using Redoubt.Wal;
 
@@ -16,10 +17,11 @@ internal sealed class PageScan
     private ulong[] _versions = [];
 
     /// <summary>Lists the first pages of a range that may exist at an LSN.</summary>
-    public PageScan(PageStore store, ulong at, KeyRange range)
+    public PageScan(PageStore store, ulong at, KeyRange range, Partitions partitions, Predicate<PageKey>? only = null)
     {
         _at = at;
         using var view = new PageView(store, walk: true);
+        view.Require(partitions);
         var next = view.FirstPage(range.First, at, out bool isOld);
         for (int looked = 0; next is { } key && range.Contains(key); next = view.NextPage(key, at, out isOld))
         {
@@ -29,7 +31,7 @@ internal sealed class PageScan
                 break;
             }
 
-            if (isOld && !key.IsSlru)
+            if (isOld && !key.IsSlru && partitions.Holds(key) && only?.Invoke(key) != false)
             {
                 _keys.Add(key);
             }

@@ -14,6 +14,9 @@ public enum NotReadyReason
 
     /// <summary>It is new, or its disk was lost, and it has not caught up with the volume.</summary>
     Joining,
+
+    /// <summary>Its page store does not hold the page's partition.</summary>
+    NotHeld,
 }
 
 /// <summary>The segment refuses, and loses nothing by it: ask another one, or again later.</summary>

@@ -106,6 +106,7 @@ internal sealed class GuardInterceptor(StorageOptions options, DrillState drills
         NotReadyReason.Joining => Refusal.Joining,
         NotReadyReason.NotApplied => Refusal.NotApplied,
         NotReadyReason.Incomplete => Refusal.Incomplete,
+        NotReadyReason.NotHeld => Refusal.Partition,
         _ => Refusal.Unsettled,
     };
 }

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Sockets;
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
 using Redoubt.Storage.LogFiles;
 using Redoubt.Storage.Volumes;
 
@@ -26,7 +28,15 @@ internal static class LogStreamHandler
 
         // A compute of release 0.2.0 hears where members are only when it greets.
         var greeted = hello is { Vote: not null, Run: 0 } ? segment.Core.Ledger.Configuration : null;
+        if (hello.Run == 0 && segment.Core.Ledger.Configuration.IsDivided())
+        {
+            // It would outrun the holders, and ask the wrong copies for pages.
+            throw new SegmentNotReadyException(
+                NotReadyReason.Joining, "this volume has three copies of each page, which the compute's release does not know; upgrade it");
+        }
+
         var session = segment.OpenAppend(hello.Epoch, hello.Vote);
+        segment.HadOlderWriter = hello.Run == 0;
         using var acks = new LogStreamAcks(segment, session, channel, drills);
         try
         {

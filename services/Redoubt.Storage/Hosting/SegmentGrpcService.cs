@@ -138,6 +138,8 @@ internal sealed class SegmentGrpcService(SegmentHost host) : SegmentService.Segm
     {
         var state = new ProcessState { Name = host.Name, Zone = host.Zone, Index = (uint)host.Index };
         state.Segments.AddRange(volume.Segments.Select(s => StateOf(s)));
+        state.CanDividePages = !host.Volumes.Exists(v => v.Segments.Exists(s => s is { HadOlderWriter: true, HasWriter: true }));
+        state.IncompleteBranches = (uint)host.Branches.Members.Incomplete;
         return state;
     }
 

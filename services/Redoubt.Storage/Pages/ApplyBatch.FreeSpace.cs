@@ -7,7 +7,7 @@ namespace Redoubt.Storage.Pages;
 internal sealed partial class ApplyBatch
 {
     /// <remarks>The map's fork grows with the heap, as PostgreSQL's redo makes it grow, so that a data directory is made with a map.</remarks>
-    private void MarkSpace(in BlockChange change)
+    private void MarkSpace(in BlockChange change, bool isHeld)
     {
         var effect = HeapSpace.Of(change);
         if (effect == SpaceEffect.None)
@@ -16,9 +16,13 @@ internal sealed partial class ApplyBatch
         }
 
         var key = change.Key;
-        var bit = HeapStripe.Bit(key.Block);
-        ref var marks = ref CollectionsMarshal.GetValueRefOrAddDefault(_marks, HeapStripe.Of(key), out _);
-        marks |= new StaleBlocks(bit, effect == SpaceEffect.Freed ? bit : 0);
+        if (isHeld)
+        {
+            var bit = HeapStripe.Bit(key.Block);
+            ref var marks = ref CollectionsMarshal.GetValueRefOrAddDefault(_marks, HeapStripe.Of(key), out _);
+            marks |= new StaleBlocks(bit, effect == SpaceEffect.Freed ? bit : 0);
+        }
+
         Grow(new PageKey(key.Rel, Fork.FreeSpaceMap, FreeSpaceMap.BlocksFor(key.Block) - 1));
     }
 

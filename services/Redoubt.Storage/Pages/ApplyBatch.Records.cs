@@ -148,14 +148,16 @@ internal sealed partial class ApplyBatch
         });
         var reader = new PageReader(_version);
         var page = new byte[PageRedo.PageSize];
+        _store.Parent?.Limit(_store);
         using var view = new PageView(_store, scan: true);
+        view.Require(view.Held);
         foreach (var (rel, fork, blocks) in sizes)
         {
             var target = new RelFileLocator(database, rel.RelNumber);
             SetSize(target, fork, blocks);
             foreach (var key in KeysOf(view, rel, fork, blocks, at))
             {
-                if (reader.Read(view, key, at, page))
+                if (view.Held.Holds(key) && reader.Read(view, key, at, page))
                 {
                     _ordinal = 0;
                     PutImage(key with { Rel = target }, page);

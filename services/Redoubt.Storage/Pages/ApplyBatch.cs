@@ -154,6 +154,7 @@ internal sealed partial class ApplyBatch : IDisposable
 
     private void Write()
     {
+        _store.Held.Record();
         _store.FreeSpace.Write(_batch, _marks);
         _marks.Clear();
         _batch.Clear();
@@ -181,12 +182,20 @@ internal sealed partial class ApplyBatch : IDisposable
             return;
         }
 
+        if (!_store.Held.Now.Holds(key))
+        {
+            // Sizes are the same on all copies.
+            Grow(key);
+            MarkSpace(change, isHeld: false);
+            return;
+        }
+
         bool first = (change.Flags & (BlockChangeFlags.WillInit | BlockChangeFlags.ApplyImage)) != 0
             || (change.Rmgr == BlockChange.Implicit
                 && (ImplicitChange)change.Info is ImplicitChange.SlruZeroPage or ImplicitChange.Import);
         _batchBytes += RunFor(key, first).Add(_lsn, change);
         _ordinal++;
-        MarkSpace(change);
+        MarkSpace(change, isHeld: true);
     }
 
     /// <summary>The run that the page's next change goes to. The fork grows with a run's beginning: what makes it smaller ends all runs.</summary>
@@ -255,6 +264,11 @@ internal sealed partial class ApplyBatch : IDisposable
     /// <remarks>For pages of which this batch has no run.</remarks>
     private void PutImage(in PageKey key, ReadOnlySpan<byte> page)
     {
+        if (!_store.Held.Now.Holds(key))
+        {
+            return;
+        }
+
         Span<byte> rowKey = stackalloc byte[StoreKeys.PageLength];
         StoreKeys.WritePage(rowKey, key, _lsn, _ordinal++);
         page.CopyTo(_image.AsSpan(RowValue.HeaderLength));

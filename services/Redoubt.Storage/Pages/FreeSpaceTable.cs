@@ -289,7 +289,7 @@ internal sealed class FreeSpaceTable(PageStore store)
                 var key = new PageKey(stripe.Rel, Fork.Main, block);
                 try
                 {
-                    if (block < size && _reader.Read(view, key, ulong.MaxValue, page))
+                    if (block < size && view.Held.Holds(key) && _reader.Read(view, key, ulong.MaxValue, page))
                     {
                         row.Set(block, FreeSpaceMap.Category(HeapSpace.FreeBytes(page)));
                         made++;

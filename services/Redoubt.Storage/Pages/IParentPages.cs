@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Wal;
 
@@ -9,6 +10,9 @@ internal interface IParentPages
     /// <summary>Id of the pin, which is the branch's volume id.</summary>
     string PinId { get; }
 
+    /// <summary>The partitions that the parent and its ancestors hold; all while that is not known.</summary>
+    Partitions Held => Partitions.All;
+
     /// <summary>The parent's store, with all WAL up to the pin applied.</summary>
     /// <exception cref="SegmentNotReadyException">This copy cannot read at the pin now.</exception>
     ParentLease Acquire();
@@ -16,6 +20,11 @@ internal interface IParentPages
     /// <summary>To be asked after a view of the store was taken: until then the pin's versions could still be collected.</summary>
     /// <exception cref="SegmentNotReadyException">The pin is gone, or another store counts.</exception>
     void RequireHeld(in ParentLease lease);
+
+    /// <summary>Narrows a store of the branch to the partitions that the parent holds, or should hold.</summary>
+    void Limit(PageStore branch)
+    {
+    }
 
     /// <summary>Tells the parent that its store is corrupt. It repairs itself in the background.</summary>
     /// <param name="key">The page that could not be made; null: none in particular.</param>

@@ -42,7 +42,9 @@ internal sealed class PackedReader(PgVersion version, PageHeat heat, int longCha
                 var key = keys[i];
                 bool follows = i > 0 && IsNext(keys[i - 1], key), isScan = follows || (i + 1 < keys.Length && IsNext(key, keys[i + 1]));
                 var packed = reply.Slice(length + PageStream.PackedPrefixLength, PackedPage.MostBytes);
-                int size = isScan ? 0 : hot?.TryGet(at, key, packed) ?? 0;
+
+                // A page in memory is not told of changes once its partition is given up.
+                int size = isScan || !at.Store.Held.Now.Holds(key) ? 0 : hot?.TryGet(at, key, packed) ?? 0;
                 if (size > 0)
                 {
                     Hits++;

@@ -52,6 +52,7 @@ internal sealed class PageReader(PgVersion version)
     public bool Read(in PageView view, in PageKey key, ulong readPoint, Span<byte> page)
     {
         Reset();
+        view.Require(key);
         ulong floor = view.Floor(key, readPoint);
         var iterator = view.Rows;
         Span<byte> seek = stackalloc byte[StoreKeys.PageLength];
@@ -125,6 +126,7 @@ internal sealed class PageReader(PgVersion version)
     {
         bool isParentThere = isThere && _isParentThere;
         Reset();
+        view.Require(key);
         ulong floor = view.Floor(key, readPoint);
         var iterator = view.Rows;
         Span<byte> seek = stackalloc byte[StoreKeys.PageLength];

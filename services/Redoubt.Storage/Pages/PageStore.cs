@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using Redoubt.Protocol;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
 
@@ -31,6 +32,7 @@ internal sealed class PageStore : IDisposable
     {
         (Folder, _rows) = (folder, rows);
         FreeSpace = new FreeSpaceTable(this);
+        Held = new HeldPartitions(rows, rows is RocksDb ? folder : null);
     }
 
     public string Folder { get; }
@@ -55,6 +57,9 @@ internal sealed class PageStore : IDisposable
 
     /// <summary>No other store of the process has this number, and it changes when cuts are forgotten: <see cref="HotPages"/> of another era are void.</summary>
     public long Era => Volatile.Read(ref _era);
+
+    /// <summary>Whose pages it has.</summary>
+    public HeldPartitions Held { get; }
 
     /// <summary>Room on heap pages.</summary>
     public FreeSpaceTable FreeSpace { get; }
@@ -232,6 +237,7 @@ internal sealed class PageStore : IDisposable
 
         Files.Checkpoint(folder);
         StoreFormat.Mark(folder);
+        StoreFormat.Mark(folder, Held.Now == Partitions.All ? StoreFormat.Full : StoreFormat.Current);
     }
 
     /// <inheritdoc cref="RocksDb.VerifyTables"/>
@@ -248,6 +254,9 @@ internal sealed class PageStore : IDisposable
 
     /// <inheritdoc cref="RocksDb.MergeNewTables"/>
     public void MergeNewTables() => Files.MergeNewTables();
+
+    /// <inheritdoc cref="RocksDb.CompactAll"/>
+    public void CompactAll(Func<long> freeBytes, CancellationToken cancellation) => (_rows as RocksDb)?.CompactAll(freeBytes, cancellation);
 
     /// <inheritdoc cref="RocksDb.CollectBlobs"/>
     public void CollectBlobs(long freeBytes) => Files.CollectBlobs(freeBytes);
@@ -392,6 +401,7 @@ internal sealed class PageStore : IDisposable
     private PageStore Load()
     {
         LoadCuts();
+        Held.Load();
         FlushedApplied = ReadApplied();
         Stamps.StampAll(FlushedApplied);
         return this;

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Rocks;
 using Redoubt.Wal;
@@ -19,16 +20,42 @@ internal readonly struct PageView : IDisposable
         // The cuts first: collecting removes rows before it removes the cut that hides them.
         _cuts = store.Cuts;
         Rows = walk ? store.NewWalk() : store.NewIterator(scan);
+        Held = store.Held.Now;
     }
 
     /// <summary>A cursor over all rows of this store, hidden ones too. What reads a page moves it.</summary>
     public Iterator Rows { get; }
+
+    /// <summary>The partitions whose rows are all in this view.</summary>
+    public Partitions Held { get; }
 
     /// <summary>Null: the store is no branch's.</summary>
     public ParentView? Parent { get; }
 
     /// <inheritdoc cref="CutTable.Floor"/>
     public ulong Floor(in PageKey key, ulong readPoint) => _cuts.Floor(key, readPoint);
+
+    /// <summary>Comes before a page is read: one that is not held has no rows, and would be taken for zeros.</summary>
+    /// <exception cref="SegmentNotReadyException">It is not held.</exception>
+    public void Require(in PageKey key)
+    {
+        if (!Held.Holds(key))
+        {
+            throw HeldPartitions.Refusal(Held, key);
+        }
+    }
+
+    /// <summary>Comes before pages are listed. The list may also have pages of other partitions, which the caller leaves out.</summary>
+    /// <exception cref="SegmentNotReadyException">This store, or an ancestor, lacks some of them.</exception>
+    public void Require(Partitions listed)
+    {
+        if (!Held.Covers(listed))
+        {
+            throw HeldPartitions.Refusal(Held, listed);
+        }
+
+        Parent?.Open().View.Require(listed);
+    }
 
     /// <summary>The first page at or after a key that has rows, here or in an ancestor; null: there is none.</summary>
     /// <param name="from">The key.</param>

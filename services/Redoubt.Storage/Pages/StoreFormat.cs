@@ -12,7 +12,11 @@ namespace Redoubt.Storage.Pages;
 /// </remarks>
 internal static class StoreFormat
 {
-    public const int Current = 1;
+    /// <summary>Of a store that holds all pages.</summary>
+    public const int Full = 1;
+
+    /// <summary>Of one that holds only some partitions. An earlier program would read the other pages as zeros.</summary>
+    public const int Current = 2;
     private const string Prefix = "format-";
 
     /// <summary>Why this program must not open the store; null when it may, or when there is none.</summary>
@@ -25,15 +29,18 @@ internal static class StoreFormat
         return format > Current ? $"page store {folder} has format {format}; this program reads up to {Current}: use a newer one." : null;
     }
 
-    /// <summary>Records, durably, that the store in a folder has the current format.</summary>
+    /// <summary>Records, durably, that the store in a folder has a format.</summary>
     /// <exception cref="IOException">The file cannot be made.</exception>
-    public static void Mark(string folder)
+    public static void Mark(string folder, int format = Full)
     {
-        string path = Path.Combine(folder, $"{Prefix}{Current}");
+        string path = Path.Combine(folder, $"{Prefix}{format}");
         if (!File.Exists(path))
         {
             File.WriteAllBytes(path, []);
             NativeIo.SyncDirectory(folder);
         }
     }
+
+    /// <summary>The store holds all pages again.</summary>
+    public static void MarkFull(string folder) => File.Delete(Path.Combine(folder, $"{Prefix}{Current}"));
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pacing;
 
@@ -12,6 +14,7 @@ internal sealed class PeerSet : IDisposable
     private readonly List<Peer> _peers;
     private readonly string _volume;
     private readonly ConcurrentDictionary<(int Copy, int Group), ulong> _known = [];
+    private readonly ConcurrentDictionary<int, SegmentState> _reports = [];
 
     public PeerSet(StorageOptions options, DrillState drills, WorkBudget? budget = null)
     {
@@ -60,16 +63,19 @@ internal sealed class PeerSet : IDisposable
                 .ConfigureAwait(false);
             if (state.Epoch > 0 && (state.Membership < peer.Restored || state.Abandoned))
             {
+                _reports.TryRemove(peer.Index, out _);
                 return null;
             }
 
             _known[(peer.Index, group)] = state.Scl;
+            _reports[peer.Index] = state;
             Follow(state.Configuration);
             Heard?.Invoke(state);
             return state;
         }
         catch (RpcException)
         {
+            _reports.TryRemove(peer.Index, out _);
             peer.Failed();
             return null;
         }
@@ -77,6 +83,13 @@ internal sealed class PeerSet : IDisposable
 
     /// <summary>The lowest SCL among the other copies as they last said; 0 while one of them has not, the highest number when there are no others.</summary>
     public ulong KnownScl(int group) => _peers.Count == 0 ? ulong.MaxValue : _peers.Min(p => _known.GetValueOrDefault((p.Index, group)));
+
+    /// <summary>Of a volume with one group: what a copy said when it was last asked; null: it did not answer.</summary>
+    public SegmentState? LastReport(int copy) => _reports.GetValueOrDefault(copy);
+
+    /// <summary>The other copies that should hold some partitions.</summary>
+    public IEnumerable<Peer> AssignedAll(VolumeConfiguration? configuration, Partitions partitions) =>
+        _peers.Where(p => configuration.AssignedTo(p.Index).Covers(partitions));
 
     /// <inheritdoc cref="Peer.CloseIfUnused"/>
     public void CloseUnused() => _peers.ForEach(p => p.CloseIfUnused());

@@ -146,10 +146,19 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
         long rate = source.Rate(context.Options);
         SortedFile? file = null;
         var taking = Task.CompletedTask;
+        var held = Held();
         try
         {
-            foreach (var chunk in pages.AllAsync(_cursor, cancellation).ToBlockingEnumerable(cancellation))
+            var chunks = held == Partitions.None ? [new PageImages(default, default, IsLast: true)]
+                : pages.AllAsync(_cursor, held, cancellation).ToBlockingEnumerable(cancellation);
+            foreach (var chunk in chunks.Select(all => all.Only(held)))
             {
+                if (Held() != held)
+                {
+                    // It goes on from the last durable page, with the partitions that are left.
+                    return true;
+                }
+
                 if (rate > 0)
                 {
                     cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds((double)chunk.Pages.Length * PageRedo.PageSize / rate));
@@ -252,6 +261,12 @@ internal sealed class Hydration(SegmentContext context, SegmentLedger ledger, St
             // A crash leaves the files: it must not take back where the copy stands.
             store.Flush();
         }
+    }
+
+    private Partitions Held()
+    {
+        using var lease = slot.Acquire();
+        return lease.Store.Held.Record();
     }
 
     private void RequireSame(PageStore store)

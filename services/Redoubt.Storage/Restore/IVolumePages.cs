@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -22,6 +23,10 @@ internal interface IVolumePages
 
     /// <summary>All pages of relations in key order, from the one after a key on (17 bytes; empty: from the first). Keys and pages are good until the next ones are asked for.</summary>
     IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation);
+
+    /// <summary>The same, but it may leave out the pages of other partitions.</summary>
+    IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, Partitions wanted, CancellationToken cancellation) =>
+        AllAsync(after, cancellation);
 
     /// <summary>Log frames from an LSN on (0: the pages' LSN); the first may begin earlier, and the last may reach beyond <see cref="LogEnd"/>.</summary>
     IAsyncEnumerable<ReadOnlyMemory<byte>> LogAsync(ulong from, CancellationToken cancellation);

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Wal;
 
 namespace Redoubt.Storage.Restore;
@@ -6,4 +7,27 @@ namespace Redoubt.Storage.Restore;
 /// <param name="Keys">n × 17 bytes.</param>
 /// <param name="Pages">As many, as <see cref="PackedPage"/> has them: as they are, or packed.</param>
 /// <param name="IsLast">There are no more behind them.</param>
-internal readonly record struct PageImages(ReadOnlyMemory<byte> Keys, ReadOnlyMemory<ReadOnlyMemory<byte>> Pages, bool IsLast);
+internal readonly record struct PageImages(ReadOnlyMemory<byte> Keys, ReadOnlyMemory<ReadOnlyMemory<byte>> Pages, bool IsLast)
+{
+    /// <summary>Those of some partitions.</summary>
+    public PageImages Only(Partitions partitions)
+    {
+        if (partitions == Partitions.All)
+        {
+            return this;
+        }
+
+        var (keys, pages) = (new List<byte>(), new List<ReadOnlyMemory<byte>>());
+        for (int i = 0; i < Pages.Length; i++)
+        {
+            var key = Keys.Span.Slice(i * PageKey.EncodedLength, PageKey.EncodedLength);
+            if (partitions.Holds(PageKey.Read(key)))
+            {
+                keys.AddRange(key);
+                pages.Add(Pages.Span[i]);
+            }
+        }
+
+        return new PageImages(keys.ToArray(), pages.ToArray(), IsLast);
+    }
+}

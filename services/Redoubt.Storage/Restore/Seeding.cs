@@ -185,7 +185,7 @@ internal static class Seeding
     /// <param name="store">Empty.</param>
     /// <param name="batch">Empty.</param>
     /// <param name="chunks">At the first one.</param>
-    private static async Task WriteBaseAsync(PageStore store, WriteBatch batch, IAsyncEnumerator<BaseChunk> chunks)
+    public static async Task WriteBaseAsync(PageStore store, WriteBatch batch, IAsyncEnumerator<BaseChunk> chunks)
     {
         var first = chunks.Current;
         bool complete;

@@ -99,7 +99,8 @@ internal static class SeedingLog
         using var batch = new WriteBatch();
         foreach (var chunk in pages.AllAsync(default, cancellation).ToBlockingEnumerable(cancellation))
         {
-            StoreRows.PutImages(batch, at, chunk.Keys.Span, chunk.Pages.Span);
+            var held = chunk.Only(store.Held.Record());
+            StoreRows.PutImages(batch, at, held.Keys.Span, held.Pages.Span);
             store.Write(batch);
             batch.Clear();
             progress.Copied(chunk.Pages.Length);

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Wal;
 
@@ -36,9 +37,14 @@ internal sealed class SnapshotPages(SnapshotService.SnapshotServiceClient client
         return [.. pages.Select((page, i) => reply.Found[i] == 1 ? page : default)];
     }
 
-    public async IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
+    public IAsyncEnumerable<PageImages> AllAsync(ReadOnlyMemory<byte> after, CancellationToken cancellation) =>
+        AllAsync(after, Partitions.All, cancellation);
+
+    public async IAsyncEnumerable<PageImages> AllAsync(
+        ReadOnlyMemory<byte> after, Partitions partitions, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
     {
         var request = new FetchPinnedPagesRequest { Segment = segment, Pin = pin, After = ByteString.CopyFrom(after.Span) };
+        request.SkippedPartitions = partitions.Absent;
         if (only is { } wanted)
         {
             (request.OnlyGroup, request.OfGroups) = ((uint)wanted.Group, (uint)wanted.Groups);

@@ -18,6 +18,7 @@ internal sealed unsafe class RocksDb : IRowStore
     private const uint CacheHit = 1;
     private const int CountersOnly = 1;
     private const int UniversalCompaction = 1;
+    private const byte RewriteLowestLevel = 3; // BottommostLevelCompaction::kForceOptimized
     private const nuint DeletionWindow = 4096;
     private const double MuchGarbage = 0.4;
     private const double LittleGarbage = 0.2;
@@ -203,6 +204,35 @@ internal sealed unsafe class RocksDb : IRowStore
 
     /// <summary>From the next <see cref="FitMerges"/> on, the new tables that are there now wait for no other.</summary>
     public void MergeNewTables() => _mergesAtOnce = true;
+
+    /// <summary>Frees the space of all deleted rows now; waits for it. Half of a store may be deleted in runs too short to start a merge.</summary>
+    /// <param name="freeBytes">Of the disk.</param>
+    /// <param name="cancellation">Ends it. The database compacts nothing on request afterwards.</param>
+    public void CompactAll(Func<long> freeBytes, CancellationToken cancellation)
+    {
+        using var ending = cancellation.Register(() => RocksNative.rocksdb_disable_manual_compaction(Handle));
+        nint options = RocksNative.rocksdb_compactoptions_create();
+        try
+        {
+            // The first pass finds out which values in blob files are garbage. Each further one moves as many others as there is room for.
+            for (long before = long.MaxValue, garbage; ; before = garbage)
+            {
+                RocksNative.rocksdb_compact_range_opt(Handle, options, null, 0, null, 0);
+                cancellation.ThrowIfCancellationRequested();
+                if ((garbage = GetNumber("rocksdb.live-blob-file-garbage-size") ?? 0) == 0 || garbage >= before)
+                {
+                    return;
+                }
+
+                CollectBlobs(freeBytes());
+                RocksNative.rocksdb_compactoptions_set_bottommost_level_compaction(options, RewriteLowestLevel);
+            }
+        }
+        finally
+        {
+            RocksNative.rocksdb_compactoptions_destroy(options);
+        }
+    }
 
     /// <summary>Takes over a file of rows as it is: they are durable then. They stand below all that the database has, so that nothing needs to be merged with them; above it,
     /// where a file of the same keys was taken before.</summary>

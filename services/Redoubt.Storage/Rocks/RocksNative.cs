@@ -180,6 +180,21 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_options_set_blob_gc_force_threshold(nint options, double part);
 
     [LibraryImport(Library)]
+    public static partial nint rocksdb_compactoptions_create();
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_destroy(nint options);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_set_bottommost_level_compaction(nint options, byte how);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compact_range_opt(nint db, nint options, byte* first, nuint firstLength, byte* end, nuint endLength);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_disable_manual_compaction(nint db);
+
+    [LibraryImport(Library)]
     public static partial void rocksdb_set_options(nint db, int count, byte** names, byte** values, byte** error);
 
     [LibraryImport(Library)]

@@ -1,3 +1,4 @@
+using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Segments;
@@ -11,7 +12,13 @@ internal interface IStoreRebuild
     /// <summary>Copies the peer's pages and makes them count.</summary>
     /// <param name="source">The peer.</param>
     /// <param name="learn">Learns of the truncations by which the peer's pages are made; before they count.</param>
-    /// <param name="peersLogFrom">Where the oldest log of the peers begins.</param>
+    /// <param name="plan">What must be kept.</param>
     /// <param name="cancellation">Ends it; what was copied is kept.</param>
-    Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation);
+    Task RunAsync(Peer source, Func<Task> learn, RebuildPlan plan, CancellationToken cancellation);
+
+    /// <summary>Only copies the peer's pages, into the folder <c>rebuild</c>, and opens them.</summary>
+    Task<PageStore> CopyAsync(Peer source, CancellationToken cancellation);
+
+    /// <summary>Opens an empty store in that folder.</summary>
+    PageStore OpenEmpty();
 }

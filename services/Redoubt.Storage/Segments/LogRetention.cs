@@ -1,4 +1,5 @@
 using Redoubt.Storage.Disks;
+using Redoubt.Storage.Peers;
 
 namespace Redoubt.Storage.Segments;
 
@@ -24,6 +25,9 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     /// <summary>From which LSN on, and when that was said last. Each ends by itself: a later rebuild does not keep an earlier one's log.</summary>
     private readonly Dictionary<ulong, long> _promises = [];
 
+    /// <summary>Where all, and where two, holders of the partitions that this copy lacks have flushed (<see cref="Holders"/>).</summary>
+    public Func<(ulong All, ulong Two)> HoldersFlushed { get; init; } = () => (ulong.MaxValue, ulong.MaxValue);
+
     /// <summary>Bytes of log that copies which are behind may hold, at most.</summary>
     public long Budget
     {
@@ -46,6 +50,13 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     public int Spares => options.LogFilesGrowTo > 0 ? 0
         : disk.Room.State < DiskState.Tight ? (int)Math.Clamp(Budget / 4 / options.LogFileBytes, 2, 8)
         : disk.Room.State == DiskState.Tight ? 1 : 0;
+
+    /// <summary>The retention of a segment.</summary>
+    public static LogRetention Of(SegmentContext context, DiskSpace disk, SegmentLedger ledger, PeerSet peers, bool archives) => new(
+        context.Options, disk, () => Math.Min(peers.KnownScl(context.Group), archives ? ledger.Archived : ulong.MaxValue))
+    {
+        HoldersFlushed = () => new Holders(ledger.Configuration, context.Options.Index, peers.LastReport).Flushed(ledger.Pages.Held),
+    };
 
     /// <summary>So much log is there that how far other copies are decides what goes.</summary>
     public static bool IsLong(StorageOptions options, long bytes) => bytes > (UsualFiles + 2L) * options.LogFileBytes;
@@ -73,7 +84,13 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
             }
         }
 
-        return end => end > slots ? ofSlots : end > wanted ? budget : usual;
+        // A third holder is waited for as a slot is, and then becomes stale. The second is waited for, even on a full disk.
+        return end => HoldersFlushed() switch
+        {
+            var (_, two) when end > two => long.MaxValue,
+            var (all, _) when end > Math.Min(slots, all) => ofSlots,
+            _ => end > wanted ? budget : usual,
+        };
     }
 
     /// <summary>A copy takes pages as of an LSN: it will want the log from there on.</summary>

@@ -116,7 +116,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         try
         {
             PageKey? after = null;
-            while (ChecksumSome(ref after, request.ReadPoint, request.CompleteAt) is { } chunk)
+            while (ChecksumSome(ref after, request.ReadPoint, request.CompleteAt, Partitions.AllBut(request.SkippedPartitions)) is { } chunk)
             {
                 cancellation.ThrowIfCancellationRequested();
                 yield return chunk;
@@ -237,11 +237,12 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         return damaged;
     }
 
-    private PageChecksums? ChecksumSome(ref PageKey? after, ulong readPoint, ulong completeAt)
+    private PageChecksums? ChecksumSome(ref PageKey? after, ulong readPoint, ulong completeAt, Partitions wanted)
     {
         const int PagesPerChunk = 1024;
         using var lease = Acquire(completeAt);
         using var view = new PageView(lease.Store, scan: true);
+        view.Require(wanted);
         var keys = new byte[PagesPerChunk * PageKey.EncodedLength];
         var crcs = new byte[PagesPerChunk * 4];
         int looked = 0, count = 0;
@@ -250,7 +251,7 @@ internal sealed class PageReads(SegmentContext context, SegmentLedger ledger, St
         for (; looked < PagesPerChunk && view.NextPage(after, readPoint, out _) is { } key; looked++)
         {
             after = key;
-            if (reader.Read(view, key, readPoint, page))
+            if (wanted.Holds(key) && reader.Read(view, key, readPoint, page))
             {
                 key.Write(keys.AsSpan(count * PageKey.EncodedLength));
                 BinaryPrimitives.WriteUInt32LittleEndian(crcs.AsSpan(count * 4), Crc32C.Compute(page));

@@ -36,7 +36,8 @@ internal sealed class PageRepair(SegmentContext context, SegmentLedger ledger, S
         }
 
         // The channel to a peer that has just come back fails calls until it reconnects: before the page counts as lost, that is waited for.
-        foreach (var (peer, waits) in peers.All.Select(p => (p, false)).Concat(peers.All.Select(p => (p, true))))
+        List<Peer> holders = [.. peers.AssignedAll(ledger.Configuration, Partitions.Of(key))];
+        foreach (var (peer, waits) in holders.Select(p => (p, false)).Concat(holders.Select(p => (p, true))))
         {
             if (await AskAsync(peer, key, at, page, cancellation, waits).ConfigureAwait(false) is not { } found)
             {

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
@@ -22,6 +23,8 @@ internal sealed class ParentSegment(
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(200);
 
     public string PinId => pinId;
+
+    public Partitions Held => slot.Peek()?.Held ?? Partitions.All;
 
     /// <summary>Whether the root still lacks pages of the volume that it is restored from.</summary>
     public HydrationState Hydration => context.Hydration;
@@ -114,6 +117,8 @@ internal sealed class ParentSegment(
             throw Refusal("has replaced its page store during a read at the pin");
         }
     }
+
+    public void Limit(PageStore branch) => ledger.WithAssignment((_, assigned) => branch.Held.Narrow(Held | assigned));
 
     public void FoundCorruption(PageKey? key, StoreCorruptException error)
     {

@@ -136,7 +136,8 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
 
         // Nobody votes yet in a volume of an older release, and its first configuration may need this copy.
         var others = states.Where(s => s.State.Joined && s.State.State != SegmentStates.Failed).Select(s => s.State.Vote).ToList();
-        bool canLeave = (quorum.Generation == 0 ? others.Count : quorum.Count(others)) >= quorum.Needed(QuorumKind.Write);
+        bool canLeave = (quorum.Generation == 0 ? others.Count : quorum.Count(others)) >= quorum.Needed(QuorumKind.Write)
+            && HoldersOf(states).CanSpare();
         if (canLeave != ledger.IsQuarantined)
         {
             ledger.Quarantine(canLeave ? context.Trust.Message : null);
@@ -241,7 +242,7 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
             bool rebuild = ledger.Need() == PeerNeed.Pages;
             var ahead = states.Where(s => s.State.Scl > ledger.Scl && s.State.Epoch > 0).OrderByDescending(s => s.State.Scl).ToArray();
             var reach = ahead.Where(s => s.State.LogStart <= ledger.Scl).ToArray();
-            if (rebuild || (ahead.Length > 0 && reach.Length == 0 && !ledger.TryBeginLogAt(ahead.Min(s => s.State.LogStart))))
+            if (rebuild || (ahead.Length > 0 && reach.Length == 0 && !TrySkipLog(states, ahead.Min(s => s.State.LogStart))))
             {
                 await RebuildAsync(states, cancellation).ConfigureAwait(false);
                 return;
@@ -302,27 +303,34 @@ internal sealed class PeerSync(SegmentContext context, SegmentLedger ledger, Pee
         }
     }
 
+    private Holders HoldersOf(List<(Peer Peer, SegmentState State)> states) => new(ledger.Configuration, context.Options.Index, states);
+
+    /// <summary>False: pages have to be copied. A copy that must not skip the log yet waits for a peer that has it.</summary>
+    private bool TrySkipLog(List<(Peer Peer, SegmentState State)> states, ulong to) =>
+        HoldersOf(states).AllowLogFrom(to) ? ledger.TryBeginLogAt(to) : ledger.Applied >= to;
+
     private async Task RebuildAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
     {
-        int begunFrom = rebuilding.BegunFrom();
-        var source = states.Where(s => s.State.Joined && !s.State.Hydrating && s.State.State != SegmentStates.Failed && s.State.Applied > 0)
-            .OrderBy(s => _failedSources[s.Peer.Index]).ThenByDescending(s => s.State.PinsHeld).ThenByDescending(s => s.Peer.Index == begunFrom)
-            .ThenByDescending(s => s.State.Applied).Select(s => s.Peer).FirstOrDefault();
-        if (source is null)
+        if (RebuildSource.Choose(states, ledger.State(), HoldersOf(states), ledger.Assigned, isRoot: context.Seat is null,
+                copy => _failedSources[copy], rebuilding.BegunFrom()) is not var (source, plan)
+            || !ledger.RebuildFolder.Wait(0, cancellation))
         {
             return;
         }
 
         try
         {
-            ulong peersLogFrom = states.Where(s => s.State.Joined).Min(s => s.State.LogStart);
-            await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), peersLogFrom, cancellation).ConfigureAwait(false);
+            await rebuilding.RunAsync(source, () => LearnAsync(source, cancellation), plan, cancellation).ConfigureAwait(false);
             Array.Clear(_failedSources);
         }
         catch (StoreCorruptException)
         {
             _failedSources[source.Index]++;
             throw;
+        }
+        finally
+        {
+            ledger.RebuildFolder.Release();
         }
 
         // The log that came while pages were copied.

@@ -23,6 +23,7 @@ internal static class PinMessages
                 Pins = { pins.Select(p => p.ToMessage()) },
                 Digest = index.Digest.Bytes,
                 NowUnixMs = ledger.NowUnixMs(),
+                AbsentPartitions = ledger.Pages.Held.Absent,
             };
         });
         reply.Vote = vote;

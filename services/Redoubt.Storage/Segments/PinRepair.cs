@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
@@ -80,7 +81,8 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
         {
             var states = await peers.StatesAsync(context.Group, CancellationToken.None).ConfigureAwait(false);
             uint held = ledger.State().PinsHeld;
-            if (states.Exists(s => s.State is { Joined: true, Hydrating: false } && s.State.PinsHeld == s.State.Pins && s.State.Pins > held)
+            if (states.Exists(s => s.State is { Joined: true, Hydrating: false } && s.State.PinsHeld == s.State.Pins && s.State.Pins > held
+                    && s.State.Pages().Covers(ledger.Assigned))
                 && ledger.FindPin(pin.Id) is { DeletedUnixMs: 0, IsHeld: false } && ledger.SuspectStore())
             {
                 context.BackgroundFailed($"the page store lacks versions at {new Lsn(pin.At)} that branch {pin.Id} reads; it is rebuilt");
@@ -118,7 +120,8 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
             context.Logger.CorruptionFound(context.Group, "page store", error);
 
             // The channel to a peer that has just come back fails calls until it reconnects.
-            foreach (var (peer, waits) in peers.All.Select(p => (p, false)).Concat(peers.All.Select(p => (p, true))))
+            List<Peer> holders = [.. peers.AssignedAll(ledger.Configuration, Partitions.Of(key))];
+            foreach (var (peer, waits) in holders.Select(p => (p, false)).Concat(holders.Select(p => (p, true))))
             {
                 if ((page = await AskAsync(peer, key, pin, waits).ConfigureAwait(false)) is not null)
                 {
@@ -155,7 +158,13 @@ internal sealed class PinRepair(SegmentContext context, SegmentLedger ledger, St
     {
         var bytes = new byte[PageKey.EncodedLength];
         key.Write(bytes);
-        var ask = new GetPinnedPagesRequest { Segment = peers.Id(context.Group), Pin = pin.Id, Keys = ByteString.CopyFrom(bytes) };
+        var ask = new GetPinnedPagesRequest
+        {
+            Segment = peers.Id(context.Group),
+            Pin = pin.Id,
+            Keys = ByteString.CopyFrom(bytes),
+            OwnOnly = true,
+        };
         try
         {
             var options = new CallOptions(deadline: DateTime.UtcNow + CallTimeout).WithWaitForReady(waitsForChannel);

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using Redoubt.Processes;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
@@ -21,8 +22,11 @@ internal sealed record SegmentFile
 {
     public const string FileName = "segment";
 
-    /// <summary>The newest format: of a root that has a <see cref="Memory"/>. An earlier program would drop that.</summary>
-    public const int Format = 8;
+    /// <summary>The newest format: of a root whose configuration has partial members.</summary>
+    public const int Format = 9;
+
+    /// <summary>Of a root that has a <see cref="Memory"/>. An earlier program would drop that.</summary>
+    public const int FormatWithMemory = 8;
 
     /// <summary>Of a branch, and of an earlier root that has had one. Both keep their pins in a <see cref="PinFile"/>.</summary>
     public const int FormatWithBranches = 7;
@@ -265,7 +269,7 @@ internal sealed record SegmentFile
     private (byte[] Header, byte[] Json) Encode(PinFile.Extent? pins)
     {
         var (format, stored) = HasPinFile ? (FormatWithBranches, this with { Pins = [], StoredPins = pins }) : (FormatWithoutBranches, this);
-        format = Memory is null ? format : Format;
+        format = Configuration?.Members.Any(m => m.Role != MemberRole.Full) == true ? Format : Memory is null ? format : FormatWithMemory;
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(stored, SegmentFileJson.Default.SegmentFile);
         return (Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"redoubt-segment {format} {Crc32C.Compute(json):x8}\n")), json);
     }

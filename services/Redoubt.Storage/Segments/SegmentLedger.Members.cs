@@ -149,6 +149,7 @@ internal sealed partial class SegmentLedger
         }
 
         Reconfigured.Set();
+        PartitionsWanted.Set();
         PeersWanted.Set();
         PinsWanted.Set();
     }
@@ -274,6 +275,7 @@ internal sealed partial class SegmentLedger
             var vote = VoteLocked;
             _voice = _context.Seat!.Voice();
             _configuration = _voice.Root.Configuration;
+            PartitionsWanted.Set();
             if (OutOfService is { } why)
             {
                 _writers.ForEach(w => w.Fail(new SegmentNotReadyException(NotReadyReason.Joining, why)));
@@ -302,6 +304,9 @@ internal sealed partial class SegmentLedger
         Scl = _core.Chain.Scl,
         GroupVdl = _core.GroupVdl,
         Pins = BranchStates.DigestOf(_file.Pins),
+        PinsLost = (uint)(PinIndex.InForce - PinIndex.Held),
+        AbsentPartitions = Pages.Held.Absent,
+        LogStart = _core.Chain.Base,
         Sound = !_core.LacksLog && _damage.Count == 0 && NeedLocked() != PeerNeed.Pages,
     });
 

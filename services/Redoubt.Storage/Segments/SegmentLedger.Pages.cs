@@ -236,7 +236,7 @@ internal sealed partial class SegmentLedger
     /// <summary>A store that was copied from a peer counts from now on, with the log behind it.</summary>
     /// <param name="at">What it has applied; older versions may have been collected where it came from.</param>
     /// <param name="sourcePins">Pins of the copy that it came from, as they were when all was copied.</param>
-    /// <param name="logFrom">Where a peer's log begins, if replication slots need log below <paramref name="at"/>: it is fetched from there on.</param>
+    /// <param name="logFrom">Where a peer's log begins, if replication slots or the holders of other partitions need log below <paramref name="at"/>: it is fetched from there on.</param>
     public void TakeRebuilt(ulong at, IReadOnlyCollection<SnapshotPin> sourcePins, ulong logFrom = ulong.MaxValue)
     {
         ulong begins = Math.Min(at, logFrom);
@@ -244,34 +244,17 @@ internal sealed partial class SegmentLedger
         using var change = _changes.EnterScope();
         lock (_gate)
         {
-            int generation = StoreFolders.NextGeneration(_context.Disk, _context.Folder, _file.StoreGeneration);
-            StoreFolders.FinishRebuild(_context.Disk, _context.Folder, generation);
-
             // Durable before it is said: a position that only memory knows may be taken into a quorum.
             bool movesOn = begins > _core.Chain.Scl;
-
-            // As in BeginNewStore: no read may take the new store and then find what the old one had applied.
-            ulong applied = Interlocked.Exchange(ref _applied, Math.Min(_applied, at));
-            try
+            SwitchStore(at, _file with
             {
-                Persist(_file with
-                {
-                    StoreGeneration = generation,
-                    BaseEnd = movesOn ? begins : _core.Chain.Base,
-                    BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
-                    Horizon = Math.Max(_file.Horizon, at),
-                    Pins = PinsAfterRebuild(at, sourcePins),
-                });
-            }
-            catch
-            {
-                _applied = applied;
-                throw;
-            }
-
+                BaseEnd = movesOn ? begins : _core.Chain.Base,
+                BaseStart = movesOn ? 0 : _core.Chain.BaseStart,
+                Horizon = Math.Max(_file.Horizon, at),
+                Pins = PinsAfterRebuild(at, sourcePins),
+            });
             _core.Rebase(begins);
             _rebuiltAt = at;
-            (_applied, _applyPosition, _applyFailure) = (at, at, null);
             _storeDamaged = false;
             _repairing = null;
             WakeWriters();
@@ -361,6 +344,28 @@ internal sealed partial class SegmentLedger
             _damage.Clear();
             return repaired;
         }
+    }
+
+    /// <summary>Under both locks: the store in the folder <c>rebuild</c>, which has applied so far, counts with a new segment file.</summary>
+    private void SwitchStore(ulong at, SegmentFile next)
+    {
+        int generation = StoreFolders.NextGeneration(_context.Disk, _context.Folder, _file.StoreGeneration);
+        StoreFolders.FinishRebuild(_context.Disk, _context.Folder, generation);
+
+        // As in BeginNewStore: no read may take the new store and then find what the old one had applied.
+        ulong applied = Interlocked.Exchange(ref _applied, Math.Min(_applied, at));
+        try
+        {
+            Persist(next with { StoreGeneration = generation });
+        }
+        catch
+        {
+            _applied = applied;
+            throw;
+        }
+
+        (_applied, _applyPosition, _applyFailure) = (at, at, null);
+        PartitionsWanted.Set();
     }
 
     /// <summary>Under the gate. They are sorted only when the pins have changed: appends wait for that lock.</summary>

@@ -71,6 +71,9 @@ internal sealed partial class SegmentLedger
     public (ulong File, ulong Base)? BeginLogBehind(IReadOnlyList<(ulong Sequence, int Size, ulong MaxEnd)> finished, ulong flushed, Func<ulong, long> limit)
     {
         using var change = _changes.EnterScope();
+
+        // Another store may count since the caller has looked.
+        flushed = PeekPages is null ? flushed : Math.Min(flushed, Pages.Flushed);
         if (Locked(() => LastRemovable(finished, flushed, limit)) is not { } last)
         {
             return null;

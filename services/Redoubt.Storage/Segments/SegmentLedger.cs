@@ -63,6 +63,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
         PeersWanted = new WakeUp(context.Time);
         PinsWanted = new WakeUp(context.Time);
         Reconfigured = new WakeUp(context.Time);
+        PartitionsWanted = new WakeUp(context.Time);
         _isDiskNew = !context.Disk.FileExists(Path.Combine(context.Folder, SegmentFile.FileName));
         _file = SegmentFile.Open(context.Disk, context.Folder, context.Options, context.Group, context.Random);
         _configuration = context.Seat is null ? _file.Configuration?.ToMessage() : null;
@@ -121,6 +122,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
 
     /// <summary>True while there is a writer, or WAL to apply, or anything to repair.</summary>
     public bool HasWork => Locked(() => _writers.Count > 0 || _applied < _core.GroupVdl || NeedLocked() != PeerNeed.None || !_heardOfOthers || _lags
+        || HasPartitionWork
         || (OutOfService ?? _logFailure ?? _applyFailure ?? _repairing) is not null);
 
     /// <summary>Where pages can be read that are made from the log up to <paramref name="applied"/>.</summary>
@@ -484,6 +486,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
     private SegmentState StateLocked()
     {
         var chain = _core.Chain;
+        var pages = Pages;
         var state = new SegmentState
         {
             Segment = new SegmentId { Volume = _file.Volume, Group = (uint)_context.Group },
@@ -495,6 +498,9 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             GroupVdl = _core.GroupVdl,
             ReadPoint = _core.ReadPoint(_applied).At,
             LogStart = chain.Base,
+            AbsentPartitions = pages.Held.Absent,
+            Flushed = _storeDamaged ? 0 : pages.Flushed,
+            Horizon = _file.Horizon,
             RecordEnd = chain.RecordEnd,
             LastStart = chain.RecordStart,
             Joined = CountsLocked,
@@ -528,6 +534,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             (_, { } repair, _) => (SegmentStates.Repairing, repair),
             (_, _, false) => (SegmentStates.Repairing, JoiningMessage),
             _ when _core.LacksLog => (SegmentStates.Repairing, LackingMessage),
+            _ when !pages.Held.Covers(Assigned) => (SegmentStates.Repairing, PartitionProblem ?? $"copies {Assigned - pages.Held}"),
             _ when _isUnchecked => (SegmentStates.Behind, RollbackMessages.Unchecked),
             _ when !_heardOfOthers => (SegmentStates.Behind, "just started: its peers' positions are not known yet"),
             _ when IsBehindForLong() => (SegmentStates.Behind, $"complete to {new Lsn(chain.Scl)}, the group's WAL reaches {new Lsn(Math.Max(_core.GroupVdl, chain.DurableEnd))}"),

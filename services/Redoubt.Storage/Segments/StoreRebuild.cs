@@ -42,7 +42,7 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
 
     /// <exception cref="RpcException">The peer went away: what was copied is kept.</exception>
     /// <exception cref="StoreCorruptException">It sent nothing, or what is damaged: another one should be asked.</exception>
-    public async Task RunAsync(Peer source, Func<Task> learn, ulong peersLogFrom, CancellationToken cancellation)
+    public async Task RunAsync(Peer source, Func<Task> learn, RebuildPlan plan, CancellationToken cancellation)
     {
         if (context.Space is BranchSpace && _shortage is { } last && context.Time.GetElapsedTime(last.At) < BranchRetryAfter)
         {
@@ -54,14 +54,14 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         long free = context.Space.Room.Free;
         try
         {
-            long bytes = await Task.Factory.StartNew(() => Copy(source, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
-            var (at, slotsNeed) = Verify(peersLogFrom);
+            long bytes = await CopyFilesAsync(source, cancellation).ConfigureAwait(false);
+            var (at, logFrom) = Verify(plan);
 
             // A pin that the source serves now it served all the time since it was made: its versions are in the files, or come with the log behind them.
             var synced = await source.Snapshots.SyncPinsAsync(new SyncPinsRequest { Segment = peers.Id(context.Group) }, cancellationToken: cancellation).ConfigureAwait(false);
             await learn().ConfigureAwait(false);
             File.Delete(SourceFile);
-            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], slotsNeed < at ? peersLogFrom : at);
+            ledger.TakeRebuilt(at, [.. synced.Pins.Select(SnapshotPin.Of)], logFrom);
             _shortage = null;
             context.Metrics.Repaired();
             context.Logger.Rebuilt(context.Group, new Lsn(at), source.Name, bytes);
@@ -86,6 +86,31 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
             throw new StoreCorruptException(failure);
         }
     }
+
+    public async Task<PageStore> CopyAsync(Peer source, CancellationToken cancellation)
+    {
+        try
+        {
+            await CopyFilesAsync(source, cancellation).ConfigureAwait(false);
+            Verify(default);
+            File.Delete(SourceFile);
+            return slot.OpenRebuild();
+        }
+        catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException)
+        {
+            StoreFolders.Remove(_folder);
+            throw;
+        }
+    }
+
+    public PageStore OpenEmpty()
+    {
+        StoreFolders.Remove(_folder);
+        return slot.OpenRebuild();
+    }
+
+    private Task<long> CopyFilesAsync(Peer source, CancellationToken cancellation) =>
+        Task.Factory.StartNew(() => Copy(source, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <returns>Bytes that came.</returns>
     private long Copy(Peer source, CancellationToken cancellation)
@@ -149,12 +174,13 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
     }
 
     /// <summary>What has rotted on the source's disk must not become a second copy's.</summary>
-    /// <returns>What the store has applied, and from where on its replication slots need log that a peer has.</returns>
-    private (ulong Applied, ulong SlotsNeed) Verify(ulong peersLogFrom)
+    /// <returns>What the store has applied, and from where on the log is fetched.</returns>
+    private (ulong Applied, ulong LogFrom) Verify(RebuildPlan plan)
     {
         using var store = slot.OpenRebuild();
         store.VerifyTables();
-        return (store.ReadApplied(), SlotRetention.NeededFrom(store, peersLogFrom));
+        ulong at = store.ReadApplied();
+        return (at, plan.LogFrom(store.Held.Now, at, SlotRetention.NeededFrom(store, plan.PeersLogFrom) < at));
     }
 
     private sealed record Shortage(ulong Applied, long Free, long At);

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Storage.Chain;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Rocks;
@@ -36,6 +37,11 @@ internal sealed class StoreSlot(string folder, Func<string, PageStore> open, Act
             return lease?.Store.Bytes ?? 0;
         }
     }
+
+    /// <summary>Null while the store that counts is not open. It takes no lock and no lease.</summary>
+    public OpenPages? Peek() => Volatile.Read(ref _held) is { Store: var store } held && held.Generation == generation()
+        ? new OpenPages(store.Held.Now & (Parent?.Held ?? Partitions.All), store.FlushedApplied, store.Held.HasLeftovers)
+        : null;
 
     /// <inheritdoc cref="PageStore.EndIdleReads"/>
     public void EndIdleReads()

@@ -11,8 +11,8 @@ namespace Redoubt.Storage.Snapshots;
 internal sealed class KnownPins(
     int groups, IReadOnlyCollection<(int Copy, uint Group, SyncPinsReply Value)> answers, bool withBranches = false, string stream = "")
 {
-    private readonly ILookup<string, (uint Group, Pin Pin)> _byId = answers
-        .SelectMany(a => a.Value.Pins, (a, pin) => (a.Group, Pin: pin))
+    private readonly ILookup<string, (uint Group, Pin Pin, Partitions Pages)> _byId = answers
+        .SelectMany(a => a.Value.Pins, (a, pin) => (a.Group, Pin: pin, Pages: Partitions.AllBut(a.Value.AbsentPartitions)))
         .Where(p => withBranches || !p.Pin.Name.StartsWith(SnapshotPin.BranchPrefix, StringComparison.Ordinal))
         .Where(p => stream.Length > 0
             ? p.Pin.Name == SnapshotPin.StreamPrefix + stream
@@ -40,9 +40,9 @@ internal sealed class KnownPins(
     public Pin? Of(int group, string id) =>
         _byId[id].FirstOrDefault(p => p.Group == group && p.Pin.DeletedUnixMs == 0).Pin;
 
-    /// <summary>Copies that can serve a snapshot, of the group that has fewest.</summary>
-    public int Holders(string id) =>
-        Enumerable.Range(0, groups).Min(g => _byId[id].Count(p => p.Group == g && p.Pin.DeletedUnixMs == 0 && p.Pin.Held));
+    /// <summary>Copies that can serve a snapshot, of the group and shard that has fewest.</summary>
+    public int Holders(string id) => Enumerable.Range(0, groups).Min(g => Partitions.Shards.Min(
+        shard => _byId[id].Count(p => p.Group == g && p.Pin.DeletedUnixMs == 0 && p.Pin.Held && p.Pages.Covers(shard))));
 
     private IEnumerable<Pin> Distinct(Func<Pin, bool> which) =>
         _byId.SelectMany(same => same, (_, p) => p.Pin).Where(p => p.DeletedUnixMs == 0 && which(p)).DistinctBy(p => p.Id);

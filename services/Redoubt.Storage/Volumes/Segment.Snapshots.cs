@@ -2,6 +2,7 @@ using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Peers;
 using Redoubt.Storage.Segments;
+using Redoubt.Storage.Shards;
 
 namespace Redoubt.Storage.Volumes;
 
@@ -30,13 +31,13 @@ internal sealed partial class Segment
     /// <inheritdoc cref="Hydration.Run"/>
     public void RunHydration(int nice, CancellationToken cancellation) => _context.Hydration.Own?.Run(nice, cancellation);
 
-    /// <inheritdoc cref="PinnedPages.BaseAsync"/>
+    /// <inheritdoc cref="GatheredPages.BaseAsync"/>
     public IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, CancellationToken cancellation) => _pinned.BaseAsync(request, cancellation);
 
-    /// <inheritdoc cref="PinnedPages.PagesAsync"/>
+    /// <inheritdoc cref="GatheredPages.PagesAsync"/>
     public Task<GetPagesReply> PinnedPagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation) => _pinned.PagesAsync(request, cancellation);
 
-    /// <inheritdoc cref="PinnedPages.AllAsync"/>
+    /// <inheritdoc cref="GatheredPages.AllAsync"/>
     public IAsyncEnumerable<PinnedPagesChunk> AllPinnedPagesAsync(FetchPinnedPagesRequest request, CancellationToken cancellation) => _pinned.AllAsync(request, cancellation);
 
     /// <inheritdoc cref="BootstrapReads.SystemIdentifier"/>

@@ -9,6 +9,7 @@ using Redoubt.Storage.Pages;
 using Redoubt.Storage.Restore;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Segments.FullDisk;
+using Redoubt.Storage.Shards;
 using Redoubt.Storage.Witness;
 using Redoubt.Wal;
 
@@ -50,9 +51,10 @@ internal sealed partial class Segment : IDisposable
     private readonly Joining _joining;
     private readonly DiskCheck _diskCheck;
     private readonly PeerSync _peerSync;
+    private readonly PartitionSync _partitionSync;
     private readonly StoreDiscarder _discarder;
     private readonly PinSync _pinSync;
-    private readonly PinnedPages _pinned;
+    private readonly GatheredPages _pinned;
     private readonly Housekeeper _housekeeper;
     private readonly Scrubber _scrubber;
     private readonly SegmentArchive? _archive;
@@ -90,6 +92,7 @@ internal sealed partial class Segment : IDisposable
             {
                 Parent = _context.Parent,
             };
+            _ledger.PeekPages = _slot.Peek;
             OpenStore();
             _hurry = hurry;
             _context.Hydration.Current = Hydration.Of(_context, _ledger, _slot, volume.Source);
@@ -101,19 +104,22 @@ internal sealed partial class Segment : IDisposable
             _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
             _counters = new CounterReads(_context, _ledger, _slot);
             _bootstrap = new BootstrapReads(_ledger, _reads, _counters);
-            var retention = _retention = new LogRetention(options, disk, () => Math.Min(peers.KnownScl(group), archive is null ? ulong.MaxValue : _ledger.Archived));
+            var retention = _retention = LogRetention.Of(_context, disk, _ledger, peers, archives: archive is not null);
             _logForPeers = new LogForPeers(_ledger);
-            _pinned = new PinnedPages(_context, _ledger, _reads);
+            _pinned = new GatheredPages(
+                _context, _ledger, peers, new PinnedPages(_context, _ledger, _reads), new LocalBasePages(_context, _ledger, _reads));
             _storeForPeers = new StoreForPeers(_context, _slot, retention);
             _joining = new Joining(_context, _ledger, peers);
             var rebuild = new StoreRebuild(_context, _ledger, _slot, peers);
             _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
+            var lastResort = archive is null || _context.Seat is not null ? null : new ArchiveRepair(_context, _ledger, archive);
+            _partitionSync = new PartitionSync(
+                _context, _ledger, _slot, peers, new Widening(_context, _ledger, _slot, peers, rebuild, retention, lastResort));
             _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);
             _pinSync = new PinSync(_context, _ledger, peers);
             _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
             _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-            var bases = new BaseSource(
-                _pinned, new LocalBasePages(_context, _ledger, _reads), () => _applier.Changed, () => (_slot.Bytes, _applier.Rows));
+            var bases = new BaseSource(_pinned, _pinned, () => _applier.Changed, () => (_slot.Bytes, _applier.Rows));
             _archive = archive is null ? null
                 : new SegmentArchive(_context, _ledger, bases, peers, volume.Snapshots, archive, options.Archive!);
             _ledger.OpenLog();
@@ -176,6 +182,9 @@ internal sealed partial class Segment : IDisposable
 
     /// <inheritdoc cref="SegmentLedger.HasWriter"/>
     public bool HasWriter => _ledger.HasWriter;
+
+    /// <summary>True when the last writer that opened a stream is of release 0.2.0 or older, and knows no partitions.</summary>
+    public bool HadOlderWriter { get; set; }
 
     /// <summary>True once a writer has opened a stream.</summary>
     public bool HadWriter { get; private set; }
@@ -357,8 +366,9 @@ internal sealed partial class Segment : IDisposable
     public IEnumerable<(StoreFile File, ReadOnlyMemory<byte> Data)> ReadStore(IEnumerable<StoreFile> held) => _storeForPeers.Read(held);
 
     /// <inheritdoc cref="PeerSync.RunAsync"/>
-    public Task RunGossipAsync(CancellationToken cancellation) =>
-        Task.WhenAll(_diskCheck.RunAsync(cancellation), _peerSync.RunAsync(cancellation), _discarder.RunAsync(cancellation));
+    public Task RunGossipAsync(CancellationToken cancellation) => Task.WhenAll(
+        _diskCheck.RunAsync(cancellation), _peerSync.RunAsync(cancellation), _discarder.RunAsync(cancellation),
+        _partitionSync.RunAsync(cancellation));
 
     /// <inheritdoc cref="Applier.ApplySome"/>
     public bool ApplySome(bool inBackground = false) => _applier.ApplySome(inBackground);

@@ -1,3 +1,4 @@
+using Redoubt.Protocol;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Branches.Members;
 using Redoubt.Storage.Disks;
@@ -34,9 +35,15 @@ internal sealed class BranchKeeper(VolumeHost root, IBranchCatalog catalog, Bran
     {
         foreach (var segment in volume.Segments.Where(s => LogRetention.IsLong(volume.Options, s.Log.Bytes)))
         {
-            await volume.Peers.StatesAsync(segment.Group, cancellation).ConfigureAwait(false);
-            await Task.Factory.StartNew(() => FlushAndTrim(segment), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-                .ConfigureAwait(false);
+            // The holders of other partitions flush at about the same time, and the second round hears of it.
+            for (int round = 0; round < (segment.Core.Ledger.Assigned == Partitions.All ? 1 : 2); round++)
+            {
+                await Task.Delay(round * 2 * LookEvery, volume.Options.Time, cancellation).ConfigureAwait(false);
+                await volume.Peers.StatesAsync(segment.Group, cancellation).ConfigureAwait(false);
+                await Task.Factory
+                    .StartNew(() => FlushAndTrim(segment), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                    .ConfigureAwait(false);
+            }
         }
     }
 

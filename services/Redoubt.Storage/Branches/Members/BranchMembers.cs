@@ -24,6 +24,7 @@ internal sealed class BranchMembers
         foreach (var (group, sync) in _groups.Zip(_syncs))
         {
             group.Root.SeatChanged += sync.Wake;
+            group.Root.AskBranches = sync.WhyKeepAsync;
             catalog.Changed += sync.Wake;
             try
             {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Snapshots;
@@ -23,6 +24,12 @@ internal static class BranchStates
         && (peer.GroupVdl > mine.GroupVdl
             || (peer.TruncationEpoch < mine.TruncationEpoch ? Math.Min(peer.Scl, mine.TruncatedAt) : peer.Scl) > mine.Scl
             || (peer.TruncationEpoch > mine.TruncationEpoch && peer.TruncationEpoch >= mine.Epoch));
+
+    /// <summary>True when a holder has a shard of a branch, with its pins and with the WAL that another copy has removed.</summary>
+    public static bool Covers(this BranchState holder, BranchState other, Partitions shard) =>
+        holder.Sound && Partitions.AllBut(holder.AbsentPartitions).Covers(shard) && holder.PinsLost <= other.PinsLost
+        && (other.Pins == 0 || holder.Pins == other.Pins)
+        && Math.Min(holder.Scl, holder.GroupVdl) >= (other.LogStart > 0 ? other.LogStart : Math.Min(other.Scl, other.GroupVdl));
 
     /// <summary>The state at closing; null: the branch was not closed in order.</summary>
     public static BranchState? Read(IDisk disk, string folder)

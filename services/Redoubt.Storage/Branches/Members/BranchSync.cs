@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
@@ -64,6 +65,29 @@ internal sealed class BranchSync(SegmentContext context, GroupBranches group, IB
                 await Pause.ForAsync(LongestRetry, context.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
+    }
+
+    /// <summary>Why the root must keep a shard for the sake of a branch, which reads through to it; null: it need not.</summary>
+    public async Task<string?> WhyKeepAsync(Partitions shard, CancellationToken cancellation)
+    {
+        var mine = catalog.Entries.Select(e => (e.Name, e.Volume, State: group.StateOf(e.Volume))).ToList();
+        var request = new BranchStatesRequest { Segment = peers.Id(context.Group), Unjoined = { mine.Select(b => b.Volume) } };
+        foreach (var holder in mine.Count == 0 ? [] : peers.AssignedAll(group.Root.Configuration, shard).ToList())
+        {
+            var reply = await AskAsync(holder, request, cancellation).ConfigureAwait(false);
+            var (opened, untouched) = (reply?.Opened.ToLookup(s => s.Volume), reply?.Untouched.ToHashSet());
+            foreach (var (name, volume, state) in mine)
+            {
+                bool isCovered = opened?[volume].Any(theirs => theirs.Covers(state, shard)) == true
+                    || (state.TruncationEpoch == 0 && untouched?.Contains(volume) == true);
+                if (!state.Sound || !isCovered)
+                {
+                    return $"keeps {shard} while storage-{holder.Index} is not known to have all of branch '{name}'";
+                }
+            }
+        }
+
+        return null;
     }
 
     /// <returns>True while there are branches left to join.</returns>

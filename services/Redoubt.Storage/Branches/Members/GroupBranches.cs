@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Redoubt.Protocol;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Branches.Catalog;
 using Redoubt.Storage.Chain;
@@ -47,11 +48,12 @@ internal sealed class GroupBranches
         : _closed.GetValueOrDefault(volume) ?? new BranchState { Volume = volume };
 
     /// <summary>True when this disk votes in a branch, and has nothing to repair there.</summary>
-    public bool IsComplete(BranchEntry entry) => VoiceIn(entry).Votes && StateOf(entry.Volume).Sound;
+    public bool IsComplete(BranchEntry entry) => VoiceIn(entry).Votes && StateOf(entry.Volume) is { Sound: true } state
+        && Partitions.AllBut(state.AbsentPartitions).Covers(Root.Assigned);
 
     /// <summary>True when a closed branch has to be opened: to join, to catch up, to be repaired, or after a crash.</summary>
     public bool IsWanted(BranchEntry entry) => !_open.ContainsKey(entry.Volume) && Root.Seat is { Votes: true, Quarantine: "" }
-        && (_behind.ContainsKey(entry.Volume) || !StateOf(entry.Volume).Sound);
+        && (_behind.ContainsKey(entry.Volume) || !StateOf(entry.Volume).Sound || HasOtherPartitions(entry.Volume));
 
     /// <summary>The ledger has read its folder, and has not voted yet. A first opening is durable when this returns.</summary>
     /// <param name="volume">The branch's.</param>
@@ -218,6 +220,11 @@ internal sealed class GroupBranches
 
         ledger.PinsWanted.Set();
     }
+
+    /// <summary>A branch follows once the root has what is assigned. One that has never been opened takes the root's partitions.</summary>
+    private bool HasOtherPartitions(string volume) => StandingIn(volume).Folder is not null && Root.Pages.Held is var root
+        && root.Covers(Root.Assigned) && Partitions.AllBut(StateOf(volume).AbsentPartitions) is var held
+        && !(held.Covers(Root.Assigned) && root.Covers(held));
 
     private void LookAtFolder(string volume)
     {

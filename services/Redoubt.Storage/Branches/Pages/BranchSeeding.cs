@@ -116,6 +116,7 @@ internal static class BranchSeeding
     internal static void WriteRows(PageStore store, IParentPages parent, SnapshotPin pin)
     {
         store.ReadThrough(parent);
+        parent.Limit(store);
         if (BranchMark.Read(store) is not null)
         {
             return;

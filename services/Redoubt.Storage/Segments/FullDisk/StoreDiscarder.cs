@@ -68,7 +68,11 @@ internal sealed class StoreDiscarder(SegmentContext context, SegmentLedger ledge
         var states = await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false);
         var own = ledger.State();
         var replacements = Replacements(own, states.Select(s => s.State), ledger.Quorum);
-        if (replacements.Count == 0 || !LacksSpace())
+
+        // A write quorum may have a single holder of its shard.
+        var holders = new Holders(ledger.Configuration, context.Options.Index, states.FindAll(s => replacements.Contains(s.State)));
+        replacements = [.. replacements.Where(s => s.Pages().Covers(ledger.Assigned))];
+        if (replacements.Count == 0 || !holders.CanSpare() || !LacksSpace())
         {
             return;
         }

@@ -134,7 +134,7 @@ public sealed class ParentRepairTests
         foreach (string said in new[] { "reserved for the cluster", "tried again soon" })
         {
             var failed = await Assert.ThrowsAsync<StoreCorruptException>(
-                () => rebuild.RunAsync(peers.All[0], () => Task.CompletedTask, 0, TestContext.Current.CancellationToken));
+                () => rebuild.RunAsync(peers.All[0], () => Task.CompletedTask, default, TestContext.Current.CancellationToken));
             Assert.Contains(said, failed.Message, StringComparison.Ordinal);
             Assert.False(Directory.Exists(StoreFolders.Rebuild(copy.Folder)));
         }

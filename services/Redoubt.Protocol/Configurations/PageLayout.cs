@@ -1,0 +1,50 @@
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Protocol.Configurations;
+
+/// <summary>Which copies hold which pages. Every copy has all WAL.</summary>
+public enum PageLayout
+{
+    /// <summary>Every copy holds every page.</summary>
+    Full,
+
+    /// <summary>Three of six copies hold every page, and the others none.</summary>
+    ThreeCopies,
+
+    /// <summary>Three of six copies hold one shard, and the others the other.</summary>
+    TwoShards,
+}
+
+/// <summary>What configurations and states say about partitions.</summary>
+public static class PageLayouts
+{
+    /// <summary>So many copies hold each partition of a divided volume, at least.</summary>
+    public const int Holders = 3;
+
+    /// <summary>The layout of a spec's <c>pageCopies</c> and <c>pageShards</c>.</summary>
+    public static PageLayout Of(int copies, int pageCopies, int pageShards) =>
+        pageCopies >= copies ? PageLayout.Full : pageShards > 1 ? PageLayout.TwoShards : PageLayout.ThreeCopies;
+
+    /// <summary>What a member should hold.</summary>
+    public static Partitions Assigned(this ConfigurationMember member) =>
+        member.Role == MemberRole.Full ? Partitions.All : new Partitions(member.Partitions);
+
+    /// <summary>What a copy should hold; everything while there is no configuration.</summary>
+    public static Partitions AssignedTo(this VolumeConfiguration? configuration, int copy) =>
+        configuration is null ? Partitions.All : configuration.Members[copy].Assigned();
+
+    /// <summary>True when some copy should hold less than all pages.</summary>
+    public static bool IsDivided(this VolumeConfiguration? configuration) =>
+        configuration is not null && configuration.Members.Any(m => m.Role != MemberRole.Full);
+
+    /// <summary>What a copy's page store does hold.</summary>
+    public static Partitions Pages(this SegmentState state) => Partitions.AllBut(state.AbsentPartitions);
+
+    /// <summary>A copy of the member that should hold other partitions.</summary>
+    public static ConfigurationMember With(this ConfigurationMember member, Partitions partitions)
+    {
+        var copy = member.Clone();
+        (copy.Role, copy.Partitions) = partitions == Partitions.All ? (MemberRole.Full, 0) : (MemberRole.Partial, partitions.Bits);
+        return copy;
+    }
+}

@@ -1,0 +1,75 @@
+using Redoubt.Wal;
+
+namespace Redoubt.Protocol;
+
+/// <summary>
+/// A set of the 64 partitions into which relation pages fall (docs/decisions/0175). SLRU pages are in none: every copy has them.
+/// </summary>
+/// <param name="Bits">One for each partition.</param>
+public readonly record struct Partitions(ulong Bits)
+{
+    private static readonly GroupRouter Router = new(GroupRouter.MaxGroups);
+
+    /// <summary>Of a full copy.</summary>
+    public static Partitions All => new(ulong.MaxValue);
+
+    /// <summary>Of a log-only copy.</summary>
+    public static Partitions None => default;
+
+    /// <summary>The even and the odd partitions. Every copy holds each of them whole or not at all.</summary>
+    public static IReadOnlyList<Partitions> Shards { get; } = [new(0x5555_5555_5555_5555), new(0xAAAA_AAAA_AAAA_AAAA)];
+
+    /// <summary>The other partitions. Messages carry these, so that a program which knows no partitions holds and wants all.</summary>
+    public ulong Absent => ~Bits;
+
+    /// <summary>The union.</summary>
+    public static Partitions operator |(Partitions a, Partitions b) => new(a.Bits | b.Bits);
+
+    /// <summary>The intersection.</summary>
+    public static Partitions operator &(Partitions a, Partitions b) => new(a.Bits & b.Bits);
+
+    /// <summary>The difference.</summary>
+    public static Partitions operator -(Partitions a, Partitions b) => new(a.Bits & ~b.Bits);
+
+    /// <summary>The inverse of <see cref="Absent"/>.</summary>
+    public static Partitions AllBut(ulong absent) => new(~absent);
+
+    /// <summary>The partition of a page. A stripe, and its copy in another database, are in one.</summary>
+    public static Partitions Of(in PageKey key) => key.IsSlru ? None : new(1UL << Router.GroupOf(key));
+
+    /// <summary>The partitions of encoded keys.</summary>
+    public static Partitions Of(ReadOnlySpan<byte> keys)
+    {
+        var all = None;
+        for (; keys.Length >= PageKey.EncodedLength; keys = keys[PageKey.EncodedLength..])
+        {
+            all |= Of(PageKey.Read(keys));
+        }
+
+        return all;
+    }
+
+    /// <summary>The shards that meet a condition.</summary>
+    public static Partitions Where(Func<Partitions, bool> condition) =>
+        Shards.Where(condition).Aggregate(None, (all, shard) => all | shard);
+
+    /// <summary>True when a copy with these partitions has the page.</summary>
+    public bool Holds(in PageKey key) => this == All || Covers(Of(key));
+
+    /// <summary>True when none of the others is missing here.</summary>
+    public bool Covers(Partitions others) => others - this == None;
+
+    /// <summary>True when both have a partition in common.</summary>
+    public bool Overlaps(Partitions others) => (this & others) != None;
+
+    /// <summary>The numbers of the shards that are whole here.</summary>
+    public int[] ShardNumbers()
+    {
+        var held = this;
+        return [.. Shards.Index().Where(shard => held.Covers(shard.Item)).Select(shard => shard.Index)];
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() => this == All ? "all pages" : this == None ? "no pages"
+        : ShardNumbers() is [var shard] ? $"shard {shard}" : $"partitions {Bits:x16}";
+}

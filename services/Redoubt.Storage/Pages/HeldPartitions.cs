@@ -1,0 +1,104 @@
+using System.Buffers.Binary;
+using Redoubt.Protocol;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Rocks;
+
+namespace Redoubt.Storage.Pages;
+
+/// <summary>
+/// The partitions whose pages a store has, and may serve. While a store is in use they only become fewer. Thread-safe.
+/// </summary>
+/// <remarks>
+/// They narrow in memory first. <see cref="Record"/> precedes every write that leaves a page out or deletes one, and a crash leaves a
+/// prefix of the writes, so the row is always true.
+/// </remarks>
+internal sealed class HeldPartitions
+{
+    /// <summary>u64 partitions, u8 1 while rows of others are left. Without it the store holds all.</summary>
+    private static readonly byte[] Key = "Mpartitions"u8.ToArray();
+    private readonly Lock _recording = new();
+    private readonly IRowStore _rows;
+    private readonly string? _folder;
+    private ulong _bits = Partitions.All.Bits;
+    private ulong _recorded = Partitions.All.Bits;
+    private volatile bool _hasLeftovers;
+
+    /// <param name="rows">Of the store.</param>
+    /// <param name="folder">Gets the format's file; null: the store is not on the disk.</param>
+    public HeldPartitions(IRowStore rows, string? folder) => (_rows, _folder) = (rows, folder);
+
+    /// <summary>A reader asks after it has taken its view: rows are deleted only afterwards.</summary>
+    public Partitions Now => new(Volatile.Read(ref _bits));
+
+    /// <summary>True while rows of other partitions may be left. They are outdated, and never read.</summary>
+    public bool HasLeftovers => _hasLeftovers || Now.Bits != Volatile.Read(ref _recorded);
+
+    /// <summary>The refusal of pages that are not held.</summary>
+    public static SegmentNotReadyException Refusal(Partitions held, object wanted) =>
+        new(NotReadyReason.NotHeld, $"this copy holds {held}, and not {wanted}; ask another copy");
+
+    /// <summary>Reads the row, when the store opens.</summary>
+    public void Load()
+    {
+        if (_rows.Get(Key) is { } row)
+        {
+            _bits = _recorded = BinaryPrimitives.ReadUInt64LittleEndian(row);
+            _hasLeftovers = row[^1] != 0;
+        }
+    }
+
+    /// <summary>Gives up all partitions but some. It does no I/O.</summary>
+    public void Narrow(Partitions kept) => Interlocked.And(ref _bits, kept.Bits);
+
+    /// <summary>Writes the row, if the partitions have changed.</summary>
+    /// <returns>The partitions that it names.</returns>
+    public Partitions Record()
+    {
+        lock (_recording)
+        {
+            if (Now is var now && now.Bits != _recorded)
+            {
+                Write(now, hasLeftovers: true);
+            }
+
+            return new Partitions(_recorded);
+        }
+    }
+
+    /// <summary>No row outside these partitions is left.</summary>
+    public void Cleaned(Partitions held)
+    {
+        lock (_recording)
+        {
+            if (held.Bits == _recorded)
+            {
+                Write(held, hasLeftovers: false);
+            }
+        }
+    }
+
+    /// <summary>Of a store that is not in use yet: it has all rows of these partitions, and of no other.</summary>
+    public void Widen(Partitions held)
+    {
+        Write(held, hasLeftovers: false);
+        _bits = held.Bits;
+        if (held == Partitions.All && _folder is not null)
+        {
+            StoreFormat.MarkFull(_folder);
+        }
+    }
+
+    private void Write(Partitions held, bool hasLeftovers)
+    {
+        if (_folder is not null)
+        {
+            StoreFormat.Mark(_folder, StoreFormat.Current);
+        }
+
+        byte[] row = [.. new byte[sizeof(ulong)], hasLeftovers ? (byte)1 : (byte)0];
+        BinaryPrimitives.WriteUInt64LittleEndian(row, held.Bits);
+        _rows.Put(Key, row);
+        _hasLeftovers = hasLeftovers;
+        Volatile.Write(ref _recorded, held.Bits);
+    }
+}

@@ -1,0 +1,110 @@
+using Redoubt.Control.Status;
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+
+namespace Redoubt.Storage.Peers;
+
+/// <summary>
+/// What one copy may do, given what the holders of each shard have reported (docs/decisions/0175). A holder that loses both fellows must
+/// find the WAL after its pages on whichever copy has the acknowledged end. No I/O.
+/// </summary>
+/// <param name="configuration">The newest that the copy has stored.</param>
+/// <param name="own">Which copy it is.</param>
+/// <param name="report">What another copy has said last; null: it does not answer.</param>
+internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<int, SegmentState?> report)
+{
+    /// <summary>The same for the answers of one round.</summary>
+    public Holders(VolumeConfiguration? configuration, int own, List<(Peer Peer, SegmentState State)> answers)
+        : this(configuration, own, copy => answers.Find(a => a.Peer.Index == copy).State)
+    {
+    }
+
+    /// <summary>True when every other copy answers.</summary>
+    public bool AllAnswer => Others.All(copy => report(copy) is not null);
+
+    /// <summary>True when some copy has verified the archive.</summary>
+    public bool HaveArchive => Answers.Any(s => s.Archived > 0);
+
+    private IEnumerable<int> Others => Enumerable.Range(0, configuration?.Members.Count ?? 0).Where(copy => copy != own);
+
+    private IEnumerable<SegmentState> Answers => Others.Select(report).OfType<SegmentState>();
+
+    /// <summary>Up to where all holders, and where two holders, of each shard that this copy does not keep have flushed their pages.</summary>
+    /// <param name="held">By this copy's store.</param>
+    public (ulong All, ulong Two) Flushed(Partitions held)
+    {
+        var (all, two) = (ulong.MaxValue, ulong.MaxValue);
+        foreach (var shard in Partitions.Shards.Where(s => !(held & configuration.AssignedTo(own)).Covers(s)))
+        {
+            ulong[] flushed = [.. Of(shard).Select(s => s?.Flushed ?? 0).OrderDescending()];
+            all = Math.Min(all, flushed.Length < PageLayouts.Holders ? 0 : flushed[^1]);
+            two = Math.Min(two, flushed.ElementAtOrDefault(1));
+        }
+
+        return (all, two);
+    }
+
+    /// <summary>Why this copy must keep a shard that is no longer assigned to it; null: it need not.</summary>
+    public string? WhyKeep(Partitions shard, SegmentState mine)
+    {
+        ulong logStart = NonHolders(shard).Append(mine).Max(s => s.LogStart);
+        foreach (int copy in AssignedTo(shard))
+        {
+            string? why = Counted(copy, shard) is not { Joined: true } state || state.State == SegmentStates.Failed ? "is not complete"
+                : state.Hydrating && !mine.Hydrating ? "is still being restored"
+                : state.Flushed < Math.Max(logStart, state.LogStart) ? "has not caught up"
+                : state.PinsHeld < mine.PinsHeld || state.Pins - state.PinsHeld > mine.Pins - mine.PinsHeld ? "lacks a snapshot"
+                : null;
+            if (why is not null)
+            {
+                return $"keeps {shard} while storage-{copy} {why}";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// True when this copy may do without the WAL before an LSN: for each shard that is not its own, no holder needs that WAL, or a copy
+    /// that had to keep it has begun there already. A holder without a store will get a fellow's.
+    /// </summary>
+    public bool AllowLogFrom(ulong lsn) => Partitions.Shards.All(shard => configuration.AssignedTo(own).Covers(shard)
+        || NonHolders(shard).Any(s => s.LogStart >= lsn)
+        || AssignedTo(shard).All(copy => report(copy) is { } s && (s.Flushed >= lsn || s.Flushed == 0 || !s.Pages().Covers(shard))));
+
+    /// <summary>True when a copy has pages, and the copies that answer have the WAL after them.</summary>
+    public bool IsCurrent(SegmentState state, SegmentState mine)
+    {
+        List<SegmentState> logs = [.. Answers.Append(mine).Where(s => s.Joined).OrderBy(s => s.LogStart)];
+        ulong end = logs.Aggregate(state.Scl, (reach, log) => log.LogStart <= reach ? Math.Max(reach, log.Scl) : reach);
+        return state.Applied >= Math.Max(1, state.LogStart) && logs.TrueForAll(log => log.LogStart <= end);
+    }
+
+    /// <summary>How many other copies have a shard's pages, and can bring them up to date.</summary>
+    public int Current(Partitions shard, SegmentState mine) => Answers.Count(s => s.Pages().Covers(shard) && IsCurrent(s, mine));
+
+    /// <summary>The shards of this copy's store that the store which replaces it must have too.</summary>
+    public Partitions Irreplaceable(SegmentState mine) =>
+        Partitions.Where(shard => mine.Applied > 0 && mine.Pages().Covers(shard) && Current(shard, mine) < PageLayouts.Holders - 1);
+
+    /// <summary>True when all other holders of a shard answer, and no copy has it.</summary>
+    public bool HaveLost(Partitions shard, SegmentState mine) =>
+        Current(shard, mine) == 0 && AssignedTo(shard).All(copy => report(copy) is not null);
+
+    /// <summary>True when each shard of this copy is complete on two others, so that it can leave or discard its store.</summary>
+    public bool CanSpare() => Partitions.Shards.All(shard => !configuration.IsDivided() || !configuration.AssignedTo(own).Covers(shard)
+        || Of(shard).Count(s => s is { Joined: true, Hydrating: false, State: SegmentStates.Complete }) >= PageLayouts.Holders - 1);
+
+    private IEnumerable<int> AssignedTo(Partitions shard) => Others.Where(copy => configuration.AssignedTo(copy).Covers(shard));
+
+    private IEnumerable<SegmentState?> Of(Partitions shard) => AssignedTo(shard).Select(copy => Counted(copy, shard));
+
+    private IEnumerable<SegmentState> NonHolders(Partitions shard) =>
+        Others.Except(AssignedTo(shard)).Select(report).OfType<SegmentState>().Where(s => s.Joined);
+
+    /// <summary>A report counts by disk id, under this generation, and for what the store holds.</summary>
+    private SegmentState? Counted(int copy, Partitions shard) => report(copy) is { } state
+        && state.Membership == configuration!.Generation && state.Pages().Covers(shard)
+        && configuration.Members.Concat(configuration.Next).Any(m => m.Copy == copy && m.Disks[0] == state.Disk) ? state : null;
+}

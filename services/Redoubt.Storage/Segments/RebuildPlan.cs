@@ -1,0 +1,19 @@
+using Redoubt.Protocol;
+
+namespace Redoubt.Storage.Segments;
+
+/// <summary>What a rebuild must keep.</summary>
+/// <param name="PeersLogFrom">Where the oldest log of the peers begins.</param>
+/// <param name="Needed">The copied store is refused without these partitions.</param>
+/// <param name="IsDivided">Other copies may need this one's log for their pages.</param>
+internal readonly record struct RebuildPlan(ulong PeersLogFrom, Partitions Needed = default, bool IsDivided = false)
+{
+    /// <summary>From where on the log is fetched.</summary>
+    /// <param name="held">By the copied store.</param>
+    /// <param name="at">What that has applied.</param>
+    /// <param name="slotsNeedLog">Its replication slots need older log.</param>
+    /// <exception cref="Pages.StoreCorruptException">The source has given up a partition meanwhile.</exception>
+    public ulong LogFrom(Partitions held, ulong at, bool slotsNeedLog) =>
+        !held.Covers(Needed) ? throw new Pages.StoreCorruptException($"the copied store has {held}, and not {Needed}")
+        : slotsNeedLog || IsDivided ? PeersLogFrom : at;
+}

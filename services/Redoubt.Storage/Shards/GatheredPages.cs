@@ -1,0 +1,198 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Grpc.Core;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Restore;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Shards;
+
+/// <summary>
+/// What a pin has, whole, whichever partitions this copy holds: the other shards come from their holders. Restores and base backups
+/// therefore do not depend on the layout.
+/// </summary>
+internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger, PeerSet peers, PinnedPages pinned, LocalBasePages local)
+    : IBasePages, IPinnedPages
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Everything but the pages of relations. The free space of other shards is advice, and is left out if nobody sends it.</summary>
+    public async IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var foreign = Foreign(request.OwnOnly, Partitions.All);
+        await foreach (var chunk in pinned.BaseAsync(request, cancellation).ConfigureAwait(false))
+        {
+            chunk.Last &= foreign.Count == 0;
+            yield return chunk;
+        }
+
+        var rows = new StoreRows();
+        foreach (var shard in foreign)
+        {
+            await AddFreeSpaceAsync(rows, request.Pin, shard, cancellation).ConfigureAwait(false);
+        }
+
+        foreach (var (bytes, isLast) in foreign.Count == 0 ? [] : rows.Pieces(PinnedPages.ChunkBytes))
+        {
+            yield return new BaseChunk { Rows = UnsafeByteOperations.UnsafeWrap(bytes), Crc32C = Crc32C.Compute(bytes.Span), Last = isLast };
+        }
+    }
+
+    /// <summary>Some pages.</summary>
+    public async Task<GetPagesReply> PagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation)
+    {
+        var foreign = Foreign(request.OwnOnly, Partitions.All).FindAll(Partitions.Of(request.Keys.Span).Overlaps);
+        if (foreign.Count == 0)
+        {
+            return await pinned.PagesAsync(request, cancellation).ConfigureAwait(false);
+        }
+
+        byte[][] keys = [.. request.Keys.Chunk(PageKey.EncodedLength)];
+        var (pages, found) = (new byte[keys.Length * PageRedo.PageSize], new byte[keys.Length]);
+        foreach (var part in keys.Index().GroupBy(key => foreign.Find(shard => shard.Overlaps(Partitions.Of(key.Item)))))
+        {
+            var some = new GetPinnedPagesRequest(request) { Keys = ByteString.CopyFrom([.. part.SelectMany(k => k.Item)]), OwnOnly = true };
+            var reply = await (part.Key == Partitions.None ? pinned.PagesAsync(some, cancellation) : AskAsync(part.Key, peer => peer.Snapshots
+                .GetPinnedPagesAsync(some, deadline: DateTime.UtcNow + CallTimeout, cancellationToken: cancellation).ResponseAsync))
+                .ConfigureAwait(false);
+            foreach (var (from, (to, _)) in part.Index())
+            {
+                reply.Pages.Span.Slice(from * PageRedo.PageSize, PageRedo.PageSize).CopyTo(pages.AsSpan(to * PageRedo.PageSize));
+                found[to] = reply.Found[from];
+            }
+        }
+
+        return new GetPagesReply { Pages = UnsafeByteOperations.UnsafeWrap(pages), Found = UnsafeByteOperations.UnsafeWrap(found) };
+    }
+
+    /// <summary>All pages of relations that a request names, in key order.</summary>
+    public async IAsyncEnumerable<PinnedPagesChunk> AllAsync(
+        FetchPinnedPagesRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var pages in ReadAsync(request, cancellation).ConfigureAwait(false))
+        {
+            yield return Chunk(pages, isLast: false);
+        }
+
+        yield return Chunk(default, isLast: true);
+    }
+
+    public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) => ReadAsync(
+        new FetchPinnedPagesRequest { Segment = peers.Id(context.Group), Pin = pin.Id, First = Encode(range.First), End = Encode(range.End) },
+        cancellation);
+
+    private static ByteString Encode(PageKey key)
+    {
+        var bytes = new byte[PageKey.EncodedLength];
+        key.Write(bytes);
+        return UnsafeByteOperations.UnsafeWrap(bytes);
+    }
+
+    private static PinnedPagesChunk Chunk(BasePages pages, bool isLast)
+    {
+        var chunk = new PinnedPagesChunk
+        {
+            Keys = UnsafeByteOperations.UnsafeWrap(pages.Keys),
+            Pages = UnsafeByteOperations.UnsafeWrap(pages.Pages),
+            ChangedAt = { pages.ChangedAt.ToArray() },
+            Last = isLast,
+        };
+        chunk.Crc32C = PinnedPages.Checksum(chunk);
+        return chunk;
+    }
+
+    private IAsyncEnumerable<BasePages> ReadAsync(FetchPinnedPagesRequest request, CancellationToken cancellation)
+    {
+        var wanted = Partitions.AllBut(request.SkippedPartitions);
+        var foreign = Foreign(request.OwnOnly, wanted);
+        var own = foreign.Aggregate(wanted, (rest, shard) => rest - shard);
+        var range = request.End.Length > 0 ? new KeyRange(PageKey.Read(request.First.Span), PageKey.Read(request.End.Span))
+            : request.After.Length > 0 ? KeyRange.All with { First = KeyRange.From(PageKey.Read(request.After.Span), 1).End }
+            : KeyRange.All;
+        var router = new GroupRouter((int)Math.Max(1, request.OfGroups));
+        var parts = foreign.ConvertAll(shard => FetchAsync(request, shard, cancellation));
+        if (own != Partitions.None || parts.Count == 0)
+        {
+            parts.Add(local.ReadAsync(request.Pin, range, own, key => router.GroupOf(key) == request.OnlyGroup, cancellation));
+        }
+
+        return parts.Aggregate((a, b) => PageMerge.MergeAsync(a, b, cancellation));
+    }
+
+    /// <summary>The wanted shards that other copies have to send.</summary>
+    private List<Partitions> Foreign(bool ownOnly, Partitions wanted) =>
+        ownOnly ? [] : [.. Partitions.Shards.Where((wanted - ledger.Pages.Held).Overlaps)];
+
+    private async IAsyncEnumerable<BasePages> FetchAsync(
+        FetchPinnedPagesRequest request, Partitions shard, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var own = new FetchPinnedPagesRequest(request) { SkippedPartitions = shard.Absent, OwnOnly = true };
+        using var call = await AskAsync(shard, async peer =>
+        {
+            var begun = peer.Snapshots.FetchPinnedPages(own, cancellationToken: cancellation);
+            return await begun.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? begun : throw EndedEarly();
+        }).ConfigureAwait(false);
+        while (call.ResponseStream.Current is var chunk)
+        {
+            PinnedPages.Require(chunk);
+            yield return new BasePages(chunk.Keys.Memory, chunk.Pages.Memory, chunk.ChangedAt.ToArray());
+            if (chunk.Last)
+            {
+                yield break;
+            }
+
+            _ = await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? true : throw EndedEarly();
+        }
+
+        static RpcException EndedEarly() => new(new Status(StatusCode.Unavailable, "a holder ended its pages early"));
+    }
+
+    private async Task AddFreeSpaceAsync(StoreRows rows, string pin, Partitions shard, CancellationToken cancellation)
+    {
+        var request = new GetBaseRequest { Segment = peers.Id(context.Group), Pin = pin, OwnOnly = true };
+        Task asking = AskAsync(shard, async peer =>
+        {
+            using var call = peer.Snapshots.GetBase(request, cancellationToken: cancellation);
+            await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
+            {
+                Seeding.RequireSound(chunk);
+                StoreRows.ForEach(chunk.Rows.Span, (key, value) =>
+                {
+                    if (PartitionRows.Of(key).Overlaps(shard))
+                    {
+                        rows.Add(key, value);
+                    }
+                });
+            }
+
+            return true;
+        });
+        await asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <exception cref="SegmentNotReadyException">No holder of the shard answers.</exception>
+    private async Task<T> AskAsync<T>(Partitions shard, Func<Peer, Task<T>> ask)
+    {
+        string problem = "";
+        foreach (var peer in peers.AssignedAll(ledger.Configuration, shard).OrderBy(p => peers.LastReport(p.Index) is null))
+        {
+            try
+            {
+                return await ask(peer).ConfigureAwait(false);
+            }
+            catch (RpcException e)
+            {
+                problem = $"; {peer.Name}: {e.Reason()}";
+            }
+        }
+
+        throw new SegmentNotReadyException(NotReadyReason.NotHeld, $"no holder of {shard} serves the snapshot{problem}");
+    }
+}

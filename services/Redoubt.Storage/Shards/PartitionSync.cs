@@ -1,0 +1,150 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+
+namespace Redoubt.Storage.Shards;
+
+/// <summary>
+/// Makes a segment's page store hold the partitions that are assigned to it (docs/decisions/0176), and polls the holders of the others
+/// while its log is long. In a volume of full copies it does nothing.
+/// </summary>
+/// <remarks>The polls have their own loop: the gossip waits in an append while the disk is full, and copying pages takes long.</remarks>
+internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, Widening widening)
+{
+    /// <summary>Rounds come so many times as often as those of the gossip.</summary>
+    private const int Haste = 6;
+    private static readonly TimeSpan WhileIdle = TimeSpan.FromMinutes(2);
+    private Task _work = Task.CompletedTask;
+
+    private bool IsNeeded => ledger.Configuration.IsDivided() || ledger.HasPartitionWork;
+
+    /// <summary>A poll opens a branch on the peers, so copies without a writer would keep each other open.</summary>
+    private bool WaitsToTrim => (context.Seat is null || ledger.HasWriter) && (ledger.Assigned & ledger.Pages.Held) != Partitions.All
+        && (LogRetention.IsLong(context.Options, ledger.Log.Bytes) || context.Space.Room.State >= DiskState.Low);
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested)
+        {
+            await SafelyAsync(() => RoundAsync(cancellation), cancellation).ConfigureAwait(false);
+            var pause = context.Options.GossipEvery / Haste;
+            await (IsNeeded
+                ? context.Budget.WaitAsync(ledger.PartitionsWanted, pause, WhileIdle, cancellation)
+                : ledger.PartitionsWanted.WaitAsync(Timeout.InfiniteTimeSpan, cancellation))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await _work.ConfigureAwait(false);
+    }
+
+    private async Task RoundAsync(CancellationToken cancellation)
+    {
+        if (!IsNeeded || ledger.IsQuarantined)
+        {
+            return;
+        }
+
+        bool isFree = _work.IsCompleted;
+        var pages = Pages();
+        bool asks = WaitsToTrim || (isFree && (ledger.LacksPartitions || (context.Seat is null && pages.Held != ledger.Assigned)));
+        var states = asks ? await peers.StatesAsync(context.Group, cancellation).ConfigureAwait(false) : [];
+        if (!isFree)
+        {
+            return;
+        }
+
+        string? keeps = context.Seat is null ? await NarrowAsync(states, cancellation).ConfigureAwait(false) : null;
+        if (pages.HasLeftovers && context.Hydration.Own is null)
+        {
+            _work = SafelyAsync(() => context.Disk.Ahead(() => Shed(cancellation)), cancellation);
+        }
+        else if (ledger.LacksPartitions)
+        {
+            _work = SafelyAsync(() => widening.RunAsync(states, cancellation), cancellation);
+        }
+        else
+        {
+            ledger.PartitionProblem = keeps;
+        }
+    }
+
+    /// <summary>A branch gives up what its parent has given up: the root has asked for both.</summary>
+    private OpenPages Pages()
+    {
+        using var lease = slot.Acquire();
+        context.Parent?.Limit(lease.Store);
+        return ledger.Pages;
+    }
+
+    /// <summary>Gives up each shard that is not assigned here, once its holders have all that this copy has.</summary>
+    /// <returns>Why one is kept; null: none is.</returns>
+    private async Task<string?> NarrowAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
+    {
+        string? kept = null;
+        var mine = ledger.State();
+        mine.Hydrating = context.Hydration.Own is not null;
+        var holders = new Holders(mine.Configuration, context.Options.Index, states);
+        foreach (var shard in Partitions.Shards.Where((mine.Pages() - mine.Configuration.AssignedTo(context.Options.Index)).Covers))
+        {
+            string? why = holders.WhyKeep(shard, mine)
+                ?? (ledger.AskBranches is { } ask ? await ask(shard, cancellation).ConfigureAwait(false) : null);
+            kept ??= why;
+            if (why is null)
+            {
+                Drop(shard, mine.Membership);
+            }
+        }
+
+        return kept;
+    }
+
+    private void Drop(Partitions shard, ulong generation)
+    {
+        using var lease = slot.Acquire();
+
+        // Under a later generation, others may rely on what this copy reports.
+        ledger.WithAssignment((now, _) => lease.Store.Held.Narrow(now == generation ? Partitions.All - shard : Partitions.All));
+        context.Logger.PartitionsHeld(lease.Store.Held.Now);
+    }
+
+    private bool Shed(CancellationToken cancellation)
+    {
+        using var lease = slot.Acquire();
+        long all = 0;
+        var held = PartitionRows.DeleteLeftovers(lease.Store, rows =>
+        {
+            context.Metrics.Collected(rows);
+            all += rows;
+            cancellation.ThrowIfCancellationRequested();
+        });
+        context.Space.ReleaseForStore();
+        lease.Store.Flush();
+        lease.Store.CompactAll(() => context.Space.Room.Free, cancellation);
+        lease.Store.Held.Cleaned(held);
+        lease.Store.Flush();
+        context.Logger.PartitionsShed(all, lease.Store.Held.Now);
+        return true;
+    }
+
+    private async Task SafelyAsync(Func<Task> work, CancellationToken cancellation)
+    {
+        try
+        {
+            await work().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            if (!cancellation.IsCancellationRequested)
+            {
+                context.BackgroundFailed(ledger.PartitionProblem = $"cannot change to {ledger.Assigned} yet: {e.Message}");
+                await Pause.ForAsync(context.Options.GossipEvery, context.Time, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+using Redoubt.Protocol;
+using Redoubt.Wal;
+
+namespace Redoubt.Storage.Shards;
+
+/// <summary>What a copy says when its partitions change.</summary>
+internal static partial class ShardLog
+{
+    [LoggerMessage(400, LogLevel.Information, "this copy holds {Held} now")]
+    public static partial void PartitionsHeld(this ILogger log, Partitions held);
+
+    [LoggerMessage(401, LogLevel.Information, "deleted {Rows} rows that are not part of {Held}")]
+    public static partial void PartitionsShed(this ILogger log, long rows, Partitions held);
+
+    [LoggerMessage(402, LogLevel.Warning,
+        "no copy has {Lost}: restoring it from the base backup at {Base}; older snapshots and branches lose these pages")]
+    public static partial void RepairingFromArchive(this ILogger log, Partitions lost, Lsn @base);
+}

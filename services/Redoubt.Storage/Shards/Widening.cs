@@ -1,0 +1,197 @@
+using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Disks;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Peers;
+using Redoubt.Storage.Segments;
+using Redoubt.Storage.Snapshots;
+
+namespace Redoubt.Storage.Shards;
+
+/// <summary>
+/// Gets partitions that a copy lacks, while its store goes on serving (docs/decisions/0176). A second store is copied from a peer or
+/// restored from the archive, brought to this one's LSN, given this one's pages, and then takes its place.
+/// </summary>
+/// <param name="context">Of the segment, as the next five.</param>
+/// <param name="ledger">Has the log.</param>
+/// <param name="slot">Has the store.</param>
+/// <param name="peers">The other copies.</param>
+/// <param name="rebuild">Copies their stores.</param>
+/// <param name="retention">Keeps the log meanwhile.</param>
+/// <param name="archive">The last resort; null: there is none.</param>
+internal sealed class Widening(
+    SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, LogRetention retention,
+    ArchiveRepair? archive)
+{
+    private const int Looks = 200;
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PromiseEvery = TimeSpan.FromSeconds(30);
+    private readonly int[] _failures = new int[context.Options.Shape.Copies];
+
+    /// <summary>Makes one attempt. It may get only some of the partitions.</summary>
+    public async Task RunAsync(List<(Peer Peer, SegmentState State)> states, CancellationToken cancellation)
+    {
+        var mine = ledger.State();
+        var missing = (ledger.Assigned & (context.Parent?.Held ?? Partitions.All)) - mine.Pages();
+        if (missing == Partitions.None || ledger.Need() == PeerNeed.Pages || context.Hydration.Own is not null
+            || mine.Applied < SegmentCore.FirstRecordLsn || !ledger.RebuildFolder.Wait(0, cancellation))
+        {
+            return;
+        }
+
+        try
+        {
+            var holders = new Holders(ledger.Configuration, context.Options.Index, states);
+            var lost = Partitions.Where(shard => missing.Covers(shard) && holders.HaveLost(shard, mine));
+            retention.Promise(mine.LogStart);
+            using var keeping = context.Time.CreateTimer(_ => retention.Promise(mine.LogStart), null, PromiseEvery, PromiseEvery);
+            if (Choose(states, holders, mine, missing) is { Peer: not null } source)
+            {
+                await FromPeerAsync(source.Peer, source.State, missing, cancellation).ConfigureAwait(false);
+            }
+            else if (lost != Partitions.None && archive is not null && (mine.Archived > 0 || holders.HaveArchive))
+            {
+                ledger.PartitionProblem = $"restores {lost} from the archive, because no copy has it";
+                await FinishAsync(
+                    rebuild.OpenEmpty(),
+                    async copy => (await archive.FillAsync(copy, lost, mine.Applied, cancellation).ConfigureAwait(false), _ => false),
+                    cancellation).ConfigureAwait(false);
+            }
+            else
+            {
+                ledger.PartitionProblem = lost == Partitions.None ? $"waits for a copy that has {missing}"
+                    : $"no copy has {lost}, and no archive is known; "
+                    + (context.Seat is null ? "bring back a disk of one of its holders, or restore a backup" : "reset or delete the branch");
+            }
+        }
+        finally
+        {
+            ledger.RebuildFolder.Release();
+        }
+    }
+
+    /// <summary>A source that lacks a pin would cost this copy that pin, so a better one is waited for while some copy is silent.</summary>
+    private (Peer Peer, SegmentState State) Choose(
+        List<(Peer Peer, SegmentState State)> states, Holders holders, SegmentState mine, Partitions missing) => states
+        .Where(s => RebuildSource.Offers(s.State) && s.State.Pages().Overlaps(missing) && holders.IsCurrent(s.State, mine)
+            && (s.State.PinsHeld >= mine.PinsHeld || holders.AllAnswer))
+        .OrderBy(s => _failures[s.Peer.Index]).ThenByDescending(s => s.State.PinsHeld)
+        .ThenByDescending(s => s.State.Pages().Covers(mine.Pages() | missing)).ThenByDescending(s => s.Peer.Index == rebuild.BegunFrom())
+        .FirstOrDefault();
+
+    private async Task FromPeerAsync(Peer source, SegmentState state, Partitions missing, CancellationToken cancellation)
+    {
+        var room = context.Space.Room;
+        long needed = (long)state.PageStoreBytes + (state.Pages().Covers(ledger.Pages.Held) ? 0 : (long)state.PageStoreBytes);
+        if (context.Space is not BranchSpace && rebuild.BegunFrom() < 0 && room.Free - needed < context.Space.Thresholds(room.Total).Tight)
+        {
+            ledger.PartitionProblem = $"needs {needed >> 20} MiB beside its reserve to copy {missing}, and has {room.Free >> 20} MiB free; "
+                + "expand the volume";
+            return;
+        }
+
+        ledger.PartitionProblem = $"copies {missing & state.Pages()} from {source.Name}";
+        _failures[source.Index]++;
+        await FinishAsync(await rebuild.CopyAsync(source, cancellation).ConfigureAwait(false), AskAsync, cancellation).ConfigureAwait(false);
+        Array.Clear(_failures);
+
+        // After the copy: what the source keeps now, it has kept all along.
+        async Task<(ulong, Predicate<SnapshotPin>)> AskAsync(PageStore copy)
+        {
+            var request = new SyncPinsRequest { Segment = peers.Id(context.Group) };
+            var synced = await source.Snapshots.SyncPinsAsync(request, cancellationToken: cancellation).ConfigureAwait(false);
+            var held = synced.Pins.Select(SnapshotPin.Of).Where(p => p.Holds()).Select(p => (p.Id, p.At)).ToHashSet();
+            var later = await peers.StateAsync(source, context.Group, cancellation).ConfigureAwait(false)
+                ?? throw new IOException($"{source.Name} has stopped answering");
+            return (later.Horizon, pin => held.Contains((pin.Id, pin.At)));
+        }
+    }
+
+    /// <param name="copy">The new store. It is closed here.</param>
+    /// <param name="prepare">Completes it, and says below which LSN it has only the versions of pins, and of which pins.</param>
+    /// <param name="cancellation">Ends it.</param>
+    private async Task FinishAsync(
+        PageStore copy, Func<PageStore, Task<(ulong Oldest, Predicate<SnapshotPin> Keeps)>> prepare, CancellationToken cancellation)
+    {
+        Func<bool> take;
+        using (copy)
+        {
+            var (oldest, keeps) = await prepare(copy).ConfigureAwait(false);
+
+            // Only what this copy has applied itself is known to be of its history.
+            await UntilAsync(() => ledger.Applied >= copy.ReadApplied(), "it is behind its source", cancellation).ConfigureAwait(false);
+            var (generation, at, hasOwn) = await context.Disk.Ahead(() => Merge(copy, cancellation)).ConfigureAwait(false);
+            take = () => ledger.TryTakeWidened(generation, at, oldest, pin => keeps(pin) && (pin.IsHeld || !hasOwn));
+        }
+
+        await UntilAsync(take, "the WAL has moved on, or a replica reads far back", cancellation).ConfigureAwait(false);
+        ledger.PartitionProblem = null;
+        context.Logger.PartitionsHeld(copy.Held.Now);
+    }
+
+    private (int Generation, ulong At, bool HasOwn) Merge(PageStore copy, CancellationToken cancellation)
+    {
+        using var lease = slot.Acquire();
+        using var view = new PageView(lease.Store, scan: true);
+        view.Rows.Seek(StoreKeys.Applied);
+        ulong at = view.Rows.Valid() && view.Rows.GetKeySpan().SequenceEqual(StoreKeys.Applied)
+            ? BitConverter.ToUInt64(view.Rows.GetValueSpan())
+            : 0;
+        Replay(copy, at, cancellation);
+        var own = view.Held - copy.Held.Now;
+        if (own != Partitions.None)
+        {
+            // Rows that the source has not deleted yet would mix with the current ones.
+            var held = PartitionRows.DeleteLeftovers(copy, _ => cancellation.ThrowIfCancellationRequested());
+            PartitionRows.Copy(view.Rows, own, copy, bytes =>
+            {
+                context.Metrics.Gossiped(bytes);
+                cancellation.ThrowIfCancellationRequested();
+            });
+            copy.Held.Widen(held | own);
+        }
+
+        copy.Held.Record();
+        copy.Flush();
+        return (lease.Generation, at, own != Partitions.None);
+    }
+
+    /// <summary>Applies this copy's log to the new store, up to exactly an LSN.</summary>
+    private void Replay(PageStore copy, ulong to, CancellationToken cancellation)
+    {
+        using var batch = new ApplyBatch(copy, context.Router, context.Group, context.Options.PgVersion, new PageHeat(int.MaxValue))
+        {
+            AwaitPages = context.Parent is { } parent ? parent.RequireAllPages : null,
+        };
+        foreach (var run in ledger.RunsBetween(batch.Position, to))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            foreach (var entry in LogFrame.Checked(ledger.Log.Read(run.At) ?? throw Gone()).Entries)
+            {
+                if (entry.End.Value > Math.Max(batch.Position, run.From) && entry.End.Value <= Math.Min(run.To, to))
+                {
+                    batch.Add(entry.PrevEnd.Value == batch.Position ? entry : throw Gone());
+                }
+            }
+        }
+
+        batch.Commit();
+        if (batch.Applied != to)
+        {
+            throw Gone();
+        }
+
+        static IOException Gone() => new("the WAL after the copied pages is not here any more");
+    }
+
+    private async Task UntilAsync(Func<bool> condition, string otherwise, CancellationToken cancellation)
+    {
+        for (int look = 0; !condition(); look++)
+        {
+            await (look < Looks ? Pause.ForAsync(LookEvery, context.Time, cancellation) : throw new IOException(otherwise))
+                .ConfigureAwait(false);
+        }
+    }
+}
