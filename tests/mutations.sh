@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Takes one rule after the other out (tests/mutations/*.patch) and fails unless each is found: tests/mutations.sh [PATCH…]
-# A patch's first line is "Found by: light", "Found by: full" (profiles of the simulator) or "Found by: SUITE METHOD". Nothing here is changed.
+# A patch's first line is "Found by: PROFILE" (of the simulator) or "Found by: SUITE METHOD". Nothing here is changed.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 [ $# -gt 0 ] || set -- "$here"/mutations/*.patch

@@ -61,7 +61,7 @@ public sealed class ReconfigurationTests
     [Theory]
     [InlineData("{", "damaged")]
     [InlineData("""{"format":1,"volume":"v"}""", "damaged")]
-    [InlineData("""{"format":3,"volume":"v","configuration":{"generation":1,"members":[],"next":[]}}""", "newer release")]
+    [InlineData("""{"format":99,"volume":"v","configuration":{"generation":1,"members":[],"next":[]}}""", "newer release")]
     public void A_record_that_cannot_be_read_is_refused_with_a_sentence(string text, string words) =>
         Assert.Contains(words, Assert.Throws<InvalidDataException>(() => IssuerRecord.Decode("v", text)).Message, StringComparison.Ordinal);
 

@@ -48,6 +48,19 @@ public sealed class SimulationTests
             $"from seed {first}: only {result.Branches} branches, {result.BranchRecords} records, {result.BranchReads} reads");
     }
 
+    [Fact]
+    public void No_tolerated_loss_costs_a_commit_while_the_layout_of_pages_changes()
+    {
+        int schedules = Tier.IsSoak ? 3000 : Tier.IsQuick ? 5 : CampaignResult.ShardCoverageFrom;
+        int first = Tier.IsSoak ? Random.Shared.Next(1_000_000_000) : 1;
+        var result = Campaign.Run(first, schedules, TestContext.Current.SendDiagnosticMessage, Profile.Shards);
+        Assert.True(
+            result.Failures.Count == 0,
+            string.Join('\n', result.Failures.Take(9).Select(f => $"./redoubt simulate --profile shards --seed {f.Seed}: {f.Violation}")));
+        Assert.Empty(result.Missed(Profile.Shards));
+        Assert.InRange(result.Acknowledged, 100 * schedules, long.MaxValue);
+    }
+
     [Theory]
     [InlineData(7)]
     [InlineData(37)] // with branches

@@ -85,6 +85,19 @@ internal sealed class TestVolume : IAsyncDisposable
     /// <summary>Has the issuer look at the processes again.</summary>
     public void WakeIssuer() => _issuer.Wake();
 
+    /// <summary>Has the issuer change the layout of pages, and waits until every copy holds what it should and nothing else.</summary>
+    public async Task ChangeLayoutAsync(PageLayout layout)
+    {
+        _issuer.Layout = layout;
+        _issuer.Wake();
+        await Wait.ForAsync(
+            $"the layout {layout}",
+            () => Task.FromResult(string.Join("; ", _servers.Select(s => s!.Host.Segments[0].Core.Ledger)
+                .Select(l => $"{l.Generation} {l.Pages.Held} {l.PartitionProblem}"))),
+            _ => _issuer.Settled.IsCompleted && _servers.All(s => !s!.Host.Segments[0].Core.Ledger.HasPartitionWork
+                && s.Host.Branches.Members.Incomplete == 0));
+    }
+
     /// <summary>Waits until every copy that runs is a member.</summary>
     public Task UntilSettledAsync() => Wait.ForAsync("all copies to join", _issuer.Settled);
 

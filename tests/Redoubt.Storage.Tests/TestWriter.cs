@@ -23,6 +23,9 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
 
     public ulong Epoch => epoch;
 
+    /// <summary>It greets as a compute of release 0.2.0 does.</summary>
+    public bool IsOlder { get; init; }
+
     /// <summary>End of the last entry made.</summary>
     public ulong End { get; set; }
 
@@ -92,7 +95,8 @@ internal sealed class TestWriter(TestVolume volume, ulong epoch, int group = 0) 
             stream = tls;
         }
 
-        await stream.WriteAsync(new StreamHello(LogStream.Magic, volume.Volume, group, epoch).Encode());
+        ulong run = IsOlder ? 0 : volume.Server(index).Host.Run;
+        await stream.WriteAsync(new StreamHello(LogStream.Magic, volume.Volume, group, epoch) { Run = run }.Encode());
         _streams[index] = stream;
         _startsAtConnect[index] = volume.Starts(index);
         _readers[index] = Task.Run(() => ReadAcksAsync(index, stream));

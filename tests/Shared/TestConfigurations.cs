@@ -1,4 +1,5 @@
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 
 namespace Redoubt.Shared;
@@ -29,6 +30,10 @@ internal static class TestConfigurations
     /// <summary>The vote of a disk under a configuration.</summary>
     public static Vote VoteOf(this VolumeConfiguration configuration, string disk) =>
         new() { Disk = disk, Generation = configuration.Generation };
+
+    /// <summary>The next generation: even copies hold shard 0, and odd ones shard 1.</summary>
+    public static VolumeConfiguration InTwoShards(this VolumeConfiguration full) =>
+        new() { Generation = full.Generation + 1, Members = { full.Members.Select(m => m.With(Partitions.Shards[(int)m.Copy % 2])) } };
 
     private static ConfigurationMember Member(int copy, string disk, int groups) =>
         new() { Copy = (uint)copy, Disks = { Enumerable.Repeat(disk, groups) } };

@@ -17,6 +17,9 @@ internal sealed class TestIssuer(string volume, VolumeShape shape, string file, 
     /// <summary>Completes when every process that runs is a member.</summary>
     public Task Settled { get; private set; } = Task.CompletedTask;
 
+    /// <inheritdoc cref="ConfigurationIssuer.Layout"/>
+    public PageLayout? Layout { get => _issuer.Layout; set => _issuer.Layout = value; }
+
     /// <summary>A process has started.</summary>
     public void Wake() => Settled = SettleAsync(Settled);
 

@@ -14,10 +14,11 @@ internal static class SimulateCommand
         var trace = new Option<bool>("--trace") { Description = "Print every event of one schedule." };
         var profile = new Option<string>("--profile")
         {
-            Description = "full: long histories with trimming and the archive. light: short ones with many recoveries. branches: trees of branches.",
+            Description = "full: long histories with trimming and the archive. light: short ones with many recoveries. "
+                + "branches: trees of branches. shards: three copies of each page, with changes of the layout.",
             DefaultValueFactory = _ => "full",
         };
-        profile.AcceptOnlyFromAmong("full", "light", "branches");
+        profile.AcceptOnlyFromAmong("full", "light", "branches", "shards");
         var command = new Command(
             "simulate", "Run the storage protocol in the deterministic simulator. A failure prints its seed.\n\nExample: ./redoubt simulate --seed 42 --trace")
         {

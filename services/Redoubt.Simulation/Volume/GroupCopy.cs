@@ -70,7 +70,7 @@ internal sealed class GroupCopy
         // Only the retention is short of space: a third holder is then given up at once, and otherwise never.
         var room = isTight ? new DiskSpace(options, () => (1 << 30, 0)) : context.Space;
         _retention = LogRetention.Of(context with { Options = options with { LogRetentionBytes = 0 } }, room, Ledger, set, archives: false);
-        var widening = new Widening(context, Ledger, Pages.Slot, set, Pages, _retention, archive: null);
+        var widening = new Widening(context, Ledger, Pages.Slot, set, Pages, archive: null);
         _partitionSync = new PartitionSync(context, Ledger, Pages.Slot, set, widening);
         if (archive is not null)
         {

@@ -134,6 +134,8 @@ internal sealed class SimulatedPages : IStoreRebuild, IDisposable
     public async Task<PageStore> CopyAsync(Peer source, CancellationToken cancellation) =>
         OpenRebuild(await _copyOf(source, _context.Group, cancellation).ConfigureAwait(false));
 
+    public void Abandon() => _disk.RemoveFolder(StoreFolders.Rebuild(_context.Folder));
+
     public PageStore OpenEmpty() => OpenRebuild([]);
 
     public async Task RunAsync(Peer source, Func<Task> learn, RebuildPlan plan, CancellationToken cancellation)

@@ -38,7 +38,9 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
         foreach (var shard in Partitions.Shards.Where(s => !(held & configuration.AssignedTo(own)).Covers(s)))
         {
             ulong[] flushed = [.. Of(shard).Select(s => s?.Flushed ?? 0).OrderDescending()];
-            all = Math.Min(all, flushed.Length < PageLayouts.Holders ? 0 : flushed[^1]);
+
+            // A copy that is getting the shard needs the WAL after those pages itself.
+            all = Math.Min(all, configuration.AssignedTo(own).Covers(shard) ? 0 : flushed[^1]);
             two = Math.Min(two, flushed.ElementAtOrDefault(1));
         }
 
@@ -71,7 +73,8 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
     /// </summary>
     public bool AllowLogFrom(ulong lsn) => Partitions.Shards.All(shard => configuration.AssignedTo(own).Covers(shard)
         || NonHolders(shard).Any(s => s.LogStart >= lsn)
-        || AssignedTo(shard).All(copy => report(copy) is { } s && (s.Flushed >= lsn || s.Flushed == 0 || !s.Pages().Covers(shard))));
+        || AssignedTo(shard).All(copy => report(copy) is { } s
+            && (s.Flushed >= lsn || s.Applied == 0 || s.StoreDamaged || (s.Flushed > 0 && !s.Pages().Covers(shard)))));
 
     /// <summary>True when a copy has pages, and the copies that answer have the WAL after them.</summary>
     public bool IsCurrent(SegmentState state, SegmentState mine)
@@ -81,20 +84,21 @@ internal sealed class Holders(VolumeConfiguration? configuration, int own, Func<
         return state.Applied >= Math.Max(1, state.LogStart) && logs.TrueForAll(log => log.LogStart <= end);
     }
 
-    /// <summary>How many other copies have a shard's pages, and can bring them up to date.</summary>
-    public int Current(Partitions shard, SegmentState mine) => Answers.Count(s => s.Pages().Covers(shard) && IsCurrent(s, mine));
-
     /// <summary>The shards of this copy's store that the store which replaces it must have too.</summary>
-    public Partitions Irreplaceable(SegmentState mine) =>
-        Partitions.Where(shard => mine.Applied > 0 && mine.Pages().Covers(shard) && Current(shard, mine) < PageLayouts.Holders - 1);
+    public Partitions Irreplaceable(SegmentState mine) => Partitions.Where(shard => mine.Applied > 0 && mine.Pages().Covers(shard)
+        && Current(shard, mine).Count(s => s.State != SegmentStates.Failed) < PageLayouts.Holders - 1);
 
     /// <summary>True when all other holders of a shard answer, and no copy has it.</summary>
     public bool HaveLost(Partitions shard, SegmentState mine) =>
-        Current(shard, mine) == 0 && AssignedTo(shard).All(copy => report(copy) is not null);
+        !Current(shard, mine).Any() && AssignedTo(shard).All(copy => report(copy) is not null);
 
     /// <summary>True when each shard of this copy is complete on two others, so that it can leave or discard its store.</summary>
     public bool CanSpare() => Partitions.Shards.All(shard => !configuration.IsDivided() || !configuration.AssignedTo(own).Covers(shard)
         || Of(shard).Count(s => s is { Joined: true, Hydrating: false, State: SegmentStates.Complete }) >= PageLayouts.Holders - 1);
+
+    /// <summary>The other copies that have a shard's pages, and can bring them up to date.</summary>
+    private IEnumerable<SegmentState> Current(Partitions shard, SegmentState mine) =>
+        Answers.Where(s => !s.StoreDamaged && s.Pages().Covers(shard) && IsCurrent(s, mine));
 
     private IEnumerable<int> AssignedTo(Partitions shard) => Others.Where(copy => configuration.AssignedTo(copy).Covers(shard));
 

@@ -19,6 +19,9 @@ internal interface IStoreRebuild
     /// <summary>Only copies the peer's pages, into the folder <c>rebuild</c>, and opens them.</summary>
     Task<PageStore> CopyAsync(Peer source, CancellationToken cancellation);
 
-    /// <summary>Opens an empty store in that folder.</summary>
+    /// <summary>Removes that folder.</summary>
+    void Abandon();
+
+    /// <summary>Opens an empty store in its place.</summary>
     PageStore OpenEmpty();
 }

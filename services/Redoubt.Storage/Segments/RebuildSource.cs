@@ -31,14 +31,15 @@ internal static class RebuildSource
     {
         bool isDivided = mine.Configuration.IsDivided() || states.Exists(s => s.State.Pages() != Partitions.All);
         var needed = isDivided ? holders.Irreplaceable(mine) : Partitions.None;
-        if (isRoot && holders is { AllAnswer: true, HaveArchive: true } && !holders.IsCurrent(mine, mine))
+        if (isRoot && !mine.Joined && holders is { AllAnswer: true, HaveArchive: true } && !holders.IsCurrent(mine, mine))
         {
-            // No copy has the WAL after these pages, but the archive has newer ones.
+            // A new disk that has begun to apply old WAL. Its pages are of no use, and must not keep it from voting.
             needed -= Partitions.Where(shard => holders.HaveLost(shard, mine));
         }
 
         var source = states
-            .Where(s => Offers(s.State) && s.State.Pages().Covers(needed) && (!isDivided || holders.IsCurrent(s.State, mine)))
+            .Where(s => Offers(s.State) && s.State.Pages().Covers(needed)
+                && (!isDivided || (holders.IsCurrent(s.State, mine) && !(s.State.StoreDamaged && failures(s.Peer.Index) > 0))))
             .OrderBy(s => (assigned - s.State.Pages()).ShardNumbers().Length).ThenBy(s => failures(s.Peer.Index))
             .ThenByDescending(s => s.State.PinsHeld).ThenBy(s => (s.State.Pages() - assigned).ShardNumbers().Length)
             .ThenByDescending(s => s.Peer.Index == begunFrom).ThenByDescending(s => s.State.Applied).Select(s => s.Peer).FirstOrDefault();

@@ -25,8 +25,9 @@ internal sealed partial class SegmentLedger
     /// <summary>What the configuration says that this copy should hold.</summary>
     public Partitions Assigned => _configuration.AssignedTo(_context.Options.Index);
 
-    /// <summary>What it holds. A store that is not open yet promises nothing durable.</summary>
-    public OpenPages Pages => PeekPages?.Invoke() ?? new OpenPages(Assigned, 0, HasLeftovers: false);
+    /// <summary>What it holds. A store that is not open yet promises nothing.</summary>
+    public OpenPages Pages =>
+        PeekPages?.Invoke() ?? new OpenPages(_configuration.IsDivided() ? Partitions.None : Partitions.All, 0, HasLeftovers: false);
 
     /// <summary>True while pages that are assigned to it have to be copied.</summary>
     public bool LacksPartitions => !Pages.Held.Covers(Assigned);

@@ -500,6 +500,7 @@ internal sealed partial class SegmentLedger : ILogSink, IDisposable
             LogStart = chain.Base,
             AbsentPartitions = pages.Held.Absent,
             Flushed = _storeDamaged ? 0 : pages.Flushed,
+            StoreDamaged = _storeDamaged,
             Horizon = _file.Horizon,
             RecordEnd = chain.RecordEnd,
             LastStart = chain.RecordStart,

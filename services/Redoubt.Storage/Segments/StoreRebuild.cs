@@ -93,7 +93,6 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         {
             await CopyFilesAsync(source, cancellation).ConfigureAwait(false);
             Verify(default);
-            File.Delete(SourceFile);
             return slot.OpenRebuild();
         }
         catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException)
@@ -103,9 +102,11 @@ internal sealed class StoreRebuild(SegmentContext context, SegmentLedger ledger,
         }
     }
 
+    public void Abandon() => StoreFolders.Remove(_folder);
+
     public PageStore OpenEmpty()
     {
-        StoreFolders.Remove(_folder);
+        Abandon();
         return slot.OpenRebuild();
     }
 

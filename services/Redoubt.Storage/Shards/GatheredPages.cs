@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
 using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Chain;
@@ -21,7 +22,7 @@ namespace Redoubt.Storage.Shards;
 internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger, PeerSet peers, PinnedPages pinned, LocalBasePages local)
     : IBasePages, IPinnedPages
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3), StreamTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Everything but the pages of relations. The free space of other shards is advice, and is left out if nobody sends it.</summary>
     public async IAsyncEnumerable<BaseChunk> BaseAsync(GetBaseRequest request, [EnumeratorCancellation] CancellationToken cancellation)
@@ -44,6 +45,11 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
             yield return new BaseChunk { Rows = UnsafeByteOperations.UnsafeWrap(bytes), Crc32C = Crc32C.Compute(bytes.Span), Last = isLast };
         }
     }
+
+    /// <summary>About what a store of all pages would take, given the bytes of this copy's.</summary>
+    public long StoredBytes(long own) => own + Foreign(ownOnly: false, Partitions.All).Sum(shard => peers.All
+        .Select(peer => peers.LastReport(peer.Index)).OfType<SegmentState>().Where(s => s.Pages().Covers(shard))
+        .Select(s => (long)s.PageStoreBytes / s.Pages().ShardNumbers().Length).FirstOrDefault());
 
     /// <summary>Some pages.</summary>
     public async Task<GetPagesReply> PagesAsync(GetPinnedPagesRequest request, CancellationToken cancellation)
@@ -87,6 +93,16 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
     public IAsyncEnumerable<BasePages> ReadAsync(SnapshotPin pin, KeyRange range, CancellationToken cancellation) => ReadAsync(
         new FetchPinnedPagesRequest { Segment = peers.Id(context.Group), Pin = pin.Id, First = Encode(range.First), End = Encode(range.End) },
         cancellation);
+
+    /// <exception cref="RpcException">The holder ends its stream early, or is silent for long.</exception>
+    private static async Task<AsyncServerStreamingCall<T>> NextAsync<T>(AsyncServerStreamingCall<T> call, CancellationToken cancellation)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        patience.CancelAfter(StreamTimeout);
+        return await call.ResponseStream.MoveNext(patience.Token).ConfigureAwait(false)
+            ? call
+            : throw new RpcException(new Status(StatusCode.Unavailable, "a holder ended its stream early"));
+    }
 
     private static ByteString Encode(PageKey key)
     {
@@ -137,7 +153,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         using var call = await AskAsync(shard, async peer =>
         {
             var begun = peer.Snapshots.FetchPinnedPages(own, cancellationToken: cancellation);
-            return await begun.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? begun : throw EndedEarly();
+            return await NextAsync(begun, cancellation).ConfigureAwait(false);
         }).ConfigureAwait(false);
         while (call.ResponseStream.Current is var chunk)
         {
@@ -148,10 +164,8 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
                 yield break;
             }
 
-            _ = await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? true : throw EndedEarly();
+            await NextAsync(call, cancellation).ConfigureAwait(false);
         }
-
-        static RpcException EndedEarly() => new(new Status(StatusCode.Unavailable, "a holder ended its pages early"));
     }
 
     private async Task AddFreeSpaceAsync(StoreRows rows, string pin, Partitions shard, CancellationToken cancellation)
@@ -159,7 +173,7 @@ internal sealed class GatheredPages(SegmentContext context, SegmentLedger ledger
         var request = new GetBaseRequest { Segment = peers.Id(context.Group), Pin = pin, OwnOnly = true };
         Task asking = AskAsync(shard, async peer =>
         {
-            using var call = peer.Snapshots.GetBase(request, cancellationToken: cancellation);
+            using var call = peer.Snapshots.GetBase(request, deadline: DateTime.UtcNow + StreamTimeout, cancellationToken: cancellation);
             await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellation).ConfigureAwait(false))
             {
                 Seeding.RequireSound(chunk);

@@ -70,6 +70,7 @@ internal sealed class PartitionSync(SegmentContext context, SegmentLedger ledger
         else
         {
             ledger.PartitionProblem = keeps;
+            widening.Abandon();
         }
     }
 

@@ -1,3 +1,4 @@
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.V1;
@@ -5,6 +6,7 @@ using Redoubt.Storage.Chain;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pages;
 using Redoubt.Storage.Peers;
+using Redoubt.Storage.Rocks;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 
@@ -14,20 +16,17 @@ namespace Redoubt.Storage.Shards;
 /// Gets partitions that a copy lacks, while its store goes on serving (docs/decisions/0176). A second store is copied from a peer or
 /// restored from the archive, brought to this one's LSN, given this one's pages, and then takes its place.
 /// </summary>
-/// <param name="context">Of the segment, as the next five.</param>
+/// <param name="context">Of the segment, as the next two.</param>
 /// <param name="ledger">Has the log.</param>
 /// <param name="slot">Has the store.</param>
 /// <param name="peers">The other copies.</param>
 /// <param name="rebuild">Copies their stores.</param>
-/// <param name="retention">Keeps the log meanwhile.</param>
 /// <param name="archive">The last resort; null: there is none.</param>
 internal sealed class Widening(
-    SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, LogRetention retention,
-    ArchiveRepair? archive)
+    SegmentContext context, SegmentLedger ledger, StoreSlot slot, PeerSet peers, IStoreRebuild rebuild, ArchiveRepair? archive)
 {
     private const int Looks = 200;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan PromiseEvery = TimeSpan.FromSeconds(30);
     private readonly int[] _failures = new int[context.Options.Shape.Copies];
 
     /// <summary>Makes one attempt. It may get only some of the partitions.</summary>
@@ -45,8 +44,6 @@ internal sealed class Widening(
         {
             var holders = new Holders(ledger.Configuration, context.Options.Index, states);
             var lost = Partitions.Where(shard => missing.Covers(shard) && holders.HaveLost(shard, mine));
-            retention.Promise(mine.LogStart);
-            using var keeping = context.Time.CreateTimer(_ => retention.Promise(mine.LogStart), null, PromiseEvery, PromiseEvery);
             if (Choose(states, holders, mine, missing) is { Peer: not null } source)
             {
                 await FromPeerAsync(source.Peer, source.State, missing, cancellation).ConfigureAwait(false);
@@ -54,16 +51,19 @@ internal sealed class Widening(
             else if (lost != Partitions.None && archive is not null && (mine.Archived > 0 || holders.HaveArchive))
             {
                 ledger.PartitionProblem = $"restores {lost} from the archive, because no copy has it";
-                await FinishAsync(
-                    rebuild.OpenEmpty(),
-                    async copy => (await archive.FillAsync(copy, lost, mine.Applied, cancellation).ConfigureAwait(false), _ => false),
-                    cancellation).ConfigureAwait(false);
+                await FinishAsync(rebuild.OpenEmpty(), RestoreAsync, cancellation).ConfigureAwait(false);
             }
             else
             {
                 ledger.PartitionProblem = lost == Partitions.None ? $"waits for a copy that has {missing}"
-                    : $"no copy has {lost}, and no archive is known; "
-                    + (context.Seat is null ? "bring back a disk of one of its holders, or restore a backup" : "reset or delete the branch");
+                    : context.Seat is not null ? $"no copy has {lost} of this branch; reset or delete it"
+                    : $"no copy has {lost}, and no archive is known; bring back a disk of one of its holders, or restore a backup";
+            }
+
+            async Task<(ulong, Predicate<SnapshotPin>)> RestoreAsync(PageStore copy)
+            {
+                ulong at = await archive.FillAsync(copy, lost, mine.Applied, cancellation).ConfigureAwait(false);
+                return (at, pin => pin.At >= at);
             }
         }
         finally
@@ -72,11 +72,28 @@ internal sealed class Widening(
         }
     }
 
+    /// <summary>Frees the space of an attempt that is not wanted any more.</summary>
+    public void Abandon()
+    {
+        if (context.Disk.FolderExists(StoreFolders.Rebuild(context.Folder)) && ledger.State().State == SegmentStates.Complete
+            && ledger.RebuildFolder.Wait(0))
+        {
+            try
+            {
+                rebuild.Abandon();
+            }
+            finally
+            {
+                ledger.RebuildFolder.Release();
+            }
+        }
+    }
+
     /// <summary>A source that lacks a pin would cost this copy that pin, so a better one is waited for while some copy is silent.</summary>
     private (Peer Peer, SegmentState State) Choose(
         List<(Peer Peer, SegmentState State)> states, Holders holders, SegmentState mine, Partitions missing) => states
         .Where(s => RebuildSource.Offers(s.State) && s.State.Pages().Overlaps(missing) && holders.IsCurrent(s.State, mine)
-            && (s.State.PinsHeld >= mine.PinsHeld || holders.AllAnswer))
+            && (s.State.PinsHeld >= mine.PinsHeld || holders.AllAnswer) && !(s.State.StoreDamaged && _failures[s.Peer.Index] > 0))
         .OrderBy(s => _failures[s.Peer.Index]).ThenByDescending(s => s.State.PinsHeld)
         .ThenByDescending(s => s.State.Pages().Covers(mine.Pages() | missing)).ThenByDescending(s => s.Peer.Index == rebuild.BegunFrom())
         .FirstOrDefault();
@@ -93,8 +110,18 @@ internal sealed class Widening(
         }
 
         ledger.PartitionProblem = $"copies {missing & state.Pages()} from {source.Name}";
-        _failures[source.Index]++;
-        await FinishAsync(await rebuild.CopyAsync(source, cancellation).ConfigureAwait(false), AskAsync, cancellation).ConfigureAwait(false);
+        PageStore copied;
+        try
+        {
+            copied = await rebuild.CopyAsync(source, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is StoreCorruptException or RocksDbException or IOException)
+        {
+            _failures[source.Index]++;
+            throw;
+        }
+
+        await FinishAsync(copied, AskAsync, cancellation).ConfigureAwait(false);
         Array.Clear(_failures);
 
         // After the copy: what the source keeps now, it has kept all along.

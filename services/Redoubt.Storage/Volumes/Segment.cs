@@ -114,12 +114,12 @@ internal sealed partial class Segment : IDisposable
             _peerSync = new PeerSync(_context, _ledger, peers, _joining, rebuild);
             var lastResort = archive is null || _context.Seat is not null ? null : new ArchiveRepair(_context, _ledger, archive);
             _partitionSync = new PartitionSync(
-                _context, _ledger, _slot, peers, new Widening(_context, _ledger, _slot, peers, rebuild, retention, lastResort));
+                _context, _ledger, _slot, peers, new Widening(_context, _ledger, _slot, peers, rebuild, lastResort));
             _discarder = new StoreDiscarder(_context, _ledger, _slot, peers, rebuild);
             _pinSync = new PinSync(_context, _ledger, peers);
             _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
             _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-            var bases = new BaseSource(_pinned, _pinned, () => _applier.Changed, () => (_slot.Bytes, _applier.Rows));
+            var bases = new BaseSource(_pinned, _pinned, () => _applier.Changed, () => (_pinned.StoredBytes(_slot.Bytes), _applier.Rows));
             _archive = archive is null ? null
                 : new SegmentArchive(_context, _ledger, bases, peers, volume.Snapshots, archive, options.Archive!);
             _ledger.OpenLog();

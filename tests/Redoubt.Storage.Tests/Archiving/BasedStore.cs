@@ -141,7 +141,7 @@ internal sealed class BasedStore : IBasePages, IPinnedPages, IDisposable
     {
         for (KeyRange? rest = range; rest is not null;)
         {
-            var scan = new PageScan(Store.Store, pin.At, rest.Value);
+            var scan = new PageScan(Store.Store, pin.At, rest.Value, Partitions.All);
             foreach (int damaged in scan.Read(Store.Store, TestStore.Version))
             {
                 await scan.RepairAsync(damaged, (key, page) => Task.FromResult(Repairs[key].AsMemory().TryCopyTo(page)));

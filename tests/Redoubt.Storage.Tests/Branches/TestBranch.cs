@@ -152,6 +152,9 @@ internal sealed class TestBranch : IAsyncDisposable
             _pages[block][24..], reply.Pages.Span.Slice(i * PageRedo.PageSize, PageRedo.PageSize)[24..].ToArray()));
     }
 
+    /// <summary>The model: each page by its block.</summary>
+    public Dictionary<uint, byte[]> Model() => new(_pages);
+
     /// <summary>Waits until it is closed on all copies that run.</summary>
     public Task UntilClosedAsync() => TestVolume.Until(() => Task.FromResult(!Running.Any(IsOpenOn)), "the branch is closed");
 
