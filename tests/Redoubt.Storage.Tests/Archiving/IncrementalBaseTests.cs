@@ -68,7 +68,8 @@ public sealed class IncrementalBaseTests
     {
         const int Pages = 40_000, Added = Pages / 100;
         using var volume = new BasedStore();
-        volume.Import(Key(5, 100, 0), Pages);
+        volume.Import(Key(5, 50, 0), 1);
+        volume.Import(Key(5, 100, 0), Pages - 1);
         await volume.WriteAsync();
         Assert.Equal(Pages, volume.PagesRead);
 
@@ -82,8 +83,9 @@ public sealed class IncrementalBaseTests
         Assert.Equal(4, volume.Newest!.Changes.Count);
         for (uint round = 0; round < 8; round++)
         {
-            volume.Store.WriteRecords(Poke(Key(5, 100, round)));
-            volume.Import(Key(5, 100, Pages + (round * Added)), Added);
+            // A page of a catalog changes with each load.
+            volume.Store.WriteRecords(Poke(Key(5, 50, 0)));
+            volume.Import(Key(5, 100, Pages - 1 + (round * Added)), Added);
             await volume.WriteAsync();
             Assert.InRange(volume.PagesRead, Added, 3 * Added);
             Assert.InRange(volume.Newest.Changes.Count, 1, 5);
