@@ -18,6 +18,14 @@ internal static class UpCommand
         var postgres = new Option<int?>("--postgres") { Description = "PostgreSQL major version: 17 or 18 (default: 17)." };
         var copies = new Option<int?>("--copies") { Description = "Number of storage copies: 6, 3 or 1 (default: 6)." };
         var groups = new Option<int?>("--groups") { Description = "Number of protection groups over which pages are striped (default: 1)." };
+        var pageCopies = new Option<int?>("--page-copies")
+        {
+            Description = "Number of copies that hold each page: 6 or 3. All copies hold the WAL (default: all copies, or as before).",
+        };
+        var pageShards = new Option<int?>("--page-shards")
+        {
+            Description = "Number of shards into which pages are divided: 1, or 2 with --page-copies 3 (default: 1, or as before).",
+        };
         var port = new Option<int?>("--port") { Description = "PostgreSQL port. If it is in use, the next free one is taken (default: 5432)." };
         var replicas = new Option<int?>("--replicas") { Description = "Number of read replicas (default: 0, or the current number)." };
         var manifest = new Option<string?>("--file", "-f") { Description = "DatabaseCluster manifest, as for kubectl apply, or - for standard input. Options override it." };
@@ -37,7 +45,8 @@ internal static class UpCommand
         var detach = new Option<bool>("--detach") { Description = "Leave the cluster running in the background." };
         var command = new Command("up", "Start a cluster, and create it if it does not exist.\n\nExample: ./redoubt up --copies 3 --port 5433 --detach")
         {
-            name, dir, postgres, copies, groups, replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter, detach,
+            name, dir, postgres, copies, groups, pageCopies, pageShards,
+            replicas, port, manifest, archive, key, restoreKey, retention, tls, gateway, gatewayPort, sleepAfter, detach,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -48,6 +57,8 @@ internal static class UpCommand
                 Postgres = parsed.GetValue(postgres),
                 Copies = parsed.GetValue(copies),
                 Groups = parsed.GetValue(groups),
+                PageCopies = parsed.GetValue(pageCopies),
+                PageShards = parsed.GetValue(pageShards),
                 Replicas = parsed.GetValue(replicas),
                 Port = parsed.GetValue(port),
                 Tls = parsed.GetValue(tls) is { } word ? word == "on" : null,

@@ -3,17 +3,20 @@ using System.Text.Json.Nodes;
 using Redoubt.Archive;
 using Redoubt.Archive.Stores;
 using Redoubt.Control.Origins;
+using Redoubt.Control.Values;
 using Redoubt.Protocol;
+using Redoubt.Protocol.Configurations;
 
 namespace Redoubt.Local.Clusters;
 
 /// <summary>What a local cluster is: kept in <c>cluster.json</c>, so that <c>up</c> after <c>down</c> needs no flags.</summary>
 public sealed record ClusterSpec
 {
-    private const int CurrentFormat = 1;
+    /// <summary>Only a cluster with fewer page copies than copies has it.</summary>
+    private const int CurrentFormat = 2;
 
     /// <summary>Format of the file; one without a number has format 1. A member that a release may neither ignore nor drop needs a new one.</summary>
-    public int Format { get; } = CurrentFormat;
+    public int Format => Layout == PageLayout.Full ? 1 : CurrentFormat;
 
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
@@ -29,6 +32,12 @@ public sealed record ClusterSpec
 
     /// <summary>Protection groups; fixed.</summary>
     public int Groups { get; init; } = 1;
+
+    /// <summary>Copies that hold each page: 3 of 6; null: all.</summary>
+    public int? PageCopies { get; init; }
+
+    /// <summary>Shards into which the pages are divided: 1, or 2 with three page copies.</summary>
+    public int PageShards { get; init; } = 1;
 
     /// <summary>The port that was asked for; the next free one is taken when it is in use.</summary>
     public int Port { get; init; } = 5432;
@@ -128,6 +137,9 @@ public sealed record ClusterSpec
     internal VolumeShape Shape => Copies is 1 or 3 or 6 ? VolumeShape.ForCopies(Copies) with { Groups = Groups }
         : throw new CliException($"{Name} cannot have {Copies} copies; use 6, 3 or 1.", CliException.WrongUsage);
 
+    /// <summary>Which copies shall hold which pages.</summary>
+    internal PageLayout Layout => PageLayouts.Of(Copies, PageCopies ?? Copies, PageShards);
+
     /// <summary>The source that the cluster still depends on; a cluster that has all its pages and a primary counts as new.</summary>
     internal VolumeOrigin Origin => Follows?.Origin ?? RestoredFrom?.Origin ?? new VolumeOrigin.New();
 
@@ -204,6 +216,11 @@ public sealed record ClusterSpec
         if (Groups is < 1 or > 64)
         {
             throw new CliException($"--groups {Groups} is not possible; use 1 to 64.", CliException.WrongUsage);
+        }
+
+        if (PageLayoutRules.Options.Problem(Copies, Groups, PageCopies, PageShards) is { } problem)
+        {
+            throw new CliException($"{problem}.", CliException.WrongUsage);
         }
 
         if (Postgres is not (17 or 18))

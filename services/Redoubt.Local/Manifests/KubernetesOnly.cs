@@ -12,7 +12,7 @@ internal static class KubernetesOnly
         "spec.postgres.version", "spec.postgres.parameters", "spec.postgres.pgHBA", "spec.database", "spec.roles", "spec.databases",
         "spec.compute.cacheSize", "spec.compute.prefetchMemory", "spec.replicas", "spec.storage.copies", "spec.storage.groups",
         "spec.bootstrap", "spec.objectStore", "spec.retention", "spec.sleepAfter",
-        "spec.pointInTimeReplicas", "spec.settings",
+        "spec.pointInTimeReplicas", "spec.settings", "spec.storage.pageCopies", "spec.storage.pageShards",
     ];
 
     /// <summary>Fields that are not applied, and what does the same for a local cluster.</summary>

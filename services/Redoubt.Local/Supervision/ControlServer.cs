@@ -65,6 +65,7 @@ internal sealed class ControlServer : IAsyncDisposable
                 "promote" => new ControlAnswer(null, 0, null, await _supervisor.PromoteAsync()),
                 "replace" => new ControlAnswer(null, 0, null, await _supervisor.ReplaceAsync(request.Target ?? "")),
                 "gateway" => await DoneAsync(_supervisor.SetGatewayAsync(request.Gateway)),
+                "layout" => new ControlAnswer(null, 0, null, _supervisor.SetLayout(request.PageCopies, request.PageShards ?? 1)),
                 "sleep" => new ControlAnswer(null, 0, null, await _supervisor.SleepAsync()),
                 "wake" => await DoneAsync(_supervisor.WakeAsync()),
                 "branch" => new ControlAnswer(null, 0, null, null, await _supervisor.Branches.HandleAsync(request.Branch!)),

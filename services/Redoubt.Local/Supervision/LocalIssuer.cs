@@ -38,6 +38,9 @@ internal sealed class LocalIssuer(
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
     private TaskCompletionSource<List<ManagedProcess>>? _wanted;
 
+    /// <summary>Which copies shall hold which pages. Call <see cref="Resume"/> after a change.</summary>
+    public PageLayout Layout { get; set; } = spec.Layout;
+
     /// <summary>A process has been started, stopped or cut off. Once all are members, the issuer only polls until then.</summary>
     public void Resume() => _changes.Writer.TryWrite(true);
 
@@ -141,6 +144,7 @@ internal sealed class LocalIssuer(
             }
         }
 
+        issuer.Layout = Layout;
         var round = await issuer.StepAsync(targets, mayCreate: !File.Exists(paths.VolumeMarker), cancellation);
         return ([.. wanted.Where((_, copy) => round.Members[copy])], round.IsSettled && !isStarting);
     }

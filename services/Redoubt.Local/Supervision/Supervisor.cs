@@ -187,6 +187,15 @@ internal sealed partial class Supervisor : IAsyncDisposable
         return "reloaded";
     }
 
+    /// <summary>Stores another page layout. The issuer takes the copies there in the background.</summary>
+    public string SetLayout(int? pageCopies, int pageShards)
+    {
+        Change(now => now with { PageCopies = pageCopies, PageShards = pageShards });
+        _issuer.Layout = _spec.Layout;
+        _issuer.Resume();
+        return "stored";
+    }
+
     /// <summary>Starts, changes or stops the gateway, and waits until one that is new has its link to a primary that is ready.</summary>
     /// <param name="wanted">Null: none.</param>
     /// <exception cref="CliException">It cannot start, or the database does not wake.</exception>

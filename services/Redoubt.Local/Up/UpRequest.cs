@@ -12,6 +12,10 @@ internal sealed record UpRequest(string Name)
 
     public int? Groups { get; init; }
 
+    public int? PageCopies { get; init; }
+
+    public int? PageShards { get; init; }
+
     public int? Replicas { get; init; }
 
     public int? Port { get; init; }

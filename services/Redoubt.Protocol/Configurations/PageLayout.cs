@@ -25,6 +25,14 @@ public static class PageLayouts
     public static PageLayout Of(int copies, int pageCopies, int pageShards) =>
         pageCopies >= copies ? PageLayout.Full : pageShards > 1 ? PageLayout.TwoShards : PageLayout.ThreeCopies;
 
+    /// <summary>For people.</summary>
+    public static string Describe(this PageLayout layout) => layout switch
+    {
+        PageLayout.Full => "6 page copies",
+        PageLayout.ThreeCopies => "3 page copies",
+        _ => "3 page copies in 2 shards",
+    };
+
     /// <summary>What a member should hold.</summary>
     public static Partitions Assigned(this ConfigurationMember member) =>
         member.Role == MemberRole.Full ? Partitions.All : new Partitions(member.Partitions);
