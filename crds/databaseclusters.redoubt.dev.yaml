@@ -802,6 +802,19 @@ spec:
                       default: 1
                       minimum: 1
                       maximum: 64
+                    pageCopies:
+                      description: Number of copies that hold each page, 6 or 3. All copies hold the WAL. Defaults to copies. 3 of 6 halves the size of the pages on disk, and needs one protection group. A change restarts nothing.
+                      type: integer
+                      format: int32
+                      x-kubernetes-validations:
+                        - rule: self in [3, 6]
+                          message: spec.storage.pageCopies must be 6 or 3; write one of these, or leave it out
+                    pageShards:
+                      description: Number of shards into which pages are divided, 1 or 2. With 2, each of six copies holds half of the pages, which needs pageCopies 3. Defaults to 1. A change restarts nothing.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 2
                     size:
                       description: Size of each copy's persistent volume. May grow, but cannot be less than status.storageSize.
                       type: string
@@ -864,6 +877,12 @@ spec:
                             pattern: ^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$
                     podTemplate: *podTemplate
                   x-kubernetes-validations:
+                    - rule: "!has(self.pageCopies) || self.copies >= self.pageCopies"
+                      message: spec.storage.pageCopies is more than spec.storage.copies; leave it out
+                    - rule: "!has(self.pageShards) || (self.copies == 6 && has(self.pageCopies) && self.pageCopies == 3) || self.pageShards == 1"
+                      message: spec.storage.pageShards 2 needs pageCopies 3 and copies 6; write these, or leave it out
+                    - rule: "!has(self.pageCopies) || self.groups == 1 || self.copies <= self.pageCopies"
+                      message: spec.storage.pageCopies 3 needs spec.storage.groups 1; write pageCopies 6 and no pageShards with several protection groups
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                       message: spec.storage.storageClassName cannot be added or removed later; make a new cluster from a DatabaseSnapshot of this one (spec.bootstrap.snapshot.name)
                 bootstrap:
@@ -1881,6 +1900,15 @@ spec:
                       lsn: {description: LSN that it shows., type: string}
                       volumeId: {description: Volume whose history the point refers to., type: string}
                       snapshotLsn: {description: LSN of the snapshot when the entry first found it., type: string}
+                pageLayout:
+                  description: Which copies hold the pages. Absent while every copy holds every page and the spec asks for that.
+                  type: object
+                  properties:
+                    pageCopies: {description: Copies of each page that are in force., type: integer, format: int32}
+                    pageShards: {description: Shards that are in force., type: integer, format: int32}
+                    currentHolders: {description: "Fewest holders of any shard that are not down, stale, being rebuilt or being restored.", type: integer, format: int32}
+                    change: {description: "Layout that the cluster changes to, and what the change waits for. Absent when there is no change.", type: string}
+                    message: {description: "The same as a sentence, with a warning if the zones do not protect the pages.", type: string}
                 segmentsReady:
                   description: Complete and total segments, such as 6/6.
                   type: string

@@ -63,6 +63,9 @@ public sealed record ClusterSnapshot
     public IReadOnlyList<RestoreStatus> CopiedByOthers { get; init; } = [];
 
     public IReadOnlyList<V1Pod> Pods { get; init; } = [];
+
+    /// <summary>The pods of its branches and streams; listed only while the spec has <c>pageCopies</c>.</summary>
+    public IReadOnlyList<V1Pod> DependentPods { get; init; } = [];
     public IReadOnlyList<V1PersistentVolumeClaim> Claims { get; init; } = [];
     public IReadOnlyList<V1Secret> Secrets { get; init; } = [];
 

@@ -34,12 +34,13 @@ public sealed record CopyState(
     internal CopyView View(int groups) => new(
         Name, IsReady, IsComplete(groups), Enumerable.Range(0, groups).Any(g => Segment(g)?.Hydrating is not null), Report?.Storage?.Branches?.Incomplete > 0);
 
-    /// <summary>Whether the segment of one group is complete, by its own word and the writer's.</summary>
-    private bool SegmentIsComplete(int group) => Segment(group)?.State == SegmentStates.Complete && !Lagging.Contains(group);
+    /// <summary>Whether the segment of one group is complete, by its own word and the writer's. It may still copy a shard.</summary>
+    private bool SegmentIsComplete(int group) =>
+        Segment(group) is { State: SegmentStates.Complete } or { Shards.IsCopying: true } && !Lagging.Contains(group);
 
 
     /// <summary>Whether the segment of a group takes log.</summary>
     /// <param name="group">The group.</param>
     /// <param name="isNew">Whether no writer has opened the volume yet: then the segments still wait to join it.</param>
-    public bool TakesLog(int group, bool isNew) => IsReady && (Segment(group)?.State is SegmentStates.Complete or SegmentStates.Behind || (isNew && Segment(group)?.State == SegmentStates.Repairing));
+    public bool TakesLog(int group, bool isNew) => IsReady && (Segment(group)?.Shards?.IsIntact == true || Segment(group)?.State is SegmentStates.Complete or SegmentStates.Behind || (isNew && Segment(group)?.State == SegmentStates.Repairing));
 }

@@ -118,7 +118,7 @@ internal static class InPlacePlan
 
     private static void Regroup(PlanDraft draft, int groups)
     {
-        if ((Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
+        if ((PageLayoutPlan.Refusal(draft.Spec.Storage, groups) ?? Hindrance(draft) ?? TooFewNodes(draft)) is { } why)
         {
             draft.Problems.Add(new Problem(RestorePlan.Failed, $"The change to {Plural.Of(groups, "protection group")} is waiting, and the cluster keeps running with {draft.Groups}: {why}"));
             return;

@@ -21,7 +21,8 @@ internal static class RepairPlan
 
     /// <summary>Whether a copy may be taken away together with its volume.</summary>
     public static bool MayGo(PlanDraft draft, CopyState copy) => !draft.CopyGoes && CopyReplacement.Plan(new(
-        CopyReplacement.Stage.Wanted, copy.View(draft.Groups), [.. draft.Copies.Where(c => c != copy).Select(c => c.View(draft.Groups))], draft.Shape.WriteQuorum, HasRoomBeside: false)) switch
+        CopyReplacement.Stage.Wanted, copy.View(draft.Groups), [.. draft.Copies.Where(c => c != copy).Select(c => c.View(draft.Groups))], draft.Shape.WriteQuorum, HasRoomBeside: false,
+        ArePagesSafe: copy.Claim?.Status?.Phase == "Lost" || PageLayoutPlan.CanSpare(draft, copy))) switch
     {
         [CopyReplacement.Step.AwaitBranches] => !BranchHostPlan.AwaitsOthers(draft, copy),
         var steps => steps is [CopyReplacement.Step.Retire],

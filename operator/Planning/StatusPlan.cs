@@ -24,6 +24,7 @@ internal static class StatusPlan
         ready = draft.Spec.GatewayInForce() is null ? ready : !deleting && IsReadyBehindGateways(draft, ready);
         var restart = RestartPlan.Tell(draft, report);
         var rejected = ParametersPlan.Rejected(draft, draft.Primary is null ? null : draft.Snapshot.Reports.GetValueOrDefault(draft.Primary));
+        var pages = deleting ? null : PageLayoutPlan.Tell(draft);
         if (!deleting)
         {
             Activities(draft, ready, complete, segments.Count, report);
@@ -127,6 +128,7 @@ internal static class StatusPlan
             ReplicasReady = $"{replicas.Count(r => r.State is ProcessStates.Ready or ProcessStates.Lagging)}/{draft.Spec.Replicas}",
             ReplicaPods = replicas.Count > 0 ? replicas : null,
             PointInTimeReplicas = PointInTimePlan.Status(draft),
+            PageLayout = pages,
             SegmentsReady = $"{complete}/{segments.Count}",
             Segments = segments,
         };
@@ -179,6 +181,8 @@ internal static class StatusPlan
         { Pod: null } => draft.WasOpened ? SegmentStates.Missing : SegmentStates.Starting,
         _ when draft.IsSilent(copy.Pod) && !draft.IsDown(copy.Pod) => SegmentStates.Unreachable,
         { IsReady: false } => segment?.State == SegmentStates.Failed ? SegmentStates.Failed : draft.Remembered(copy, group) ?? SegmentStates.Starting,
+        _ when segment?.Shards is { IsCopying: true } && PageLayoutPlan.Placement(draft)!.IsChanging(segment) =>
+            copy.Lagging.Contains(group) ? SegmentStates.Behind : SegmentStates.Complete,
         _ when segment is { State: SegmentStates.Complete } && copy.Lagging.Contains(segment.Group) => SegmentStates.Behind,
         _ => segment?.State ?? draft.Remembered(copy, group) ?? SegmentStates.Starting,
     };

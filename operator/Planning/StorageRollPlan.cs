@@ -36,7 +36,7 @@ internal static class StorageRollPlan
 
         // A disk that is lost while some pods run release 33c64ee becomes a member only after the last of them is upgraded.
         var next = outdated.Find(c => draft.NodeTrouble(c.Pod!) is null && draft.Copies.Where(o => o != c).All(o => o.IsComplete(draft.Groups) || AwaitsConfiguration(draft, o))
-            && !BranchHostPlan.AwaitsOthers(draft, c));
+            && !BranchHostPlan.AwaitsOthers(draft, c) && PageLayoutPlan.MayRestart(draft, c));
         if (!draft.CopyGoes && next is not null && draft.WouldBeTaken(wanted[next.Index], next.Pod!))
         {
             draft.DeletePod(

@@ -87,6 +87,7 @@ public sealed class ClusterReconciler(
                 return signer.IssueForHosts(hosts, time.GetUtcNow(), CertificateAuthority.Lifetime);
             },
             Pods = pods,
+            DependentPods = cluster.Spec.Storage.PageCopies is null ? [] : caches.DependentPods(key),
             Claims = caches.Claims.OwnedBy(key),
             Secrets = caches.Secrets.OwnedBy(key),
             Nodes = [.. caches.Nodes.All],

@@ -367,9 +367,12 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
     {
         null => "",
         { Compute: { } c } => $"{report.IsReachable} {c.Role} {c.Promotion} {c.OrderNonce} {ReplicaPlan.Distance(c)} {c.State} {c.Message} {c.Epoch} {string.Join(',', c.PendingRestart ?? [])} {c.ParametersHash} {string.Join(';', c.ParametersRejected ?? [])} {string.Join(';', c.ParameterWarnings ?? [])} {c.HeldSubscriptions?.Count} {(c.CollationMismatches is { } m ? CollationMismatch.Summarize(m) : null)} {c.AdministrationProblem} {c.KeptAwakeBy} {c.Drained} {c.ScriptError} {c.LastWords} {string.Join(',', report.Lagging())}",
-        { Storage: { } s } => $"{report.IsReachable} {s.State} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null}")),
+        { Storage: { } s } => $"{report.IsReachable} {s.State} {SilenceStep(report)} {s.Seeding?.Percent} {s.Seeding?.Problem} {s.Branches?.Count > 0} {s.Branches?.Incomplete > 0} " + string.Join(';', s.Segments.Select(g => $"{g.Group} {g.Epoch} {g.Generation} {g.Membership} {g.Run} {g.Rollback} {g.State} {g.Message} {g.Hydrating is null} {ArchivePlan.IsBehind(g.Archive)} {g.Archive?.Base} {g.Archive?.Window?.From} {g.Archive?.Window?.Problem} {g.Archive?.EstimatedRestoreSeconds is null} {Essence(g.Shards)}")),
         _ => report.IsReachable ? "reachable" : "unreachable",
     };
+
+    private static string? Essence(ShardsReport? shards) =>
+        shards is null ? null : $"{string.Join(',', shards.Held)} {shards.IsIntact} {shards.IsCopying} {shards.HasLeftovers} {shards.Problem}";
 
     private static long SilenceStep(PodReport report) => WriterSilence(report) is not { } ms || ms < Witness.Suspicion.TotalMilliseconds ? 0
         : ms < WatchedSilenceMs ? ms / 1_000 : -Math.Min(ms / 10_000, 60);

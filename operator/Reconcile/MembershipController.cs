@@ -14,8 +14,8 @@ namespace Redoubt.Operator.Reconcile;
 
 /// <summary>
 /// Issues the configurations of every cluster's volumes (docs/decisions/0115). It calls storage only while a pod's status shows a disk
-/// that is no member or lacks the newest configuration, or the record is missing or does not say how far a disk has come.
-/// A loop of its own, so that slow storage delays no failover.
+/// that is no member or lacks the newest configuration, or the record is missing, lacks the page layout or does not say how far a disk
+/// has come. A loop of its own, so that slow storage delays no failover.
 /// </summary>
 public sealed class MembershipController(
     OperatorOptions options, KubeApi api, ObjectCaches caches, DataPlaneMonitor monitor, EventRecorder events,
@@ -37,6 +37,13 @@ public sealed class MembershipController(
     public Task RunAsync(CancellationToken cancel)
     {
         monitor.Changed += _queue.Add;
+        caches.Clusters.Changed += (old, now) =>
+        {
+            if (old is not null && now is not null && old.Metadata.Generation != now.Metadata.Generation)
+            {
+                _queue.Add(ObjectKey.Of(now));
+            }
+        };
         caches.ConfigMaps.Changed += (old, now) =>
         {
             if (now is null && old!.Metadata.Label(Names.ClusterLabel) is { } cluster)
@@ -84,21 +91,33 @@ public sealed class MembershipController(
             }
 
             var record = MembershipRecord.Decode(volume, map);
-            bool isUnsettled = IsUnsettled(segments, hasRecord: map is not null)
+            var shape = VolumeShape.ForCopies(cluster.Spec.Storage.Copies, ClaimBuilder.GroupsOf(claim) ?? cluster.Spec.Storage.Groups);
+            var wanted = WantedLayout(cluster, pods.Key, shape);
+            bool hasLayout = new Reconfiguration(shape, []) { Layout = wanted }.HasLayout(record);
+            bool isHeld = !hasLayout && !record.IsDivided() && IsHeld(key, reports);
+            bool isUnsettled = IsUnsettled(segments, hasRecord: map is not null) || (!hasLayout && !isHeld)
                 || segments.Exists(s => !IsRecorded(s, record, exactly: false));
             if (isUnsettled || segments.Exists(s => !IsRecorded(s, record, exactly: true)))
             {
-                await IssueAsync(cluster, pods.Key, pods, claim, volume, cancel);
+                await IssueAsync(cluster, pods.Key, pods, shape, isHeld || record is null ? null : wanted, volume, cancel);
             }
 
-            pauses.Add(isUnsettled ? Poll : copies.Count < cluster.Spec.Storage.Copies ? DegradedPoll : SettledPoll);
+            pauses.Add(isUnsettled ? Poll : isHeld || copies.Count < cluster.Spec.Storage.Copies ? DegradedPoll : SettledPoll);
         }
 
         return pauses.Min();
     }
 
+    /// <summary>Null: the pages stay where they are. So they do in a volume that the cluster has left, or is about to leave.</summary>
+    private static PageLayout? WantedLayout(DatabaseCluster cluster, int generation, VolumeShape shape) =>
+        cluster.Spec is { Paused: false, Storage: var spec } && generation == Names.StorageGeneration(cluster)
+        && shape.Groups == spec.Groups && PageLayoutPlan.Refusal(spec, spec.Groups) is null ? PageLayoutPlan.Wanted(spec) : null;
+
+    private bool IsHeld(ObjectKey key, IReadOnlyDictionary<string, PodReport> reports) =>
+        PageLayoutPlan.Hold(caches.Pods.OwnedBy(key).Concat(caches.DependentPods(key)), reports) is not null;
+
     private async Task IssueAsync(
-        DatabaseCluster cluster, int generation, IEnumerable<V1Pod> pods, V1PersistentVolumeClaim claim, string volume,
+        DatabaseCluster cluster, int generation, IEnumerable<V1Pod> pods, VolumeShape shape, PageLayout? layout, string volume,
         CancellationToken cancel)
     {
         var key = ObjectKey.Of(cluster);
@@ -110,8 +129,11 @@ public sealed class MembershipController(
                 new SegmentService.SegmentServiceClient(storage.ChannelTo(StoragePods.EndpointOf(p))))),
         ];
         var issued = new List<VolumeConfiguration>();
-        var shape = VolumeShape.ForCopies(cluster.Spec.Storage.Copies, ClaimBuilder.GroupsOf(claim) ?? cluster.Spec.Storage.Groups);
-        var issuer = new ConfigurationIssuer(volume, shape, new MembershipRecord(api, cluster, generation, volume)) { Issued = issued.Add };
+        var issuer = new ConfigurationIssuer(volume, shape, new MembershipRecord(api, cluster, generation, volume))
+        {
+            Issued = issued.Add,
+            Layout = layout,
+        };
         bool mayCreate = generation == Names.StorageGeneration(cluster) && !PlanDraft.HadDatabase(cluster.Status);
         for (int round = 0; round < JointRounds; round++)
         {

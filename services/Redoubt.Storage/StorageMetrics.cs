@@ -1,6 +1,7 @@
 using Prometheus;
 using Redoubt.Control.Status;
 using Redoubt.Control.Values;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Snapshots;
@@ -65,6 +66,7 @@ public sealed class StorageMetrics
     private readonly Gauge _branchesOpen;
     private readonly Gauge _branchesIncomplete;
     private readonly Gauge _branchBytes;
+    private readonly Gauge _shardCurrent;
 
     public StorageMetrics()
     {
@@ -96,6 +98,8 @@ public sealed class StorageMetrics
         _certificateExpires = factory.CreateGauge("redoubt_tls_certificate_expires_timestamp_seconds", "Expiry of this process's mutual TLS certificate (Unix time).");
         _pageStoreBytes = factory.CreateGauge("redoubt_storage_page_store_bytes", "Size of the page store's files.", group);
         _repairing = factory.CreateGauge("redoubt_storage_repairing", "1 while the copy is being rebuilt from a peer or does not count in quorums yet.", group);
+        _shardCurrent = factory.CreateGauge(
+            "redoubt_storage_shard_current", "1 while this copy is a current holder of the shard. Only with three page copies.", "shard");
         _quarantined = factory.CreateGauge("redoubt_storage_quarantined", "1 while the copy is quarantined because its disk repeatedly corrupts data.", group);
         _scrubbed = factory.CreateCounter("redoubt_storage_scrubbed_bytes_total", "Bytes of WAL and page store rows checked by the scrubber.", "group", "what");
         _diskTotal = factory.CreateGauge("redoubt_storage_disk_bytes", "Size of the file system that holds the data directory.");
@@ -154,6 +158,24 @@ public sealed class StorageMetrics
         _branchesOpen.Set(now?.Open ?? 0);
         _branchesIncomplete.Set(now?.Incomplete ?? 0);
         _branchBytes.Set(now?.Bytes ?? 0);
+    });
+
+    /// <summary>Every look at the metrics asks which shards are current here. A volume of full copies has no such series.</summary>
+    internal void Shards(Func<(ShardsReport? Report, bool IsHydrating)> look) => Registry.AddBeforeCollectCallback(() =>
+    {
+        var (report, isHydrating) = look();
+        foreach (var (shard, holders) in (report?.Holders ?? []).Index())
+        {
+            string label = shard.ToString(System.Globalization.CultureInfo.InvariantCulture);
+            if (holders.Count < PageLayouts.Copies)
+            {
+                _shardCurrent.WithLabels(label).Set(report!.IsIntact && !isHydrating && report.Held.Contains(shard) ? 1 : 0);
+            }
+            else
+            {
+                _shardCurrent.RemoveLabelled(label);
+            }
+        }
     });
 
     /// <summary>Room on the disk.</summary>

@@ -58,6 +58,13 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.pod }} has lacked {{ $value }} branches for an hour"
           runbook_url: RUNBOOKS/RedoubtBranchesIncomplete.md
+      - alert: RedoubtPageHoldersLow
+        expr: min by (namespace, cluster, redoubt_cluster) (sum by (namespace, cluster, redoubt_cluster, shard) (redoubt_storage_shard_current)) < 2
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Some pages of {{ $labels.namespace }}/{{ or $labels.redoubt_cluster $labels.cluster }} have {{ $value }} current holders of 3"
+          runbook_url: RUNBOOKS/RedoubtPageHoldersLow.md
       - alert: RedoubtCopySlow
         expr: |
           sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_sum[10m])) / sum by (namespace, cluster, redoubt_cluster, pod) (rate(redoubt_storage_ack_seconds_count[10m]))

@@ -115,6 +115,9 @@ internal static class RestoreCommand
 
             spec = ArchiveRestore.Of(spec, archive, point, request.Follows);
             spec = spec with { Copies = manifest?.Number("spec.storage.copies") ?? spec.Copies, Fork = puts ? InPlaceRestore.ForkOf(before!, point) : null };
+
+            // Another volume's archive may bring a shape that cannot be divided.
+            spec = puts && spec is not { Copies: 6, Groups: 1 } ? spec with { PageCopies = null, PageShards = 1 } : spec;
             spec.Validate();
             if (puts)
             {

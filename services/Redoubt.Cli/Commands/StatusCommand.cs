@@ -108,6 +108,9 @@ internal static class StatusCommand
         }
     }
 
+    private static string Pages(ClusterStatus.Segment segment) =>
+        segment.Shards?.Held switch { [] => ", WAL only", [var shard] => $", shard {shard}", _ => "" };
+
     private static Table Table(ClusterStatus status)
     {
         var table = new Table().RoundedBorder().Title(
@@ -118,7 +121,7 @@ internal static class StatusCommand
             string Each(Func<ClusterStatus.Segment, string> value) => member.Segments is { Count: > 0 } segments ? string.Join('\n', segments.Select(value)) : "";
             table.AddRow(
                 Markup.Escape(member.Name),
-                member.Zone ?? "",
+                (member.Zone ?? "") + (status.PageLayout is null ? "" : Each(Pages)),
                 member.Pid?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 Markup.Escape((member.Message ?? (member.KeptAwakeBy is { } reason ? $"stays awake, because {reason}" : null)) is { } message ? $"{member.State}: {message}" : member.State),
                 Each(s => s.State == SegmentStates.Complete ? s.Scl : $"{s.Scl} ({s.State})"),
@@ -128,7 +131,7 @@ internal static class StatusCommand
 
         if (status.Message is not null || status.Endpoints is not null)
         {
-            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null, status.Branches is { } branches ? Processes.Plural.Of(branches.Count, "branch", "branches") : null }.OfType<string>())));
+            table.Caption(Markup.Escape(string.Join('\n', new[] { status.Message, status.PageLayout?.Message, status.Endpoints is null ? null : string.Join('\n', ClusterStart.WriteUris(status)), status.Endpoints is { Replicas.Count: > 0 } all ? $"{all.Shown(all.Ro)} (reads)" : null, status.Branches is { } branches ? Processes.Plural.Of(branches.Count, "branch", "branches") : null }.OfType<string>())));
         }
 
         return table;

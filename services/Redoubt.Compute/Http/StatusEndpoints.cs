@@ -65,6 +65,7 @@ public static class StatusEndpoints
             State = state,
             SleepingMs = state == ProcessStates.Sleeping ? status.Sleep.SleepingMs ?? 0 : null,
             Drained = status.IsDrained ? true : null,
+            KnowsPageCopies = true,
             KeptAwakeBy = status.Sleep.KeptAwakeBy,
             Message = Reason(status, parameters),
             Epoch = (long)status.Epoch,

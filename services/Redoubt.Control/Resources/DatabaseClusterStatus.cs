@@ -88,6 +88,9 @@ public sealed class DatabaseClusterStatus
     [JsonPropertyName("replicaPods")] public IList<ReplicaStatus>? ReplicaPods { get; set; }
     [JsonPropertyName("pointInTimeReplicas")] public IList<PointInTimeReplicaStatus>? PointInTimeReplicas { get; set; }
 
+    /// <summary>Null while every copy holds every page, and shall.</summary>
+    [JsonPropertyName("pageLayout")] public PageLayoutStatus? PageLayout { get; set; }
+
     /// <summary>Complete segments of all, for example <c>6/6</c>.</summary>
     [JsonPropertyName("segmentsReady")] public string? SegmentsReady { get; set; }
     [JsonPropertyName("segments")] public IList<SegmentStatus>? Segments { get; set; }

@@ -11,6 +11,12 @@ public sealed class StorageSpec
     /// <summary>Protection groups over which pages are striped; every storage pod holds one segment of each.</summary>
     [JsonPropertyName("groups")] public int Groups { get; set; } = 1;
 
+    /// <summary>Copies that hold each page: 6 or 3; all of them when absent.</summary>
+    [JsonPropertyName("pageCopies")] public int? PageCopies { get; set; }
+
+    /// <summary>Shards into which the pages are divided: 1, or 2 with three page copies; 1 when absent.</summary>
+    [JsonPropertyName("pageShards")] public int? PageShards { get; set; }
+
     /// <summary>Size of the volume of each copy, a Kubernetes quantity of bytes; may grow.</summary>
     [JsonPropertyName("size")] public string Size { get; set; } = "10Gi";
 

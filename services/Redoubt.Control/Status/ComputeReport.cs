@@ -102,4 +102,7 @@ public sealed record ComputeReport
 
     /// <summary>Primary only: its WAL stream to each segment.</summary>
     public IReadOnlyList<StreamReport>? Segments { get; init; }
+
+    /// <summary>True: its release can use a volume with three page copies. Null from release 0.2.0.</summary>
+    public bool? KnowsPageCopies { get; init; }
 }

@@ -56,6 +56,10 @@ public sealed record SegmentReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rollback { get; init; }
 
+    /// <summary>Which pages it holds; null from release 0.2.0, and in a volume that cannot be divided.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ShardsReport? Shards { get; init; }
+
     /// <summary>Who got the last epoch here (<see cref="Protocol.WriterId"/>); null from release 33c64ee.</summary>
     public string? Writer { get; init; }
 

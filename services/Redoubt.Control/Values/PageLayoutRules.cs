@@ -18,7 +18,7 @@ public sealed record PageLayoutRules(string Prefix, string PageCopies, string Pa
     public string? Problem(int copies, int groups, int? pageCopies, int pageShards)
     {
         string held = Prefix + PageCopies, shards = Prefix + PageShards;
-        bool isDivided = copies == 6 && pageCopies == PageLayouts.Holders;
+        bool isDivided = copies == PageLayouts.Copies && pageCopies == PageLayouts.Holders;
         return pageCopies is not (null or 3 or 6) ? $"{held} {pageCopies} is not possible; use 6 or 3"
             : pageShards is not (1 or 2) ? $"{shards} {pageShards} is not possible; use 1 or 2"
             : pageCopies > copies ? $"{held} {pageCopies} is more than {Prefix}copies {copies}; leave it out"

@@ -50,7 +50,7 @@ internal sealed class StatusVerb : Verb
             Console.WriteLine(mismatch.Message);
         }
 
-        Section(Copies(status));
+        Section(Copies(status) + (status.PageLayout is { } pages ? $"\nPages: {pages.Message}" : ""));
         Section(Instances(cluster, await UnlessForbiddenAsync(api.PodsAsync(name))));
         if (cluster.Condition(ConditionTypes.GatewayReady) is { } gateways)
         {

@@ -163,6 +163,8 @@ public sealed record ClusterSpec
         Follows = other.Follows,
         Folders = other.Folders,
         Replacing = other.Replacing,
+        PageCopies = other.PageCopies,
+        PageShards = other.PageShards,
     };
 
     /// <summary>Reads cluster.json; null when there is none. A member that it lacks gets its default.</summary>

@@ -40,6 +40,9 @@ public sealed record ClusterStatus
     /// <summary>Protection groups.</summary>
     public int Groups { get; init; }
 
+    /// <summary>Null while every copy holds every page, and shall.</summary>
+    public Control.Resources.PageLayoutStatus? PageLayout { get; init; }
+
     /// <summary>Connection URIs.</summary>
     public Addresses? Endpoints { get; init; }
 
@@ -76,7 +79,11 @@ public sealed record ClusterStatus
     public sealed record Traffic(long LogBytesSent, long PageBytesReceived);
 
     /// <summary>One copy of one protection group.</summary>
-    public sealed record Segment(uint Group, string Scl, string AppliedLsn, string State, string? Message, HydrationReport? Hydrating = null, ArchiveState? Archive = null);
+    public sealed record Segment(uint Group, string Scl, string AppliedLsn, string State, string? Message, HydrationReport? Hydrating = null, ArchiveState? Archive = null)
+    {
+        /// <summary>Which pages it holds; null in a volume that cannot be divided.</summary>
+        public ShardsReport? Shards { get; init; }
+    }
 
     /// <summary>The archive of the group, as the copy knows it: end of its log, whether the copy writes it, since when log waits for it, why it does not get on, and what can be restored.</summary>
     public sealed record ArchiveState(string End, bool IsWriter, long LagMs, string? Problem, long? EstimatedRestoreSeconds = null, WindowReport? Window = null);

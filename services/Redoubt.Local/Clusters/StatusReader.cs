@@ -8,6 +8,7 @@ using Redoubt.Control.Postgres;
 using Redoubt.Control.Status;
 using Redoubt.Control.Streams;
 using Redoubt.Local.Children;
+using Redoubt.Orchestration.Storage;
 using Redoubt.Processes;
 
 namespace Redoubt.Local.Clusters;
@@ -114,8 +115,10 @@ internal sealed class StatusReader : IDisposable
     {
         var compute = observed[^1].Compute;
         var cutOff = CutOff(compute);
-        var members = observed.Select(o => Describe(o, cutOff)).ToList();
-        var (phase, message) = Judge(spec, members, IsNewVolume(observed[..^1]));
+        var pages = PagePlacement.Of([.. observed[..^1].Select(o => new PagePlacement.Copy(
+            o.Process.Is.Name, o.Process.Is.Zone, o.Storage?.Segments is [var only] ? only : null, o.Storage?.Branches?.Incomplete > 0))]);
+        var members = observed.Select(o => Describe(o with { Storage = PageStatus.Shown(o.Storage, pages) }, cutOff)).ToList();
+        var (phase, message) = PageStatus.Judge(Judge(spec, members, IsNewVolume(observed[..^1])), pages);
         var rollbacks = observed.SelectMany(o => o.Storage?.Segments ?? []).Select(s => s.Rollback).Distinct();
         return new ClusterStatus
         {
@@ -130,6 +133,7 @@ internal sealed class StatusReader : IDisposable
             WriteQuorum = spec.WriteQuorum,
             ReadQuorum = spec.ReadQuorum,
             Groups = spec.Groups,
+            PageLayout = pages?.Describe(spec.Layout),
             Endpoints = new ClusterStatus.Addresses(LocalDatabase.Uri($"{port}"), []),
             Processes = [members[^1], .. members[..^1]],
             Network = new ClusterStatus.Traffic(compute?.LogBytesSent ?? 0, compute?.PageBytesReceived ?? 0),
@@ -264,7 +268,8 @@ internal sealed class StatusReader : IDisposable
         return new ClusterStatus.Segment(
             (uint)segment.Group, segment.Scl ?? "0/0", segment.AppliedLsn ?? "0/0", unheard ? SegmentStates.Behind : state, unheard ? Unreached : Text(segment.Message),
             segment.Hydrating,
-            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds, archive.Window) : null);
+            segment.Archive is { } archive ? new ClusterStatus.ArchiveState(archive.End ?? "0/0", archive.IsWriter, archive.LagMs, Text(archive.Problem), archive.EstimatedRestoreSeconds, archive.Window) : null)
+        { Shards = segment.Shards };
     }
 
     /// <summary>The copies that a ready compute has no stream to.</summary>

@@ -72,6 +72,12 @@ internal static class SnapshotRestore
             Gateway = of.Gateway is { } gateway ? gateway with { Port = FreePorts.Take(1)[0] } : null,
             Replicas = [.. of.Replicas.Where(r => r.AsOf is null).Select(r => r with { Port = null })],
         };
+        if (spec is { Groups: > 1, PageCopies: not null })
+        {
+            Console.Error.WriteLine($"Every copy of {name} holds every page, unlike those of {of.Name}: page copies need one protection group.");
+            spec = spec with { PageCopies = null, PageShards = 1 };
+        }
+
         spec.Validate();
         return spec;
     }

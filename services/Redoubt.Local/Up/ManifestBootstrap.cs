@@ -2,6 +2,7 @@ using System.Globalization;
 using Redoubt.Archive.Targets;
 using Redoubt.Control.Origins;
 using Redoubt.Control.Resources;
+using Redoubt.Control.Values;
 using Redoubt.Local.Archives;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Manifests;
@@ -95,7 +96,7 @@ internal static class ManifestBootstrap
     public static ClusterSpec Inheriting(ClusterSpec spec, ClusterSpec of, UpRequest request)
     {
         ArchiveRestore.RequireSame("PostgreSQL", request.Postgres ?? request.Manifest!.Number("spec.postgres.version"), of.Postgres);
-        return spec with
+        spec = spec with
         {
             Postgres = of.Postgres,
             Groups = request.Groups ?? request.Manifest!.Number("spec.storage.groups") ?? of.Groups,
@@ -103,6 +104,9 @@ internal static class ManifestBootstrap
             AppDatabase = spec.AppDatabase ?? of.AppDatabase,
             AppUser = request.Manifest!.Has("spec.database.owner") ? spec.AppUser : of.AppUser ?? spec.AppUser,
         };
+        return PageLayoutRules.Fields.Problem(spec.Copies, spec.Groups, spec.PageCopies, spec.PageShards) is { } problem
+            ? throw new CliException($"{problem}.", CliException.WrongUsage)
+            : spec;
     }
 
     private static async Task<ClusterSpec> RestoreAsync(

@@ -20,6 +20,7 @@ internal static class CopyReplacement
         // A copy that does not serve takes nothing with it that a write quorum lacks.
         { Stage: Stage.Wanted, HasRoomBeside: false }
             when view.Others.Count(c => c.IsComplete) < (view.Holder.Serves ? view.Others.Count : view.WriteQuorum) => [Step.AwaitCopies],
+        { Stage: Stage.Wanted, HasRoomBeside: false, ArePagesSafe: false } => [Step.AwaitCopies],
         { Stage: Stage.Wanted } when (view.HasRoomBeside || view.Holder.Serves) && view.Others.Any(c => c.LacksBranches) =>
             [Step.AwaitBranches],
         { Stage: Stage.Wanted } => view.HasRoomBeside ? [Step.Record, Step.StartSuccessor] : [Step.Retire],
@@ -35,6 +36,8 @@ internal static class CopyReplacement
     /// <param name="WriteQuorum">Of the volume.</param>
     /// <param name="HasRoomBeside">A successor can run while the old process does. A pod cannot: it has the same name.</param>
     /// <param name="IsMember">The successor, or after the switch the holder, is the member, and a write quorum has stored that.</param>
+    /// <param name="ArePagesSafe">Two other copies have each shard of the holder, or its disk is lost already.</param>
     public sealed record View(
-        Stage Stage, CopyView Holder, IReadOnlyList<CopyView> Others, int WriteQuorum, bool HasRoomBeside, bool IsMember = false);
+        Stage Stage, CopyView Holder, IReadOnlyList<CopyView> Others, int WriteQuorum, bool HasRoomBeside, bool IsMember = false,
+        bool ArePagesSafe = true);
 }

@@ -21,6 +21,9 @@ public static class PageLayouts
     /// <summary>So many copies hold each partition of a divided volume, at least.</summary>
     public const int Holders = 3;
 
+    /// <summary>Only a volume of so many copies, and of one protection group, can be divided.</summary>
+    public const int Copies = 6;
+
     /// <summary>The layout of a spec's <c>pageCopies</c> and <c>pageShards</c>.</summary>
     public static PageLayout Of(int copies, int pageCopies, int pageShards) =>
         pageCopies >= copies ? PageLayout.Full : pageShards > 1 ? PageLayout.TwoShards : PageLayout.ThreeCopies;

@@ -100,6 +100,7 @@ internal sealed class SegmentHost : IDisposable
 
         Branches = new BranchHost(Root, Copies);
         metrics.Branches(() => Branches.Report);
+        metrics.Shards(() => (Root.Segments[0].Core.Ledger.ReportShards(), Root.Segments[0].State().Hydrating));
         Disk.RefillBallast();
     }
 

@@ -156,6 +156,7 @@ internal static class StatusEndpoints
             DiskVersion = (long?)s.History?.Version,
             Rollback = s.Rollback.Length > 0 ? s.Rollback : null,
             Writer = s.Writer,
+            Shards = segment.Core.Ledger.ReportShards(),
             WriterSilentMs = (long)segment.Silence.Duration.TotalMilliseconds,
         };
     }

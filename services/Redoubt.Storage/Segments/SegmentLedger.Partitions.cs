@@ -1,3 +1,4 @@
+using Redoubt.Control.Status;
 using Redoubt.Protocol;
 using Redoubt.Protocol.Configurations;
 using Redoubt.Storage.Snapshots;
@@ -34,6 +35,23 @@ internal sealed partial class SegmentLedger
 
     /// <summary>True while pages have to be copied, given up or deleted.</summary>
     public bool HasPartitionWork => Pages is var pages && (pages.Held != Assigned || pages.HasLeftovers);
+
+    /// <summary>For the status; null: the volume cannot be divided.</summary>
+    public ShardsReport? ReportShards() => _context.Options.Shape is not { Copies: PageLayouts.Copies, Groups: 1 } ? null : Locked(() =>
+    {
+        var pages = Pages;
+        bool isIntact = (OutOfService ?? _logFailure ?? _applyFailure ?? _repairing) is null && Joined && !_core.LacksLog;
+        var copies = Enumerable.Range(0, _context.Options.Shape.Copies);
+        return new ShardsReport(
+            Assigned.ShardNumbers(), pages.Held.ShardNumbers(),
+            [.. Partitions.Shards.Select(shard => copies.Where(copy => _configuration.AssignedTo(copy).Covers(shard)).ToArray())])
+        {
+            IsIntact = isIntact,
+            IsCopying = isIntact && !pages.Held.Covers(Assigned) && !_isUnchecked && _heardOfOthers && !IsBehindForLong(),
+            HasLeftovers = pages.HasLeftovers,
+            Problem = pages.Held == Assigned ? null : PartitionProblem,
+        };
+    });
 
     /// <summary>Does something brief while the generation and this copy's assignment cannot change, and nobody is told of others.</summary>
     public void WithAssignment(Action<ulong, Partitions> action)
