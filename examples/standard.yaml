@@ -1,4 +1,5 @@
 # Six copies in three zones. Commits continue after the loss of a zone. No data is lost with a zone and one more copy.
+# All six copies hold the WAL, and each holds half of the pages.
 apiVersion: redoubt.dev/v1alpha1
 kind: DatabaseCluster
 metadata:
@@ -27,6 +28,8 @@ spec:
     cacheSize: 20Gi
   storage:
     copies: 6
+    pageCopies: 3
+    pageShards: 2
     size: 20Gi
     resources:
       requests: {cpu: 250m, memory: 512Mi}

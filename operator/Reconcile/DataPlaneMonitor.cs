@@ -371,8 +371,8 @@ public sealed class DataPlaneMonitor(HttpClient http, TimeProvider time) : IDisp
         _ => report.IsReachable ? "reachable" : "unreachable",
     };
 
-    private static string? Essence(ShardsReport? shards) =>
-        shards is null ? null : $"{string.Join(',', shards.Held)} {shards.IsIntact} {shards.IsCopying} {shards.HasLeftovers} {shards.Problem}";
+    private static string? Essence(ShardsReport? shards) => shards is null ? null
+        : $"{string.Join(',', shards.Held)} {shards.IsIntact} {shards.IsCopying} {shards.HasLeftovers} {shards.Problem}";
 
     private static long SilenceStep(PodReport report) => WriterSilence(report) is not { } ms || ms < Witness.Suspicion.TotalMilliseconds ? 0
         : ms < WatchedSilenceMs ? ms / 1_000 : -Math.Min(ms / 10_000, 60);

@@ -198,4 +198,9 @@ public sealed class Database(Target target, string ns, string name)
             return known;
         }
     }
+
+    /// <summary>Waits until the pages are in two shards, each with three holders.</summary>
+    public Task HasTwoShardsAsync() => UntilAsync($"{name} to have two shards", async () =>
+        (await ReadAsync())["status"]?["pageLayout"] is { } layout
+        && layout["change"] is null && ((int?)layout["pageShards"], (int?)layout["currentHolders"]) == (2, 3));
 }

@@ -102,6 +102,19 @@ public sealed class DisturbanceTests(InstalledFixture installed)
     });
 
     [Fact]
+    public Task The_page_layout_changes_to_six_copies_and_to_two_shards_without_replacing_a_pod() => UnharmedAsync(async database =>
+    {
+        var pods = (await database.LivingPodsAsync()).Select(p => p.Uid()).Order().ToList();
+        await database.PatchAsync("""{"storage":{"pageCopies":6,"pageShards":1}}""");
+        await database.UntilAsync("six page copies", async () => (await database.ReadAsync())["status"]!["pageLayout"] is null);
+        await database.PatchAsync("""{"storage":{"pageCopies":3,"pageShards":2}}""");
+        await Target.KillOperatorAsync();
+        await database.HasTwoShardsAsync();
+        Assert.Contains("3 page copies in 2 shards, 3 current holders", await database.PluginAsync("status", database.Name));
+        Assert.Equal(pods, (await database.LivingPodsAsync()).Select(p => p.Uid()).Order());
+    });
+
+    [Fact]
     public async Task Reloadable_parameters_are_reloaded_and_others_replace_the_compute_pod()
     {
         string? before = null, reloaded = null;

@@ -69,6 +69,7 @@ public sealed class InstalledFixture : IAsyncLifetime
         Assert.Contains("created", await database.ApplyAsync(yaml));
         await database.IsWholeAsync();
         Console.WriteLine($"six copies, from apply to ready: {clock.Elapsed.TotalSeconds:0.0} s");
+        await database.HasTwoShardsAsync();
         return database;
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
+using Redoubt.Local.Toolchain;
 
 namespace Redoubt.Cli.Tests;
 
@@ -26,6 +27,15 @@ public sealed class ClusterFileTests : IDisposable
         new ClusterSpec { Name = "old", Volume = read.Volume }.Save(Spec);
         Assert.Equal(File.ReadAllText(Spec), completed);
         Assert.Equal(1, (int?)JsonNode.Parse(completed)!["format"]);
+    }
+
+    [Fact]
+    public void Format_2_has_page_copies_and_shards()
+    {
+        var read = ClusterSpec.Load(Path.Combine(RepositoryLayout.Root, "tests", "releases", "cluster-format-2", "cluster.json"))!;
+        Assert.Equal((3, 2), (read.PageCopies, read.PageShards));
+        read.Save(Spec);
+        Assert.Equal(2, (int?)JsonNode.Parse(File.ReadAllText(Spec))!["format"]);
     }
 
     [Theory]

@@ -14,6 +14,7 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
 {
     private readonly ConcurrentDictionary<string, (DateTime Sent, DateTime Acked)> _committed = new();
     private readonly ConcurrentDictionary<string, DateTime> _unknown = new();
+    private readonly ConcurrentQueue<string> _failures = new();
 
     private int _number;
 
@@ -29,6 +30,9 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
 
     /// <summary>Transactions that a client saw committed.</summary>
     public int Committed => _committed.Count;
+
+    /// <summary>Why transactions have failed.</summary>
+    public IReadOnlyCollection<string> Failures => _failures;
 
     /// <summary>What a client waits before each transaction.</summary>
     public TimeSpan ThinkTime { get; init; }
@@ -151,6 +155,7 @@ internal sealed class Bank(Func<Task<NpgsqlConnection>> connect, int scale)
             }
             catch (Exception e) when (e is NpgsqlException or TimeoutException or IOException or InvalidOperationException or ObjectDisposedException)
             {
+                _failures.Enqueue(e.Message);
                 if (committing is { } sent)
                 {
                     _unknown[key] = sent;

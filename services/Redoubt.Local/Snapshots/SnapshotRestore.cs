@@ -74,7 +74,7 @@ internal static class SnapshotRestore
         };
         if (spec is { Groups: > 1, PageCopies: not null })
         {
-            Console.Error.WriteLine($"Every copy of {name} holds every page, unlike those of {of.Name}: page copies need one protection group.");
+            Console.Error.WriteLine($"{name} gets six page copies, because three need one protection group.");
             spec = spec with { PageCopies = null, PageShards = 1 };
         }
 

@@ -46,8 +46,9 @@ internal static class DesiredLayout
         }
         catch (CliException e) when (e.ExitCode == CliException.WrongUsage)
         {
+            string options = paths.Options(spec.Name);
             throw new CliException(
-                $"{spec.Name} was started by a release without page copies; run ./redoubt down {paths.Options(spec.Name)}, then this again.");
+                $"{spec.Name} was started by a release without page copies; run ./redoubt down {options}, then this command again.");
         }
 
         Console.WriteLine($"It changes to {spec.Layout.Describe()} in the background; ./redoubt status shows how far it is.");

@@ -19,6 +19,8 @@ internal sealed class PagePlacement
     public bool IsDivided => Shards.Any(shard => _holders[shard].Count < _copies.Count)
         || _copies.Any(c => c.Shards is { IsIntact: true } report && report.Held.Count < _holders.Count);
 
+    public bool AllAnswer => _copies.All(c => c.Segment is not null);
+
     /// <summary>The fewest holders of any shard that serve it. Those that are being restored count: their source has the pages.</summary>
     public int FewestServing => Shards.Min(shard => _copies.Count(c => c.Serves(shard)));
 
@@ -60,13 +62,15 @@ internal sealed class PagePlacement
     /// <param name="copies">All, by index.</param>
     /// <returns>Null: the volume cannot be divided, or no copy says what it holds.</returns>
     public static PagePlacement? Of(IReadOnlyList<Copy> copies) =>
-        copies.Where(c => c.Shards is not null).MaxBy(c => c.Segment!.Generation) is { } newest ? new(copies, newest.Shards!.Holders) : null;
+        copies.Where(c => c.Shards is not null).MaxBy(c => c.Segment!.Generation) is { } newest
+            ? new(copies, newest.Shards!.Holders)
+            : null;
 
     /// <summary>True when a copy holds no shard that has fewer than two other holders which serve it.</summary>
     public bool CanSpare(int copy) => !IsDivided || Shards.Where(shard => _holders[shard].Contains(copy) || _copies[copy].Serves(shard))
         .All(shard => _copies.Index().Count(other => other.Index != copy && other.Item.Serves(shard)) >= PageLayouts.Holders - 1);
 
-    /// <summary>True when a segment only copies pages for a change of the layout: nothing is missing that the layout in force needs.</summary>
+    /// <summary>True when a segment only copies pages for a change of the layout, and no shard lacks a holder.</summary>
     public bool IsChanging(SegmentReport? segment) => segment?.Shards is { IsCopying: true } && Shortage is null;
 
     /// <param name="wanted">By the spec.</param>
@@ -81,7 +85,7 @@ internal sealed class PagePlacement
 
         var inForce = InForce;
         bool isChanging = Assigned != wanted || inForce != wanted
-            || _copies.Any(c => c.Shards is { IsIntact: true } report && (report.HasLeftovers || report.Held.Except(report.Assigned).Any()));
+            || _copies.Any(c => c.Shards is { IsIntact: true } own && (own.HasLeftovers || own.Held.Except(own.Assigned).Any()));
         string? change = isChanging ? $"changing to {wanted.Describe()}: {hold ?? Awaited()}" : null;
         int current = Shards.Min(shard => _copies.Count(c => c.Serves(shard) && c.Segment!.Hydrating is null));
         string?[] parts = [$"{inForce.Describe()}, {Plural.Of(current, "current holder")}", change, ZoneWarning()];

@@ -89,6 +89,34 @@ public sealed class DesiredSpecTests : IDisposable
             ("clerk", "shop", "clerk"), (declared.Roles!.Single().Name, declared.Databases!.Single().Name, declared.Databases![0].Owner));
     }
 
+    [Fact]
+    public void The_page_layout_changes_only_when_it_is_named()
+    {
+        var divided = Up(null, "{storage: {pageCopies: 3, pageShards: 2}}");
+        Assert.Equal((3, 2, 2), Layout(divided));
+        Assert.Equal((3, 2, 2), Layout(Up(divided, "{}")));
+        Assert.Equal((3, 2, 2), Layout(DesiredSpec.Of(divided, new UpRequest("a") { PageCopies = 3 })));
+        Assert.Equal((3, 1, 2), Layout(Up(divided, "{storage: {pageCopies: 3}}")));
+        Assert.Equal((null, 1, 1), Layout(DesiredSpec.Of(divided, new UpRequest("a") { PageCopies = 6 })));
+        Assert.Equal((null, 1, 1), Layout(Up(null, "{storage: {copies: 3, groups: 2, pageCopies: 3}}")));
+
+        static (int?, int, int) Layout(ClusterSpec spec) => (spec.PageCopies, spec.PageShards, spec.Format);
+    }
+
+    [Theory]
+    [InlineData(6, 1, 4, null, "--page-copies 4 is not possible")]
+    [InlineData(6, 1, 3, 0, "--page-shards 0 is not possible")]
+    [InlineData(6, 1, null, 2, "--page-shards 2 needs --page-copies 3")]
+    [InlineData(6, 1, 6, 2, "--page-shards 2 needs --page-copies 3")]
+    [InlineData(3, 1, 3, 2, "and --copies 6")]
+    [InlineData(1, 1, 3, null, "is more than --copies 1")]
+    [InlineData(6, 2, 3, null, "needs --groups 1")]
+    public void A_page_layout_that_is_not_possible_is_refused(int copies, int groups, int? pageCopies, int? pageShards, string says)
+    {
+        var request = new UpRequest("a") { Copies = copies, Groups = groups, PageCopies = pageCopies, PageShards = pageShards };
+        AssertRefused(() => DesiredSpec.Of(null, request), says);
+    }
+
     private static ClusterSpec Up(ClusterSpec? existing, string spec, UpRequest? options = null) =>
         DesiredSpec.Of(existing, (options ?? new UpRequest("a")) with { Manifest = ManifestReaderTests.Read(spec) });
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Grpc.Net.Client;
+using Redoubt.Cluster.Tests.Shards;
 using Redoubt.Local.Clusters;
 using Redoubt.Local.Toolchain;
 using Redoubt.Protocol;
@@ -12,7 +13,6 @@ namespace Redoubt.Cluster.Tests.Releases;
 /// <summary>The last release and today's programs in one cluster, replaced in the operator's order.</summary>
 public sealed class RollingUpgradeTests : IDisposable
 {
-    private const string Release = "33c64ee";
     private const string Storage = "Redoubt.Storage";
     private const string Compute = "Redoubt.Compute";
 
@@ -28,7 +28,7 @@ public sealed class RollingUpgradeTests : IDisposable
     [Fact, Soak]
     public async Task A_rolling_upgrade_under_writes_loses_no_acknowledged_commit()
     {
-        await InstallReleaseAsync();
+        await InstallReleaseAsync("33c64ee");
         using var stop = new CancellationTokenSource();
         try
         {
@@ -46,11 +46,7 @@ public sealed class RollingUpgradeTests : IDisposable
             }
 
             await ReplaceDiskAsync(bank);
-            Link(Compute, TodaysFolder(Compute));
-            string shim = Path.Combine(_home, "lib", "pgshim.so");
-            File.Copy(await PgShim.EnsureAsync(default), shim + ".new");
-            File.Move(shim + ".new", shim, overwrite: true);
-            await ReplaceAsync("compute", Compute, bank);
+            await ReplaceComputeAsync(bank);
 
             await stop.CancelAsync();
             await clients;
@@ -70,6 +66,51 @@ public sealed class RollingUpgradeTests : IDisposable
         }
     }
 
+    [Fact, Soak]
+    public async Task A_cluster_of_the_last_release_is_upgraded_under_writes_and_divided_into_two_shards()
+    {
+        await InstallReleaseAsync("de5f6007");
+        string[] divide = ["up", "--dir", Cluster, "--detach", "--page-copies", "3", "--page-shards", "2"];
+        using var stop = new CancellationTokenSource();
+        try
+        {
+            await ReleaseAsync("up", "--port", FreePort(), "--detach");
+            string uri = await UriAsync(Cluster);
+            var bank = new Bank(uri, scale: 1) { ThinkTime = TimeSpan.FromMilliseconds(10), Accounts = 10_000 };
+            await bank.CreateAsync();
+            await ExecuteAsync(uri, Layouts.CreateTable);
+            var clients = bank.RunAsync(4, stop.Token);
+            Link(Storage, TodaysFolder(Storage));
+            for (int copy = 0; copy < 6; copy++)
+            {
+                await ReplaceAsync($"storage-{copy}", Storage, bank);
+            }
+
+            await ReplaceComputeAsync(bank);
+            Assert.Contains("started by a release without page copies", (await RunAsync(divide)).Error, StringComparison.Ordinal);
+            await ReleaseAsync("down");
+            await SucceedAsync(divide);
+            await Layouts.ReachedAsync(Cluster, 3, 2);
+            await WorksAsync(bank);
+            await stop.CancelAsync();
+            await clients;
+
+            await DrillAsync(Cluster, "wipe", "primary");
+            await Layouts.AssertRowsAsync(uri);
+            await bank.AssertNothingLostAsync();
+            await Layouts.ReachedAsync(Cluster, 3, 2);
+            await SucceedAsync("verify", "cluster", "--dir", Cluster);
+            await SucceedAsync("down", "--dir", Cluster);
+            var refused = await Tool.RunAsync(Path.Combine(_home, "redoubt"), ["up", "--detach", "--dir", Cluster]);
+            Assert.Contains("has format 2", refused.Error, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await RunAsync("down", "--dir", Cluster);
+        }
+    }
+
     private static string TodaysFolder(string service) => Path.GetDirectoryName(RepositoryLayout.Service(service))!;
 
     private static async Task<string> RunToolAsync(string program, params string[] arguments)
@@ -81,10 +122,10 @@ public sealed class RollingUpgradeTests : IDisposable
 
     private static Task WorksAsync(Bank bank) => bank.GoOnAsync(300);
 
-    private async Task InstallReleaseAsync()
+    private async Task InstallReleaseAsync(string release)
     {
         string postgres = await PostgresBinaries.EnsureAsync(17, _ => { }, default);
-        string built = await RunToolAsync(Path.Combine(ReleaseFixture.Releases, "build.sh"), Release);
+        string built = await RunToolAsync(Path.Combine(ReleaseFixture.Releases, "build.sh"), release);
         string bin = Directory.CreateDirectory(Path.Combine(_home, "bin")).FullName;
         await RunToolAsync("cp", "-r", Path.Combine(built, "bin", "Redoubt.Cli"), bin);
         File.Copy(Path.Combine(built, "redoubt"), Path.Combine(_home, "redoubt"));
@@ -115,6 +156,15 @@ public sealed class RollingUpgradeTests : IDisposable
                 && ProgramOf(status, process) == todays,
             $"{process} to run today's program");
         await WorksAsync(bank);
+    }
+
+    private async Task ReplaceComputeAsync(Bank bank)
+    {
+        Link(Compute, TodaysFolder(Compute));
+        string shim = Path.Combine(_home, "lib", "pgshim.so");
+        File.Copy(await PgShim.EnsureAsync(default), shim + ".new");
+        File.Move(shim + ".new", shim, overwrite: true);
+        await ReplaceAsync("compute", Compute, bank);
     }
 
     /// <summary>Issues as today's operator would, while the release's compute commits. Afterwards commits need the new disk.</summary>

@@ -59,6 +59,13 @@ tests:
       - {series: 'redoubt_storage_ack_seconds_sum{namespace="n", cluster="good", pod="b"}', values: '0+50x210'}
       - {series: 'redoubt_storage_ack_seconds_count{namespace="n", cluster="good", pod="a"}', values: '0+500x210'}
       - {series: 'redoubt_storage_ack_seconds_count{namespace="n", cluster="good", pod="b"}', values: '0+500x210'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="bad", pod="a", shard="0"}', values: '1x210'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="bad", pod="b", shard="0"}', values: '1x9 0x200'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="bad", pod="c", shard="1"}', values: '1x210'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="bad", pod="d", shard="1"}', values: '1x210'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="good", pod="a", shard="0"}', values: '1x210'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="good", pod="b", shard="0"}', values: '1x9 0 0 1x200'}
+      - {series: 'redoubt_storage_shard_current{namespace="n", cluster="good", pod="c", shard="0"}', values: '0x210'}
       - {series: 'redoubt_storage_branches_incomplete{namespace="n", cluster="bad", pod="a"}', values: '0x20 3x190'}
       - {series: 'redoubt_storage_branches_incomplete{namespace="n", cluster="good", pod="a"}', values: '0x210'}
     promql_expr_test:
@@ -74,6 +81,7 @@ tests:
           - {labels: '{alertname="RedoubtVolumeNearlyFull"}', value: 1}
           - {labels: '{alertname="RedoubtDiskLies"}', value: 1}
           - {labels: '{alertname="RedoubtBranchesIncomplete"}', value: 1}
+          - {labels: '{alertname="RedoubtPageHoldersLow"}', value: 1}
           - {labels: '{alertname="RedoubtCopySlow"}', value: 1}
           - {labels: '{alertname="RedoubtReplicaLags"}', value: 1}
           - {labels: '{alertname="RedoubtConnectionsRunOut"}', value: 1}

@@ -32,6 +32,7 @@ internal sealed class GoldenCase
     [JsonPropertyName("nodes")] public List<NodeCase> Nodes { get; init; } = [new("w1", "a"), new("w2", "b"), new("w3", "c")];
     [JsonPropertyName("storageClasses")] public List<StorageClassCase> StorageClasses { get; init; } = [new("standard") { Default = true, Expands = true }];
     [JsonPropertyName("storage")] public List<StorageCase> Storage { get; init; } = [];
+    [JsonPropertyName("holders")] public int[][] Holders { get; init; } = [[0, 1, 2, 3, 4, 5], [0, 1, 2, 3, 4, 5]];
     [JsonPropertyName("finder")] public FinderCase? Finder { get; init; }
     [JsonPropertyName("compute")] public List<ComputeCase> Compute { get; init; } = [];
     [JsonPropertyName("pointInTime")] public List<PointInTimeCase> PointInTime { get; init; } = [];
@@ -111,7 +112,7 @@ internal sealed class GoldenCase
                         {
                             Group = g, Epoch = 1, Scl = "0/2000000", AppliedLsn = "0/1F00000", Vdl = "0/2000000", State = description.State, Quarantined = description.Quarantined,
                             Membership = description.Membership, Writer = description.Writer, WriterSilentMs = description.WriterSilentMs,
-                            Rollback = description.Rollback,
+                            Rollback = description.Rollback, Message = description.Message, Shards = description.Shards(Holders),
                             Archive = cluster.Spec.ObjectStore is null ? null
                                 : description.Archive is { } archive ? archive.Report(Now)
                                 : description.ArchiveProblem is { } problem ? new ArchiveReport { At = "0/1E00000", LastCommit = Now.AddMinutes(-1), IsWriter = true, LagMs = 60_000, Problem = problem, Base = "0/1000000", EstimatedRestoreSeconds = 7 }
@@ -176,6 +177,7 @@ internal sealed class GoldenCase
                     {
                         Role = description.Replica || !description.Promoted ? "replica" : "primary",
                         Promotion = description.Promotion,
+                        KnowsPageCopies = description.KnowsPageCopies,
                         OrderNonce = description.TakesOrders ? "nonce" : null,
                         ReplayLsn = description.ReplayLsn,
                         LagMs = description.LagMs,

@@ -39,6 +39,15 @@ public sealed class GoldenPlannerTests
             $"an upgrade would replace the pods of every running cluster. Where that has to be, say so in docs/operating/upgrade.md and write into tests/releases/pods.txt:\n{built}");
     }
 
+    [Theory]
+    [InlineData("pages-4-volume-held", 6)]
+    [InlineData("pages-5-volume-goes", 5)]
+    public void The_last_holder_of_a_shard_is_not_evicted(string name, int available)
+    {
+        var draft = new PlanDraft(GoldenCase.Read(Path.Combine(Folder, name + ".input.yaml")).Snapshot());
+        Assert.Equal(available, DrainPlan.MinAvailable(draft));
+    }
+
     [Fact]
     public void The_computes_of_a_copy_are_told_its_id()
     {

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Redoubt.Control.Status;
 
 namespace Redoubt.Operator.Tests.Golden;
 
@@ -41,6 +42,19 @@ internal sealed class StorageCase : PodCase
     /// <summary>Who has the last epoch, and how long the copy has heard no writer; null: the program of release 33c64ee.</summary>
     [JsonPropertyName("writer")] public string? Writer { get; init; }
     [JsonPropertyName("writerSilentMs")] public long? WriterSilentMs { get; init; }
+
+    /// <summary>The shards that it holds; null: the program of release 0.2.0. While it is repairing, it copies the rest.</summary>
+    [JsonPropertyName("held")] public int[]? Held { get; init; }
+    [JsonPropertyName("message")] public string? Message { get; init; }
+
+    /// <param name="holders">By shard, the copies that it is assigned to.</param>
+    public ShardsReport? Shards(int[][] holders) => Held is null ? null
+        : new([.. Enumerable.Range(0, holders.Length).Where(shard => holders[shard].Contains(Index))], Held, holders)
+        {
+            IsIntact = State != SegmentStates.Failed,
+            IsCopying = State == SegmentStates.Repairing,
+            Problem = Message,
+        };
 
     public IEnumerable<StorageCase> Expand(int copies)
     {

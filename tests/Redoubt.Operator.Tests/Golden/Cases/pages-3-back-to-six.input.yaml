@@ -1,0 +1,11 @@
+# A copy fetches its second shard. It is not broken.
+cluster:
+  metadata: {name: demo, finalizers: [redoubt.dev/cluster]}
+  spec: {storage: {copies: 6}}
+  status: {observedGeneration: 1, epoch: 1, vdl: 0/1F00000, primary: demo-compute-1, computeGeneration: 1, computeImage: "redoubt-compute:1-pg17", volumeId: 11111111-2222-3333-4444-555555555555}
+holders: [[0, 1, 2], [0, 3, 4, 5]]
+storage:
+  - {index: 0, state: repairing, held: [0], message: copies shard 1 from storage-3}
+  - {index: 1, to: 2, state: complete, held: [0]}
+  - {index: 3, to: 5, state: complete, held: [1]}
+compute: [{state: ready, knowsPageCopies: true}]
