@@ -120,7 +120,6 @@ spec:
                       properties:
                         fsync: {x-kubernetes-int-or-string: true}
                         full_page_writes: {x-kubernetes-int-or-string: true}
-                        wal_compression: {x-kubernetes-int-or-string: true}
                         restart_after_crash: {x-kubernetes-int-or-string: true}
                         allow_alter_system: {x-kubernetes-int-or-string: true}
                         port: {x-kubernetes-int-or-string: true}
@@ -178,8 +177,6 @@ spec:
                           message: fsync is fixed at on; remove it, because a commit is durable on a quorum of storage segments and the disk of the compute pod is only a cache
                         - rule: "!has(self.full_page_writes)"
                           message: full_page_writes is fixed at off; remove it, because storage keeps whole pages and a torn local page is never read again
-                        - rule: "!has(self.wal_compression)"
-                          message: wal_compression is fixed at off; remove it, because full_page_writes is off and there is next to nothing to compress
                         - rule: "!has(self.restart_after_crash)"
                           message: restart_after_crash is fixed at off; remove it, because after a crash the compute restarts from storage
                         - rule: "!has(self.allow_alter_system)"

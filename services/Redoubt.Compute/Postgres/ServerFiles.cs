@@ -38,6 +38,7 @@ public sealed class ServerFiles
     private readonly ComputeOptions _options;
     private readonly OsAccount _account;
     private FileStream? _inUse;
+    private string? _walCompression;
 
     public ServerFiles(ComputeOptions options, OsAccount account)
     {
@@ -295,8 +296,10 @@ public sealed class ServerFiles
         settings.Warn([.. Parameters.Warnings(settings.InForce, _options), .. LogOnDisk.Warnings(settings.InForce, disk), .. raised.Select(p => p.Warning), .. ofCopy.Select(p => p.Warning)]);
         (string, string)[] forClients =
             [("port", _options.Port.ToString(CultureInfo.InvariantCulture)), ("listen_addresses", _options.ListenAddresses), .. settings.Tls.Write(directory)];
+        _walCompression ??= WalCompression.OrOff(WalCompression.Default, _options.PgBin);
         (string, string)[] agent =
         [
+            .. settings.InForce.ContainsKey(WalCompression.Parameter) ? [] : new[] { (WalCompression.Parameter, _walCompression) },
             ("unix_socket_directories", SocketFolder),
             .. LogPipes?.Parameters ?? [],
             .. raised.Select(p => (p.Name, p.Value)),

@@ -6,7 +6,7 @@ namespace Redoubt.Control.Postgres;
 /// </summary>
 public static class FixedParameters
 {
-    private const string NoImages = "storage needs no full-page images";
+    private const string NoImages = "storage never holds a torn page";
     private const string Archived = "storage archives WAL; use spec.objectStore, or up --archive";
     private const string Logged = "the agent collects the server log; read it with kubectl logs, or redoubt logs";
     private const string Socket = "the Unix socket is the agent's";
@@ -22,7 +22,6 @@ public static class FixedParameters
         new("fsync", "a WAL flush waits for the storage quorum, and all other syncs cost nothing", "on"),
         new("full_page_writes", NoImages, "off"),
         new("wal_log_hints", NoImages, "off"),
-        new("wal_compression", "there are no full-page images to compress", "off"),
         new("wal_init_zero", Cache, "off"),
         new("wal_sync_method", "fdatasync of WAL is what waits for the storage quorum", "fdatasync"),
         new("restart_after_crash", "the agent restarts PostgreSQL from storage", "off"),
