@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Npgsql;
+using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Clusters;
 using Redoubt.Tools.Bench;
@@ -17,16 +18,16 @@ namespace Redoubt.Cli.Commands;
 /// <summary><c>./redoubt bench</c>: each benchmark runs Redoubt and its comparator in one run.</summary>
 internal static class BenchCommand
 {
+    internal const int MostMiB = 65_536;
     private const int MostClients = 150;
-    private const int MostMiB = 65_536;
 
     /// <summary>One benchmark: what every one takes is added here.</summary>
-    private delegate Task<BenchReport> Run(BenchOptions options, ParseResult parsed, CancellationToken cancellation);
+    internal delegate Task<BenchReport> Run(BenchOptions options, ParseResult parsed, CancellationToken cancellation);
 
     public static Command Create() => new("bench", "Benchmark Redoubt against stock PostgreSQL.\n\nExample: ./redoubt bench commit --seconds 20")
     {
         Traffic(), Commit(), Load(), BenchRedoCommand.Create(), Recovery(), Pages(), Cache(), Cold(), Repair(), Snapshot(), Archive(), Replica(),
-        Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(),
+        Gateway(), Branch(), Stream(), BenchFailoverCommand.Create(), BenchLayoutCommand.Create(),
     };
 
     private static Command Traffic()
@@ -65,9 +66,15 @@ internal static class BenchCommand
     {
         var mib = new Option<int>("--mb") { Description = "Data size in MiB.", DefaultValueFactory = _ => 2048 };
         mib.Within(1, MostMiB);
-        const string does = "Measure COPY, CREATE INDEX, memory and concurrent read latency, against a stock primary with as many durable copies.";
-        return Make("load", does, "load --mb 2048", [mib], (options, parsed, cancellation) =>
-            LoadBench.RunAsync(options with { MiB = [parsed.GetValue(mib)] }, cancellation), Rounds(3), ZoneDelayOption.Create());
+        var against = new Option<string?>("--against-wal-compression")
+        {
+            Description = "Also compare Redoubt with itself under this wal_compression.",
+        };
+        against.AcceptOnlyFromAmong(WalCompression.Off, WalCompression.Pglz, WalCompression.Lz4, WalCompression.Zstd);
+        const string does = "Measure COPY, CREATE INDEX, a bulk UPDATE, memory and concurrent read latency, "
+            + "against a stock primary with as many durable copies.";
+        return Make("load", does, "load --mb 2048", [mib, against], (options, parsed, cancellation) => LoadBench.RunAsync(
+            options with { MiB = [parsed.GetValue(mib)] }, parsed.GetValue(against), cancellation), Rounds(3), ZoneDelayOption.Create());
     }
 
     private static Command Recovery()
@@ -288,34 +295,37 @@ internal static class BenchCommand
         });
     }
 
-    private static Option<int> Seconds(int usual)
+    internal static Option<int> Seconds(int usual)
     {
         var seconds = new Option<int>("--seconds") { Description = "Duration of each measurement.", DefaultValueFactory = _ => usual };
         seconds.Within(1, 3600);
         return seconds;
     }
 
-    private static Option<int> Scale(int usual)
+    internal static Option<int> Scale(int usual)
     {
         var scale = new Option<int>("--scale") { Description = "pgbench scale factor (100,000 accounts each).", DefaultValueFactory = _ => usual };
         scale.Within(1, 100_000);
         return scale;
     }
 
-    private static Option<int> Rounds(int usual, string description = "Number of repetitions. A row is their median, with their range.") =>
+    internal static Option<int> Rounds(int usual, string description = "Number of repetitions. A row is their median, with their range.") =>
         new Option<int>("--rounds") { Description = description, DefaultValueFactory = _ => usual }.Within(1, 100);
 
-    private static Command Make(
+    internal static Command Make(
         string name, string does, string example, IReadOnlyList<Option> own, Run run,
-        Option<int>? rounds = null, Option<TimeSpan>? zoneDelay = null)
+        Option<int>? rounds = null, Option<TimeSpan>? zoneDelay = null, bool hasOwnLayouts = false)
     {
         var postgres = new Option<int>("--postgres") { Description = "PostgreSQL major version of both sides: 17 or 18.", DefaultValueFactory = _ => 17 };
         var copies = new Option<int>("--copies") { Description = "Number of storage copies: 6, 3 or 1.", DefaultValueFactory = _ => 6 };
         var groups = new Option<int>("--groups") { Description = "Number of protection groups.", DefaultValueFactory = _ => 1 };
+        var pageCopies = new Option<int?>("--page-copies") { Description = "Number of copies that hold each page: 6 or 3 (default: all)." };
+        var pageShards = new Option<int?>("--page-shards") { Description = "Number of shards: 1, or 2 with --page-copies 3 (default: 1)." };
+        Option[] layout = hasOwnLayouts ? [] : [copies, groups, pageCopies, pageShards];
         var tls = ClusterOptions.Tls();
         var output = ClusterOptions.Output();
         var command = new Command(name, $"{does}\n\nExample: ./redoubt bench {example}");
-        foreach (var option in ((Option?[])[.. own, rounds, zoneDelay, postgres, copies, groups, tls, output]).OfType<Option>())
+        foreach (var option in ((Option?[])[.. own, rounds, zoneDelay, postgres, .. layout, tls, output]).OfType<Option>())
         {
             command.Add(option);
         }
@@ -325,9 +335,17 @@ internal static class BenchCommand
             bool json = parsed.GetValue(output) == "json";
 
             // Before any server starts: the baseline may be the first.
-            new ClusterSpec { Name = name, Volume = Guid.Empty, Copies = parsed.GetValue(copies), Groups = parsed.GetValue(groups), Postgres = parsed.GetValue(postgres) }.Validate();
+            var spec = new ClusterSpec { Name = name, Volume = Guid.Empty, Postgres = parsed.GetValue(postgres), Copies = 6 };
+            spec = hasOwnLayouts ? spec : spec with
+            {
+                Copies = parsed.GetValue(copies),
+                Groups = parsed.GetValue(groups),
+                PageCopies = parsed.GetValue(pageCopies),
+                PageShards = parsed.GetValue(pageShards) ?? 1,
+            };
+            spec.Validate();
             var delay = zoneDelay is null ? TimeSpan.Zero : parsed.GetValue(zoneDelay);
-            if (delay > TimeSpan.Zero && parsed.GetValue(copies) == 1 && name != "replica")
+            if (delay > TimeSpan.Zero && spec.Copies == 1 && name != "replica")
             {
                 throw new CliException(
                     "With one copy nothing leaves the primary's zone; use --zone-delay with --copies 3 or 6.", CliException.WrongUsage);
@@ -335,8 +353,10 @@ internal static class BenchCommand
 
             using var zones = delay > TimeSpan.Zero ? new ZoneNetwork(delay) : null;
             var options = new BenchOptions(
-                parsed.GetValue(postgres), parsed.GetValue(copies), parsed.GetValue(groups), line => (json ? Console.Error : Console.Out).WriteLine(line))
+                spec.Postgres, spec.Copies, spec.Groups, line => (json ? Console.Error : Console.Out).WriteLine(line))
             {
+                PageCopies = spec.PageCopies,
+                PageShards = spec.PageShards,
                 WithoutTls = parsed.GetValue(tls) == "off",
                 Zones = zones,
             };
@@ -348,6 +368,11 @@ internal static class BenchCommand
                 {
                     report.Add("round trip between zones", "ms", roundTrip.MedianMs, label: "round trip between zones, both sides, p50");
                     report.Add("round trip between zones, p99", "ms", roundTrip.P99Ms, label: "round trip between zones, both sides, p99");
+                }
+
+                if (spec.PageCopies < spec.Copies)
+                {
+                    report.Notes.Add($"Redoubt ran with --page-copies {spec.PageCopies} --page-shards {spec.PageShards}.");
                 }
 
                 report.Print(json);

@@ -9,6 +9,7 @@ using Redoubt.Local.Clusters;
 using Redoubt.Local.Snapshots;
 using Redoubt.Local.Supervision;
 using Redoubt.Local.Verify;
+using Redoubt.Protocol.Configurations;
 using Redoubt.Protocol.Tls;
 using Redoubt.Tools.Bench.Cold;
 using Redoubt.Tools.Bench.Usage;
@@ -51,11 +52,26 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     /// <summary>Folder with the certificate that clients see, and its key.</summary>
     public string ServerTlsFolder => _paths.TlsOf(ClusterPaths.ServerRole);
 
-    /// <summary>Makes one and waits until it is ready.</summary>
-    public static Task<BenchCluster> StartAsync(BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null, bool hasGateway = false, string suffix = "")
+    /// <summary>Its storage copies.</summary>
+    public StorageCopies Copies => new(this);
+
+    /// <summary>Makes one and waits until it is ready, and its page layout is in force.</summary>
+    public static async Task<BenchCluster> StartAsync(
+        BenchOptions options, CancellationToken cancellation, int cacheSizeMb = 0, string? archive = null, bool hasGateway = false,
+        string suffix = "", Action<ClusterPaths>? prepare = null)
     {
         var spec = SpecOf(options, archive is null ? suffix : "-archived") with { CacheSizeMb = cacheSizeMb, Archive = archive, Gateway = hasGateway ? new LocalGatewaySpec(FreePorts.Take(1)[0]) : null };
-        return StartAsync(spec, ClusterPaths.Of(spec.Name, null), options.Say, cancellation);
+        var cluster = await StartAsync(spec, ClusterPaths.Of(spec.Name, null), options.Say, cancellation, prepare);
+        try
+        {
+            await (spec.Layout == PageLayout.Full ? Task.CompletedTask : cluster.Copies.InForceAsync(spec.Layout, cancellation));
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Makes one of an archive, by default of all that is in it, and waits until it is ready; pages are copied still.</summary>
@@ -74,13 +90,15 @@ internal sealed class BenchCluster : IBenchSide, IAsyncDisposable
     {
         Name = $"bench-{Environment.ProcessId}{suffix}", Volume = Guid.NewGuid(), Postgres = options.Postgres, Copies = options.Copies, Groups = options.Groups,
         Port = FreePorts.Take(1)[0], Parameters = options.Settings, WithoutTls = options.WithoutTls, LeaseMs = LeaseMs,
-        Router = options.Zones?.NewRouter(),
+        Router = options.Zones?.NewRouter(), PageCopies = options.PageCopies, PageShards = options.PageShards,
     };
 
-    private static async Task<BenchCluster> StartAsync(ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation)
+    private static async Task<BenchCluster> StartAsync(
+        ClusterSpec spec, ClusterPaths paths, Action<string> say, CancellationToken cancellation, Action<ClusterPaths>? prepare = null)
     {
         spec.Validate();
         Directory.CreateDirectory(paths.Logs);
+        prepare?.Invoke(paths);
         var supervisor = await Supervisor.StartAsync(spec, paths, say, cancellation);
         try
         {

@@ -12,6 +12,12 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
     /// <summary>Redoubt's processes speak without TLS, and so do stock's standbys.</summary>
     public bool WithoutTls { get; init; }
 
+    /// <summary>Redoubt's copies that hold each page; null: all.</summary>
+    public int? PageCopies { get; init; }
+
+    /// <summary>Shards into which Redoubt divides its pages.</summary>
+    public int PageShards { get; init; } = 1;
+
     /// <summary>What delays the links between zones; null: nothing does.</summary>
     public ZoneNetwork? Zones { get; init; }
 
@@ -38,8 +44,7 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
         new Dictionary<string, string> { ["max_connections"] = "200", ["shared_buffers"] = "256MB", ["max_wal_size"] = "16GB", ["checkpoint_timeout"] = "1h" };
 
     /// <summary>For a stock server that has to be steady although it was just stopped for a copy, which is a checkpoint.</summary>
-    public BenchOptions WithoutFullPages =>
-        this with { Settings = new Dictionary<string, string>(Settings) { ["full_page_writes"] = "off" } };
+    public BenchOptions WithoutFullPages => With("full_page_writes", "off");
 
     /// <summary>Standbys that a stock primary needs for as many copies.</summary>
     public int Standbys => Copies - 1;
@@ -49,6 +54,10 @@ internal sealed record BenchOptions(int Postgres, int Copies, int Groups, Action
 
     /// <summary>What the comparator is.</summary>
     public string Peer => StandbysNeeded > 0 ? $"stock {Postgres}, ANY {StandbysNeeded} of {Standbys}" : $"stock {Postgres}";
+
+    /// <summary>The same with one more of PostgreSQL's settings.</summary>
+    public BenchOptions With(string setting, string value) =>
+        this with { Settings = new Dictionary<string, string>(Settings) { [setting] = value } };
 
     /// <summary>Measures one side after the other. Stock goes first in every other round.</summary>
     public async Task<(TOurs Ours, TTheirs Theirs)> InTurnAsync<TOurs, TTheirs>(Func<Task<TOurs>> ours, Func<Task<TTheirs>> theirs)

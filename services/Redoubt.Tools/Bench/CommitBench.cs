@@ -1,4 +1,3 @@
-using Redoubt.Local.Children;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench;
@@ -13,9 +12,11 @@ internal sealed class CommitBench(BenchOptions options, int rounds, DiskProbe di
     /// <summary>The values of <c>--part</c>, in the order in which they run: after a checkpoint stock is no longer steady.</summary>
     public const string Steady = "steady", Inserts = "inserts", Checkpoint = "checkpoint";
 
+    /// <summary>Of pgbench's tables, in percent: an update finds room on its page.</summary>
+    public const int FillFactor = 90;
+
     private const int UsualClients = 16;
     private const int ClientsAtRate = 32;
-    private const int FillFactor = 90;
     private const string Table = "CREATE TABLE inserts (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, at timestamptz, body text)";
     private const string Insert = "INSERT INTO inserts (at, body) VALUES (now(), repeat('x', 100));\n";
 
@@ -34,9 +35,12 @@ internal sealed class CommitBench(BenchOptions options, int rounds, DiskProbe di
     public static Task<BenchReport> RunAsync(BenchOptions options, int rounds, string[] parts, int rate, CancellationToken cancellation)
     {
         options.Say("measuring fdatasync latency");
-        options = options with { Settings = new Dictionary<string, string>(options.Settings) { ["shared_buffers"] = "512MB" } };
+        options = options with { Settings = SettingsOf(options) };
         return new CommitBench(options, rounds, DiskProbe.Measure(options.Copies), cancellation).RunAsync(parts, rate);
     }
+
+    /// <summary>Settings with which the default scale fits in shared buffers.</summary>
+    public static IReadOnlyDictionary<string, string> SettingsOf(BenchOptions options) => options.With("shared_buffers", "512MB").Settings;
 
     private static string NameOf(int clients) => clients == 1 ? "1 client" : $"{clients} clients";
 
@@ -147,22 +151,6 @@ internal sealed class CommitBench(BenchOptions options, int rounds, DiskProbe di
         return (ours.Aggregate((a, b) => a + b), theirs.Aggregate((a, b) => a + b));
     }
 
-    /// <summary>Gives each of the first sides a turn in every round, in reverse order in every other round.</summary>
-    private async Task<List<T>[]> TakeTurnsAsync<T>(int sides, Func<IBenchSide, int, Task<T>> turn)
-    {
-        List<T>[] results = [.. Enumerable.Range(0, sides).Select(_ => new List<T>())];
-        for (int round = 0; round < rounds; round++)
-        {
-            foreach (var (index, side) in round % 2 == 0 ? _sides[..sides].Index() : _sides[..sides].Index().Reverse())
-            {
-                var others = await Task.WhenAll(_sides.Where(other => other != side).Select(other => other.ProcessesAsync()));
-                using (new PausedProcesses(others.SelectMany(roots => roots).Select(root => root.Pid)))
-                {
-                    results[index].Add(await turn(side, round));
-                }
-            }
-        }
-
-        return results;
-    }
+    private Task<List<T>[]> TakeTurnsAsync<T>(int sides, Func<IBenchSide, int, Task<T>> turn) =>
+        Turns.TakeAsync(_sides, sides, rounds, turn);
 }

@@ -43,6 +43,9 @@ internal sealed class CopyRows
     /// <summary>What comes after the last row: -1 columns.</summary>
     public static ReadOnlyMemory<byte> Trailer { get; } = new byte[] { 0xFF, 0xFF };
 
+    /// <summary>A statement that writes a new version of every row of such a table.</summary>
+    public static string Update(string table) => $"UPDATE {table} SET id = id + 1";
+
     /// <summary>The next rows, until the next call.</summary>
     public ReadOnlyMemory<byte> Next()
     {

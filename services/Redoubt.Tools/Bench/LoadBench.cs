@@ -1,56 +1,64 @@
 using System.Diagnostics;
 using Npgsql;
+using Redoubt.Control.Postgres;
+using Redoubt.Local;
+using Redoubt.Local.Toolchain;
 using Redoubt.Tools.Bench.Usage;
 
 namespace Redoubt.Tools.Bench;
 
 /// <summary>
-/// COPY of much data and CREATE INDEX on it, beside a stock primary with as many durable copies: speed, Redoubt's memory, and what a session waits that
-/// reads another table meanwhile. One side is gone when the other starts. Both servers are started again before the load, so that
-/// the reads find nothing in shared buffers: Redoubt has those pages in storage only.
+/// COPY of much data, then CREATE INDEX and UPDATE on it, beside a stock primary with as many durable copies: speed, Redoubt's memory,
+/// and what a session waits that reads another table meanwhile. One side is gone when the other starts. Both servers are started again
+/// before the load, so that the reads find nothing in shared buffers: Redoubt has those pages in storage only.
 /// </summary>
 internal static class LoadBench
 {
+    /// <summary>The UPDATE takes the table's first 512 MiB: a row costs several times what it costs COPY.</summary>
+    private const int MostUpdatedPages = 65_536;
+
     private sealed record Step(
-        double Seconds, double LogMiB, IReadOnlyDictionary<string, RoleUsage> Roles, LatencyFigures Reads, double SettledSeconds)
+        double Megabytes, double Seconds, double LogMiB, IReadOnlyDictionary<string, RoleUsage> Roles, LatencyFigures Reads,
+        double SettledSeconds)
     {
+        public double Speed => Megabytes / Seconds;
+
         public double? Cpu(params ReadOnlySpan<string> roles) => RoleParts.Sum(Roles, r => r.CpuSeconds, roles);
     }
 
-    public static async Task<BenchReport> RunAsync(BenchOptions options, CancellationToken cancellation)
+    /// <param name="options">Its first size is that of the load.</param>
+    /// <param name="compression">A <c>wal_compression</c> with which Redoubt is measured once more; null: none.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public static async Task<BenchReport> RunAsync(BenchOptions options, string? compression, CancellationToken cancellation)
     {
         int mib = options.MiB[0];
-        var ((ours, (agent, storage)), theirs) = await options.InTurnAsync(
-            async () =>
-            {
-                options.Say("starting Redoubt");
-                await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
-                await ReadProber.PrepareAsync(redoubt.ConnectionString, cancellation);
-                await redoubt.RestartComputeAsync(cancellation);
-                return (await MeasureAsync(redoubt, mib, options.Say, cancellation), await redoubt.MemoryAsync("VmHWM"));
-            },
+        string bin = await PostgresBinaries.EnsureAsync(options.Postgres, cancellation: cancellation);
+        if (compression is not null && WalCompression.OrOff(compression, bin) != compression)
+        {
+            throw new CliException($"The PostgreSQL in {bin} is built without {compression}; use off or pglz.", CliException.WrongUsage);
+        }
+
+        var (((ours, (agent, storage)), other), theirs) = await options.InTurnAsync(
+            () => options.InTurnAsync(
+                () => MeasureRedoubtAsync(options, cancellation),
+                async () => compression is null ? null
+                    : (await MeasureRedoubtAsync(options.With(WalCompression.Parameter, compression), cancellation)).Steps),
             async () =>
             {
                 // A server that has run for a while reuses WAL files. A new one would write each twice, first with zeros.
                 options.Say($"starting a stock PostgreSQL {options.Postgres}");
-                var settings = new Dictionary<string, string>(options.Settings) { ["wal_init_zero"] = "off" };
-                await using var stock = await StockCluster.StartAsync(options with { Settings = settings }, cancellation);
+                await using var stock = await StockCluster.StartAsync(options.With("wal_init_zero", "off"), cancellation);
                 await ReadProber.PrepareAsync(stock.ConnectionString, cancellation);
                 await stock.AddStandbysAsync(cancellation);
                 return await MeasureAsync(stock, mib, options.Say, cancellation);
             });
 
         var report = new BenchReport("load");
-        string[] names = [$"COPY of {mib} MiB", "CREATE INDEX"];
+        string[] names = [$"COPY of {mib} MiB", "CREATE INDEX", "bulk UPDATE"];
         for (int i = 0; i < names.Length; i++)
         {
-            report.Add(names[i], "MB/s", Megabytes(mib) / ours[i].Seconds, Megabytes(mib) / theirs[i].Seconds, options.Peer);
-            report.AddPart(names[i], "time", "s", ours[i].Seconds, theirs[i].Seconds);
-            report.AddPart(
-                names[i], "time until all copies have applied it, with a checkpoint", "s", ours[i].SettledSeconds, theirs[i].SettledSeconds);
-            report.AddPart(names[i], "log written", "MiB", ours[i].LogMiB, theirs[i].LogMiB, label: "WAL written");
-            Step our = ours[i], their = theirs[i];
-            RoleParts.Add(report, names[i], "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles), label: "CPU time");
+            report.Add(names[i], "MB/s", ours[i].Speed, theirs[i].Speed, options.Peer);
+            AddTimes(report, names[i], ours[i], theirs[i]);
             report.AddPart(names[i], "reads of another session", "", ours[i].Reads.Count, theirs[i].Reads.Count, label: "concurrent reads");
             report.AddPart(names[i], "a read of another session, median", "ms", ours[i].Reads.MedianMs, theirs[i].Reads.MedianMs,
                 label: "concurrent read latency, p50");
@@ -58,12 +66,40 @@ internal static class LoadBench
                 label: "concurrent read latency, p99");
         }
 
+        foreach (var (step, our, their) in names.Zip(ours, other ?? []))
+        {
+            string name = $"{step}, against {WalCompression.Parameter} = {compression}";
+            report.Add(name, "MB/s", our.Speed, their.Speed, $"Redoubt with {compression}");
+            AddTimes(report, name, our, their);
+        }
+
         report.Add("longest read of another session", "ms", ours.Max(s => s.Reads.LongestMs), theirs.Max(s => s.Reads.LongestMs), options.Peer,
             label: "concurrent read latency, maximum");
         report.Add("most memory the agent had", "MiB", agent, label: "peak memory of the agent");
         report.Add("most memory a storage process had", "MiB", storage, label: "peak memory of a storage process");
-        report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX. COPY includes its commit. Memory is the peak resident size (VmHWM) since the process started.");
+        report.Notes.Add("MB/s refer to COPY's input (10^6 bytes), also for CREATE INDEX and for the rows that UPDATE changes. "
+            + "COPY includes its commit. Memory is the peak resident size (VmHWM) since the process started.");
+        report.Notes.Add($"wal_compression is {WalCompression.OrOff(WalCompression.Default, bin)} on Redoubt, "
+            + $"and {WalCompression.OrOff(WalCompression.Lz4, bin)} on stock.");
         return report;
+    }
+
+    private static void AddTimes(BenchReport report, string of, Step our, Step their)
+    {
+        report.AddPart(of, "time", "s", our.Seconds, their.Seconds);
+        report.AddPart(of, "time until all copies have applied it, with a checkpoint", "s", our.SettledSeconds, their.SettledSeconds);
+        report.AddPart(of, "log written", "MiB", our.LogMiB, their.LogMiB, label: "WAL written");
+        RoleParts.Add(report, of, "processor", "s", roles => our.Cpu(roles), roles => their.Cpu(roles), label: "CPU time");
+    }
+
+    private static async Task<(Step[] Steps, (double Agent, double Storage) Memory)> MeasureRedoubtAsync(
+        BenchOptions options, CancellationToken cancellation)
+    {
+        options.Say($"starting Redoubt{(options.Settings.TryGetValue(WalCompression.Parameter, out string? own) ? $" (WAL: {own})" : "")}");
+        await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+        await ReadProber.PrepareAsync(redoubt.ConnectionString, cancellation);
+        await redoubt.RestartComputeAsync(cancellation);
+        return (await MeasureAsync(redoubt, options.MiB[0], options.Say, cancellation), await redoubt.MemoryAsync("VmHWM"));
     }
 
     private static async Task<Step[]> MeasureAsync(IBenchSide side, int mib, Action<string> say, CancellationToken cancellation)
@@ -73,14 +109,22 @@ internal static class LoadBench
         await using var prober = await ReadProber.StartAsync(side.ConnectionString, cancellation);
         await using var connection = new NpgsqlConnection(side.ConnectionString);
         await connection.OpenAsync(cancellation);
-        var copy = await StepAsync(side, prober, () => CopyRows.SendAsync(connection, (long)mib << 20, cancellation), cancellation);
-        say($"COPY {copy.Seconds:0.0} s, {Megabytes(mib) / copy.Seconds:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
-        var index = await StepAsync(side, prober, () => IndexAsync(connection, cancellation), cancellation);
+        var copy = await StepAsync(side, prober, mib, () => CopyRows.SendAsync(connection, (long)mib << 20, cancellation), cancellation);
+        say($"COPY {copy.Seconds:0.0} s, {copy.Speed:0} MB/s, maximum read latency {copy.Reads.LongestMs:0} ms");
+        var index = await StepAsync(side, prober, mib, () => ExecuteAsync(connection, CopyRows.Index, cancellation), cancellation);
         say($"CREATE INDEX {index.Seconds:0.0} s, maximum read latency {index.Reads.LongestMs:0} ms");
-        return [copy, index];
+
+        // With the index, the UPDATE would measure inserts at its random places.
+        await ExecuteAsync(connection, "DROP INDEX load_key", cancellation);
+        await side.SettleAsync(cancellation);
+        string sql = $"{CopyRows.Update("load")} WHERE ctid < '({MostUpdatedPages},0)'";
+        long rows = 0;
+        var update = await StepAsync(side, prober, 0, async () => rows = await ExecuteAsync(connection, sql, cancellation), cancellation);
+        say($"UPDATE of {rows:N0} rows {update.Seconds:0.0} s, maximum read latency {update.Reads.LongestMs:0} ms");
+        return [copy, index, update with { Megabytes = rows * CopyRows.RowBytes / 1e6 }];
     }
 
-    private static async Task<Step> StepAsync(IBenchSide side, ReadProber prober, Func<Task> work, CancellationToken cancellation)
+    private static async Task<Step> StepAsync(IBenchSide side, ReadProber prober, int mib, Func<Task> work, CancellationToken cancellation)
     {
         var processes = await side.ProcessesAsync();
         long log = await BenchSql.LogEndAsync(side.ConnectionString, cancellation);
@@ -95,14 +139,12 @@ internal static class LoadBench
 
         // What a side has put off must not slow its next step, and must not go unseen.
         await side.SettleAsync(cancellation);
-        return new Step(seconds, written / (1 << 20), used, reads, Stopwatch.GetElapsedTime(begin).TotalSeconds);
+        return new Step(mib * 1.048576, seconds, written / (1 << 20), used, reads, Stopwatch.GetElapsedTime(begin).TotalSeconds);
     }
 
-    private static async Task IndexAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    private static async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancellation)
     {
-        await using var command = new NpgsqlCommand(CopyRows.Index, connection) { CommandTimeout = 0 };
-        await command.ExecuteNonQueryAsync(cancellation);
+        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 0 };
+        return await command.ExecuteNonQueryAsync(cancellation);
     }
-
-    private static double Megabytes(int mib) => mib * 1.048576;
 }

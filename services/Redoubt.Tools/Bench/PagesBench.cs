@@ -18,7 +18,6 @@ namespace Redoubt.Tools.Bench;
 internal static class PagesBench
 {
     private const string Peer = "pread of a file, same protocol";
-    private const string Server = "storage-0";
 
     private sealed record Turn(LatencyFigures Reads, double Seconds, double ServerCpu)
     {
@@ -39,12 +38,15 @@ internal static class PagesBench
         var relation = await RelationAsync(redoubt, cancellation);
         int blocks = (int)(await BenchSql.QueryAsync<long>(redoubt.ConnectionString, "SELECT pg_relation_size('load')", cancellation) / PageRedo.PageSize);
         var router = new GroupRouter(options.Groups);
-        PageKey[] keys = [.. Enumerable.Range(0, blocks).Select(b => new PageKey(relation, Fork.Main, (uint)b)).Where(k => router.GroupOf(k) == 0)];
+        var all = Enumerable.Range(0, blocks).Select(b => new PageKey(relation, Fork.Main, (uint)b)).Where(k => router.GroupOf(k) == 0);
+        var (holder, held) = (await redoubt.Copies.HoldersAsync(cancellation)).MaxBy(copy => all.Count(k => copy.Pages.Holds(k)));
+        PageKey[] keys = [.. all.Where(k => held.Holds(k))];
         using var files = new PageFileServer(blocks);
 
         var report = new BenchReport("pages");
-        var server = new StorageSide(redoubt, new SegmentId { Volume = redoubt.Volume.ToString(), Group = 0 });
-        await redoubt.CompleteAsync(Server, new Lsn((ulong)await BenchSql.LogEndAsync(redoubt.ConnectionString, cancellation)), cancellation);
+        var server = new StorageSide(redoubt, holder, new SegmentId { Volume = redoubt.Volume.ToString(), Group = 0 });
+        var end = new Lsn((ulong)await BenchSql.LogEndAsync(redoubt.ConnectionString, cancellation));
+        await redoubt.CompleteAsync(holder, end, cancellation);
         var warmUp = await server.MeasureAsync(keys, 4, lasts, cancellation);
         options.Say($"{blocks} pages; {warmUp.Reads.Count} read for warm-up");
         foreach (int clients in options.Clients)
@@ -54,9 +56,9 @@ internal static class PagesBench
             options.Say($"{clients} clients, warm: p50 {ours.Reads.MedianMs:0.000} ms, p99 {ours.Reads.P99Ms:0.000} ms, {ours.PerSecond:N0} pages/s");
         }
 
-        await redoubt.KillAsync(Server);
-        FileCache.Drop((await redoubt.StatusAsync()).Processes.First(p => p.Name == Server).DataDir);
-        await redoubt.CompleteAsync(Server, default, cancellation);
+        await redoubt.KillAsync(holder);
+        FileCache.Drop((await redoubt.StatusAsync()).Processes.First(p => p.Name == holder).DataDir);
+        await redoubt.CompleteAsync(holder, default, cancellation);
         files.DropCache();
         new Random(1).Shuffle(keys);
         Add(report, "1 client, cold", await server.MeasureAsync(keys, 1, lasts, cancellation, once: true), Measure(files, keys, 1, lasts, once: true));
@@ -144,12 +146,12 @@ internal static class PagesBench
     }
 
     /// <summary>The storage process that is measured.</summary>
-    private sealed class StorageSide(BenchCluster redoubt, SegmentId segment)
+    private sealed class StorageSide(BenchCluster redoubt, string holder, SegmentId segment)
     {
         public async Task<Turn> MeasureAsync(PageKey[] keys, int clients, TimeSpan lasts, CancellationToken cancellation, bool once = false)
         {
-            var member = (await redoubt.StatusAsync()).Processes.First(p => p.Name == Server);
-            using var client = new SegmentReader(Server, member.Endpoint!, redoubt.Identity);
+            var member = (await redoubt.StatusAsync()).Processes.First(p => p.Name == holder);
+            using var client = new SegmentReader(holder, member.Endpoint!, redoubt.Identity);
             var state = await client.StateAsync(segment, cancellation);
             var hello = new StreamHello(PageStream.Magic, segment.Volume, (int)segment.Group, state.Epoch);
             double before = CpuOf(member.Pid!.Value);

@@ -15,9 +15,9 @@ internal static class RepairBench
             throw new CliException("bench repair needs peers to repair from: --copies 3 or 6.", CliException.WrongUsage);
         }
 
-        string victim = $"storage-{options.Copies - 1}";
         options.Say("starting Redoubt");
         await using var redoubt = await BenchCluster.StartAsync(options, cancellation);
+        string victim = (await redoubt.Copies.HoldersAsync(cancellation))[^1].Name;
         await BenchSql.ExecuteAsync(redoubt.ConnectionString, CopyRows.Table, cancellation);
         await CopyRows.SendAsync(redoubt.ConnectionString, (long)mib << 20, cancellation);
         await BenchSql.ExecuteAsync(redoubt.ConnectionString, "CHECKPOINT", cancellation);

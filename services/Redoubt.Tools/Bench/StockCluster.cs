@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Redoubt.Control.Postgres;
 using Redoubt.Local;
 using Redoubt.Local.Children;
 using Redoubt.Local.Clusters;
@@ -40,6 +41,9 @@ internal sealed class StockCluster : IBenchSide, IAsyncDisposable
         {
             ["wal_sender_timeout"] = "0", ["wal_receiver_timeout"] = "0", ["min_wal_size"] = "1GB", ["unix_socket_directories"] = "",
         };
+
+        // As a good operator would: it shrinks the full-page images that every standby receives.
+        _settings.TryAdd(WalCompression.Parameter, WalCompression.OrOff(WalCompression.Lz4, bin));
         Primary = NewServer(bin, "p");
     }
 

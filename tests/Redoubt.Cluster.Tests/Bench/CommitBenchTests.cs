@@ -45,9 +45,10 @@ public sealed class CommitBenchTests
             Assert.True(Figure("single-row inserts at 50/s, p50", side) >= 20);
         }
 
-        // A page has 8 KiB, and there are two standbys.
+        // There are two standbys. A page of pgbench's compresses to about a tenth.
         Assert.InRange(Figure("1 client: log sent to all copies", "peer"), 1, 4000);
-        Assert.True(Figure("1 client, after a checkpoint: log sent to all copies", "peer") > 8000);
+        Assert.True(Figure("1 client, after a checkpoint: log sent to all copies", "peer")
+            > Figure("1 client: log sent to all copies", "peer") + 2000);
         Assert.Equal(JsonValueKind.Number, report.GetProperty("stealPercent").ValueKind);
 
         double Figure(string row, string side) => rows[row].GetProperty(side).GetDouble();
