@@ -46,9 +46,9 @@ public sealed class ArchiveCatalog(IObjectStore store, ObjectSeal seal)
             }
         }
 
-        return newest is null || await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false) > newest.Record.Began
-            ? null
-            : newest;
+        // A branch takes commits until its reset is decided, and never after.
+        return newest is null || newest.Record.IsOfReset()
+            || !(await NewestTransactionAsync(volume, cancellation).ConfigureAwait(false) > newest.Record.Began) ? newest : null;
     }
 
     /// <summary>The one volume that no other has replaced; null: there are several clusters here, or none.</summary>

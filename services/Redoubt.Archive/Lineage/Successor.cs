@@ -7,6 +7,7 @@ public sealed record Successor(string Volume, VolumeRecord Record)
 {
     /// <summary>What that means to a follower of the volume before, without a full stop.</summary>
     public string Warning =>
-        $"{Record.Cluster ?? "the source cluster"} was restored in place at {VolumeRecord.Show(Record.Began)} "
-        + $"and continues as volume {Volume}, so this cluster gets no new WAL and may hold changes that the restore has undone";
+        (Record.IsOfReset() ? "the branch was reset" : $"{Record.Cluster ?? "the source cluster"} was restored in place")
+        + $" at {VolumeRecord.Show(Record.Began)} and continues as volume {Volume}, so this cluster gets no new WAL and may hold changes "
+        + $"that the {(Record.IsOfReset() ? "reset" : "restore")} has undone";
 }

@@ -24,6 +24,9 @@ public sealed record VolumeRecord(DateTimeOffset Began, int Format = 1)
     /// <summary>When the newest transaction up to there ended.</summary>
     public DateTimeOffset? ForkTime { get; init; }
 
+    /// <summary>True when the reset of a branch has made the volume: it shares no history with the one that it replaces.</summary>
+    public bool IsOfReset() => Replaces is not null && Parent is null;
+
     /// <summary>Reads it; null: there is none that can be read.</summary>
     /// <exception cref="Stores.ObjectStoreException">The store is away.</exception>
     public static async Task<VolumeRecord?> ReadAsync(VolumeArchive archive, CancellationToken cancellation) =>

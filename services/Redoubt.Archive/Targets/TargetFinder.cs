@@ -32,6 +32,8 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
             holder = earlier;
         }
 
+        bool isReset = holder != volume && (await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false))?.IsOfReset() == true;
+        var (change, whose) = isReset ? ("a reset", "branch") : ("an in-place restore", "cluster");
         var archive = catalog.Open(holder);
         var planner = new RestorePlanner(archive);
         try
@@ -46,14 +48,14 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
             await RequireLastPieceAsync(archive, point, cancellation).ConfigureAwait(false);
             if (holder != volume)
             {
-                notice($"That is before an in-place restore; it is found under the cluster's earlier volume {holder}.");
+                notice($"That is before {change}; it is found under the {whose}'s earlier volume {holder}.");
             }
 
             return point;
         }
         catch (ArchiveException e) when (holder != volume)
         {
-            throw new ArchiveException($"that is before an in-place restore, and under the cluster's earlier volume {holder} {e.Message}");
+            throw new ArchiveException($"that is before {change}, and under the {whose}'s earlier volume {holder} {e.Message}");
         }
     }
 
@@ -77,11 +79,12 @@ public sealed class TargetFinder(ArchiveCatalog catalog, Action<string> notice)
     private async Task<string?> EarlierAsync(string volume, RecoveryTarget target, CancellationToken cancellation)
     {
         if (target is not (RecoveryTarget.AtTime or RecoveryTarget.AtLsn)
-            || await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false) is not { Parent: { } parent } record)
+            || await catalog.RecordAsync(volume, cancellation).ConfigureAwait(false) is not { } record)
         {
             return null;
         }
 
+        string? parent = record.Parent;
         string?[] candidates = target switch
         {
             RecoveryTarget.AtTime at when at.Time < record.Began => [record.Replaces, at.Time <= record.ForkTime ? parent : null],

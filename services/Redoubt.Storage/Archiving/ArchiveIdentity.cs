@@ -10,6 +10,12 @@ namespace Redoubt.Storage.Archiving;
 /// <param name="Fork">Null: the restore file says it, or no in-place restore has made the volume.</param>
 public sealed partial record ArchiveIdentity(string? Cluster, VolumeFork? Fork)
 {
+    /// <summary>Of a branch: when it was created or reset.</summary>
+    public DateTimeOffset? Began { get; init; }
+
+    /// <summary>Of a branch that was reset: its volume until then.</summary>
+    public string? Replaces { get; init; }
+
     /// <summary>Reads it. Pods have neither variable, which would change their hashes: their host names begin with the cluster's.</summary>
     /// <exception cref="ConfigurationException"><c>REDOUBT_FORK</c> cannot be read.</exception>
     internal static ArchiveIdentity Read(Settings settings, IEnumerable<Uri> segments) => new(

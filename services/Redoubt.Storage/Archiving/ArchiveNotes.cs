@@ -17,6 +17,9 @@ internal sealed class ArchiveNotes(
     private readonly HeartbeatWriter _heartbeat = new(context, ledger, peers, archive);
     private readonly Repeated _repeated = new();
 
+    /// <inheritdoc cref="LineageWriter.IsStored"/>
+    public bool HasLineage => _lineage.IsStored;
+
     private bool IsWriter => log.State is { IsWriter: true, Problem: null };
 
     /// <summary>Goes on until cancelled.</summary>

@@ -12,6 +12,9 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
     private DateTimeOffset _due;
     private bool _hasTriedEarly;
 
+    /// <summary>True once the record has been read back.</summary>
+    public bool IsStored { get; private set; }
+
     /// <param name="isWriter">This copy archives the log, so its key is the archive's.</param>
     /// <param name="cancellation">Ends it.</param>
     public async Task TurnAsync(bool isWriter, CancellationToken cancellation)
@@ -35,10 +38,10 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
             var began = await archive.BasesAsync(cancellation).ConfigureAwait(false) is [var (at, groups), ..]
                 ? (await archive.ReadBaseAsync(at, groups[0], cancellation).ConfigureAwait(false)).Made
                 : now;
-            var record = new VolumeRecord(began)
+            var record = new VolumeRecord(identity.Began ?? began)
             {
                 Cluster = identity.Cluster,
-                Replaces = fork?.Replaces,
+                Replaces = fork?.Replaces ?? identity.Replaces,
                 Parent = fork?.Parent,
                 ForkLsn = fork?.Lsn,
                 ForkTime = fork?.Time,
@@ -49,6 +52,6 @@ internal sealed class LineageWriter(SegmentContext context, VolumeArchive archiv
             return;
         }
 
-        _due = now + CheckInterval;
+        (_due, IsStored) = (now + CheckInterval, true);
     }
 }

@@ -36,6 +36,9 @@ internal sealed class SegmentArchive
     /// <inheritdoc cref="BaseArchiver.PagesRead"/>
     public long BasePagesRead => _bases.PagesRead;
 
+    /// <summary>True until the volume's lineage is known to be stored, if this segment writes it.</summary>
+    public bool LacksLineage => _notes is { HasLineage: false };
+
     /// <inheritdoc cref="LogArchiver.Works"/>
     public bool Works => _log.Works;
 

@@ -28,6 +28,9 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     /// <summary>Where all, and where two, holders of the partitions that this copy lacks have flushed (<see cref="Holders"/>).</summary>
     public Func<(ulong All, ulong Two)> HoldersFlushed { get; init; } = () => (ulong.MaxValue, ulong.MaxValue);
 
+    /// <summary>Log after this LSN stays, whatever the budget: a branch's archive lacks it.</summary>
+    public Func<ulong> Unarchived { get; init; } = static () => ulong.MaxValue;
+
     /// <summary>Bytes of log that copies which are behind may hold, at most.</summary>
     public long Budget
     {
@@ -52,10 +55,12 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
         : disk.Room.State == DiskState.Tight ? 1 : 0;
 
     /// <summary>The retention of a segment.</summary>
-    public static LogRetention Of(SegmentContext context, DiskSpace disk, SegmentLedger ledger, PeerSet peers, bool archives) => new(
+    public static LogRetention Of(
+        SegmentContext context, DiskSpace disk, SegmentLedger ledger, PeerSet peers, bool archives, Func<bool>? isBackedUp = null) => new(
         context.Options, disk, () => Math.Min(peers.KnownScl(context.Group), archives ? ledger.Archived : ulong.MaxValue))
     {
         HoldersFlushed = () => new Holders(ledger.Configuration, context.Options.Index, peers.LastReport).Flushed(ledger.Pages.Held),
+        Unarchived = () => isBackedUp?.Invoke() == true ? ledger.Archived : ulong.MaxValue,
     };
 
     /// <summary>So much log is there that how far other copies are decides what goes.</summary>
@@ -68,7 +73,7 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
     {
         long budget = Budget, usual = Math.Min((long)UsualFiles * options.LogFileBytes, budget);
         long ofSlots = OfSlots;
-        ulong wanted = peersHave();
+        ulong wanted = peersHave(), unarchived = Unarchived();
         lock (_gate)
         {
             foreach (var (from, at) in _promises)
@@ -87,7 +92,7 @@ internal sealed class LogRetention(StorageOptions options, DiskSpace disk, Func<
         // A third holder is waited for as a slot is, and then becomes stale. The second is waited for, even on a full disk.
         return end => HoldersFlushed() switch
         {
-            var (_, two) when end > two => long.MaxValue,
+            var (_, two) when end > Math.Min(two, unarchived) => long.MaxValue,
             var (all, _) when end > Math.Min(slots, all) => ofSlots,
             _ => end > wanted ? budget : usual,
         };

@@ -24,6 +24,7 @@ internal static class PinMessages
                 Digest = index.Digest.Bytes,
                 NowUnixMs = ledger.NowUnixMs(),
                 AbsentPartitions = ledger.Pages.Held.Absent,
+                BranchBackups = true,
             };
         });
         reply.Vote = vote;

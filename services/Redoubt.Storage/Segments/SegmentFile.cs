@@ -23,7 +23,10 @@ internal sealed record SegmentFile
     public const string FileName = "segment";
 
     /// <summary>The newest format: of a root whose configuration has partial members.</summary>
-    public const int Format = 9;
+    public const int Format = 10;
+
+    /// <summary>Of a root whose pins have a <see cref="BackupSetting"/>. An earlier program would drop that.</summary>
+    public const int FormatWithBackups = 9;
 
     /// <summary>Of a root that has a <see cref="Memory"/>. An earlier program would drop that.</summary>
     public const int FormatWithMemory = 8;
@@ -269,7 +272,9 @@ internal sealed record SegmentFile
     private (byte[] Header, byte[] Json) Encode(PinFile.Extent? pins)
     {
         var (format, stored) = HasPinFile ? (FormatWithBranches, this with { Pins = [], StoredPins = pins }) : (FormatWithoutBranches, this);
-        format = Configuration?.Members.Any(m => m.Role != MemberRole.Full) == true ? Format : Memory is null ? format : FormatWithMemory;
+        format = Configuration?.Members.Any(m => m.Role != MemberRole.Full) == true ? Format
+            : Pins.Exists(static p => p.Branch?.Backup.Version > 0) ? FormatWithBackups
+            : Memory is null ? format : FormatWithMemory;
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(stored, SegmentFileJson.Default.SegmentFile);
         return (Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"redoubt-segment {format} {Crc32C.Compute(json):x8}\n")), json);
     }

@@ -41,6 +41,8 @@ internal sealed record BranchData
 
     public long MaxBytes { get; init; }
 
+    public BackupSetting Backup { get; init; } = BackupSetting.Never;
+
     /// <summary>This copy has promised a process without ballots not to confirm it. No other copy learns that.</summary>
     public bool IsAbandoned { get; init; }
 
@@ -73,6 +75,7 @@ internal sealed record BranchData
         Version = branch.Version,
         ExpiresUnixMs = branch.ExpiresUnixMs,
         MaxBytes = branch.MaxBytes,
+        Backup = new BackupSetting(branch.BackupVersion, branch.Backup, branch.LastScript),
         IsAbandoned = branch.Abandoned,
         Ballot = new BranchBallot(branch.Promised, branch.Ballot, (BranchVerdict)branch.Verdict),
     };
@@ -91,6 +94,9 @@ internal sealed record BranchData
         Version = Version,
         ExpiresUnixMs = ExpiresUnixMs,
         MaxBytes = MaxBytes,
+        BackupVersion = Backup.Version,
+        Backup = Backup.IsOn,
+        LastScript = Backup.LastScript,
         Abandoned = IsAbandoned,
         Promised = Ballot.Promised,
         Ballot = Ballot.Number,
@@ -116,6 +122,7 @@ internal sealed record BranchData
             Version = newer.Version,
             ExpiresUnixMs = newer.ExpiresUnixMs,
             MaxBytes = newer.MaxBytes,
+            Backup = Backup.Join(other.Backup),
             Ballot = IsUndecided ? Ballot.Join(other.Ballot) : Ballot,
         };
     }

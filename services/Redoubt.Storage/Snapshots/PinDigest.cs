@@ -48,6 +48,11 @@ internal sealed class PinDigest
             hash = Mix(Mix(Mix(hash, branch.Ballot.Promised), branch.Ballot.Number), (ulong)branch.Ballot.Verdict);
         }
 
+        if (branch.Backup.Version != 0)
+        {
+            hash = Mix(Mix(hash, ((ulong)branch.Backup.Version << 1) | (branch.Backup.IsOn ? 1UL : 0UL)), Of(branch.Backup.LastScript));
+        }
+
         return Mix(Mix(Mix(hash, branch.Version), (ulong)branch.ExpiresUnixMs), (ulong)branch.MaxBytes);
     }
 

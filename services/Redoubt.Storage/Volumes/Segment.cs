@@ -57,7 +57,7 @@ internal sealed partial class Segment : IDisposable
     private readonly GatheredPages _pinned;
     private readonly Housekeeper _housekeeper;
     private readonly Scrubber _scrubber;
-    private readonly SegmentArchive? _archive;
+    private volatile SegmentArchive? _archive;
 
     /// <param name="volume">What it shares with the volume's other segments.</param>
     /// <param name="group">Which group's copy.</param>
@@ -104,7 +104,7 @@ internal sealed partial class Segment : IDisposable
             _freeSpace = new FreeSpaceReads(_context, _ledger, _slot, _reads);
             _counters = new CounterReads(_context, _ledger, _slot);
             _bootstrap = new BootstrapReads(_ledger, _reads, _counters);
-            var retention = _retention = LogRetention.Of(_context, disk, _ledger, peers, archives: archive is not null);
+            var retention = _retention = LogRetention.Of(_context, disk, _ledger, peers, archives: archive is not null, volume.IsBackedUp);
             _logForPeers = new LogForPeers(_ledger);
             _pinned = new GatheredPages(
                 _context, _ledger, peers, new PinnedPages(_context, _ledger, _reads), new LocalBasePages(_context, _ledger, _reads));
@@ -119,9 +119,7 @@ internal sealed partial class Segment : IDisposable
             _pinSync = new PinSync(_context, _ledger, peers);
             _housekeeper = new Housekeeper(_context, _ledger, _slot, _applier, _reads, retention);
             _scrubber = new Scrubber(_context, _ledger, _slot, _reads);
-            var bases = new BaseSource(_pinned, _pinned, () => _applier.Changed, () => (_pinned.StoredBytes(_slot.Bytes), _applier.Rows));
-            _archive = archive is null ? null
-                : new SegmentArchive(_context, _ledger, bases, peers, volume.Snapshots, archive, options.Archive!);
+            _archive = archive is null ? null : NewArchive(volume, archive, options.Archive!);
             _ledger.OpenLog();
             _diskCheck = new DiskCheck(_context, _ledger, peers);
         }
@@ -164,8 +162,13 @@ internal sealed partial class Segment : IDisposable
     /// <summary>Pages whose chains are long.</summary>
     public int HotPages => _context.Heat.HotCount;
 
-    /// <summary>What it does for the volume's archive; null: there is none.</summary>
-    public SegmentArchive? Archive => _archive;
+    /// <summary>What it does for the volume's archive; null: there is none. A branch has one while its backup is at work.</summary>
+    public SegmentArchive? Archive { get => _archive; set => _archive = value; }
+
+    /// <summary>What writes this segment's part of an archive; nothing runs yet.</summary>
+    public SegmentArchive NewArchive(VolumeParts volume, Redoubt.Archive.VolumeArchive archive, ArchiveOptions options) =>
+        new(_context, _ledger, new BaseSource(_pinned, _pinned, () => _applier.Changed, () => (_pinned.StoredBytes(_slot.Bytes), _applier.Rows)),
+            volume.Peers, volume.Snapshots, archive, options);
 
     /// <inheritdoc cref="Pacing.WorkBudget.IsIdle"/>
     public bool IsIdle => _context.Budget.IsIdle;

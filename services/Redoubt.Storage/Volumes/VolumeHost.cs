@@ -1,4 +1,5 @@
 using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Disks;
 using Redoubt.Storage.Pacing;
 using Redoubt.Storage.Peers;
@@ -85,11 +86,15 @@ internal sealed class VolumeHost : IDisposable
 
             if (segment.Archive is { } archive)
             {
-                _tasks.Add(Task.Run(() => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, stopping)));
-                _tasks.Add(OnThread(() => archive.RunBases(VolumeWorkers.BackgroundNice, stopping)));
+                _tasks.Add(RunAsync(archive, stopping));
             }
         }
     }
+
+    /// <summary>Writes a segment's WAL and base backups until cancelled. Who cancels must wake <see cref="Budget"/> afterwards.</summary>
+    public Task RunAsync(SegmentArchive archive, CancellationToken cancellation) => Task.WhenAll(
+        Task.Run(() => archive.RunLogAsync(Segments[0].ReadSystemIdentifier, cancellation), CancellationToken.None),
+        OnThread(() => archive.RunBases(VolumeWorkers.BackgroundNice, cancellation)));
 
     /// <summary>The segment that a request names.</summary>
     /// <exception cref="UnknownSegmentException">Another volume's, or a group that this volume does not have.</exception>

@@ -56,6 +56,9 @@ internal sealed record VolumeParts
     /// <summary>Null: none is written.</summary>
     public VolumeArchive? Archive { get; init; }
 
+    /// <summary>Of a branch: true while its WAL must stay until it is archived.</summary>
+    public Func<bool>? IsBackedUp { get; init; }
+
     /// <summary>Of a branch, by group: its membership.</summary>
     public IReadOnlyList<BranchSeat>? Seats { get; init; }
 

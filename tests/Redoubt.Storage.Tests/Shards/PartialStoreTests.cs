@@ -92,11 +92,11 @@ public sealed class PartialStoreTests : IDisposable
     [Fact]
     public void The_stored_files_of_a_partial_copy_are_read()
     {
-        string data = Path.Combine(ReleaseFixture.Releases, "segment-format-9");
+        string data = Path.Combine(ReleaseFixture.Releases, "segment-format-10");
         Assert.Null(FormatCheck.FindUnknown([data]));
         var file = SegmentFile.Read(RealDisk.Instance, Path.Combine(data, "group-0"))!;
         Assert.Equal(Own, file.Configuration!.ToMessage().AssignedTo(0));
-        Assert.StartsWith("redoubt-segment 9 ", Encoding.ASCII.GetString(file.Encode().Header), StringComparison.Ordinal);
+        Assert.StartsWith("redoubt-segment 10 ", Encoding.ASCII.GetString(file.Encode().Header), StringComparison.Ordinal);
 
         // Page store 2: the row as it is stored.
         Root.Store.Put("Mpartitions"u8, Convert.FromHexString("555555555555555501"));

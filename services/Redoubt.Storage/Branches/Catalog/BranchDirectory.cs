@@ -63,6 +63,23 @@ internal sealed class BranchDirectory(
         return (await DescribeAsync(catalog.View, [Visible(request.Volume)], cancellation).ConfigureAwait(false))[0];
     }
 
+    /// <summary>Turns a branch's backup on or off. What is archived stays.</summary>
+    /// <exception cref="SnapshotException">There is no such branch, it cannot be backed up, or too few copies answer.</exception>
+    public async Task<Branch> SetBackupAsync(SetBackupRequest request, CancellationToken cancellation)
+    {
+        var reading = await quorum.ReadAsync(cancellation, hearsAll: request.Backup).ConfigureAwait(false);
+        var pin = Visible(request.Volume);
+        if (request.Backup)
+        {
+            BranchLimits.RequireBackup(context.Options, reading, request.LastScript);
+        }
+
+        var changed = pin.Branch! with { Backup = pin.Branch.Backup.Changed(request.Backup, request.Backup ? request.LastScript : "") };
+        await quorum.WriteAsync([pin with { Branch = changed }], $"branch '{CatalogView.NameOf(pin)}' is changed", cancellation)
+            .ConfigureAwait(false);
+        return (await DescribeAsync(catalog.View, [Visible(request.Volume)], cancellation).ConfigureAwait(false))[0];
+    }
+
     /// <summary>Hides a branch. The reaper deletes it with the last of its children. A repeated request succeeds.</summary>
     /// <exception cref="SnapshotException">There is no such branch, or too few copies answer: then it may be deleted or not.</exception>
     public async Task<Branch> DeleteAsync(DeleteBranchRequest request, CancellationToken cancellation)
@@ -108,6 +125,7 @@ internal sealed class BranchDirectory(
             branch.Copies = (uint)copies[pin.Id].Count(c => c.Counts);
             branch.Message = expiry.WhyKept(pin.Id) ?? copies[pin.Id].FirstOrDefault(c => c.Message.Length > 0)?.Message
                 ?? (branch.Copies < shape.WriteQuorum ? $"only {branch.Copies} of {shape.Copies} copies can serve it" : "");
+            branch.Backup = branch.Backup is null ? null : BackupReports.Merge(copies[pin.Id]) ?? branch.Backup;
             return branch;
         });
     }

@@ -1,3 +1,5 @@
+using Redoubt.Storage.Snapshots;
+
 namespace Redoubt.Storage.Branches.Catalog;
 
 /// <summary>A branch as the catalog has it. The parent's pin that it reads at has the branch's volume id as its id.</summary>
@@ -21,6 +23,14 @@ internal sealed record BranchEntry
 
     /// <summary>Of the root's configuration when the branch was made; the same on all copies. Who voted then is a founder.</summary>
     public ulong Generation { get; init; }
+
+    public long CreatedUnixMs { get; init; }
+
+    /// <summary>The volume that had its name until a reset; empty: none.</summary>
+    public string Replaces { get; init; } = "";
+
+    /// <summary>Off until the branch is confirmed.</summary>
+    public BackupSetting Backup { get; init; } = BackupSetting.Never;
 
     /// <summary>Deleted or reset: it serves only its children.</summary>
     public bool IsHidden { get; init; }

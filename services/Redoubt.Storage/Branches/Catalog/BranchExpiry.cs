@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Redoubt.Storage.Archiving;
 using Redoubt.Storage.Segments;
 using Redoubt.Storage.Snapshots;
 
@@ -81,7 +82,7 @@ internal sealed class BranchExpiry(SegmentContext context, BranchCatalog catalog
         try
         {
             var snapshots = await points.SnapshotsOf(pin.Id).ListAsync(cancellation).ConfigureAwait(false);
-            return snapshots.Find(s => s.NeededBy.Length > 0) is { } read
+            return snapshots.Find(s => s.NeededBy is not ("" or BaseArchiver.NeededBy)) is { } read
                 ? $"its snapshot '{read.Name}' is needed by {BranchLimits.Quote(read.NeededBy)}"
                 : null;
         }

@@ -30,6 +30,12 @@ internal sealed class BranchGrpcService(RootBranches branches) : BranchService.B
         return branches.Directory.DeleteAsync(request, context.CancellationToken);
     }
 
+    public override Task<Branch> SetBackup(SetBackupRequest request, ServerCallContext context)
+    {
+        branches.RequireRoot(request.Root);
+        return branches.Directory.SetBackupAsync(request, context.CancellationToken);
+    }
+
     public override Task<InspectBranchesReply> Inspect(InspectBranchesRequest request, ServerCallContext context)
     {
         branches.RequireRoot(request.Root);

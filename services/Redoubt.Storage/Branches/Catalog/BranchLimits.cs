@@ -39,6 +39,18 @@ internal static class BranchLimits
         _ = BytesOf(request.MaxBytes);
     }
 
+    /// <exception cref="SnapshotException">No branch can be backed up, or the script's id is malformed.</exception>
+    public static void RequireBackup(StorageOptions options, CatalogQuorum.Reading reading, string lastScript)
+    {
+        Require(lastScript.Length == 0 || Guid.TryParseExact(lastScript, "D", out _), $"{Quote(lastScript)} is not the id of a script");
+        Require(options.Archive is not null, "the cluster has no archive, which a branch's backup needs; give it one first");
+        if (reading.WithoutBackups is { } older)
+        {
+            throw new SnapshotException(
+                Refusal.OlderRelease, $"{older} runs a release that cannot back up branches; upgrade all storage first");
+        }
+    }
+
     /// <summary>The size limit that a request means.</summary>
     /// <exception cref="SnapshotException">It is out of range.</exception>
     public static long BytesOf(ulong maxBytes)

@@ -67,10 +67,16 @@ internal sealed class BranchMaker(
         var time = context.Time;
         for (long begun = time.GetTimestamp(), attempt = 1; ; attempt++)
         {
-            var reading = await quorum.ReadAsync(cancellation, hearsAll: catalog.View.InForce.Count == 0).ConfigureAwait(false);
+            bool hearsAll = catalog.View.InForce.Count == 0 || request.Backup;
+            var reading = await quorum.ReadAsync(cancellation, hearsAll).ConfigureAwait(false);
             if (reading.OlderCopy is { } older)
             {
                 throw new SnapshotException(Refusal.OlderRelease, $"{older} runs a release without branches; upgrade all storage first");
+            }
+
+            if (request.Backup && catalog.View.PinOf(request.Volume) is null)
+            {
+                BranchLimits.RequireBackup(context.Options, reading, request.LastScript);
             }
 
             if (attempt <= WaitsForRival && InTheWay(request).Any())
@@ -194,6 +200,7 @@ internal sealed class BranchMaker(
                 Owner = request.Owner,
                 ExpiresUnixMs = request.ExpiresUnixMs,
                 MaxBytes = BranchLimits.BytesOf(request.MaxBytes),
+                Backup = BackupSetting.Never.Changed(request.Backup, request.LastScript),
             },
         };
     }

@@ -28,6 +28,7 @@ internal sealed class BranchReaper(
     private static readonly TimeSpan TurnDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly TimeSpan _turn = TimeSpan.FromMilliseconds(500) * context.Options.Index;
+    private readonly WakeUp _changed = new(context.Time);
 
     /// <summary>Since when this process has known each entry that needs work.</summary>
     private Dictionary<(string Volume, TimeSpan Timeout), long> _since = [];
@@ -35,11 +36,19 @@ internal sealed class BranchReaper(
     /// <summary>How long an entry may stay proposed.</summary>
     public TimeSpan ProposalTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a hidden branch is kept for an archive that does not take the rest of its WAL.</summary>
+    public TimeSpan BackupTimeout { get; set; } = TimeSpan.FromHours(1);
+
+    /// <summary>Says of a hidden volume whether its archive is still to be completed. Call <see cref="Wake"/> when that changes.</summary>
+    public Func<string, bool> AwaitsBackup { get; set; } = static _ => false;
+
+    /// <summary>There may be something to do.</summary>
+    public void Wake() => _changed.Set();
+
     /// <summary>Goes on until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var changed = new WakeUp(context.Time);
-        catalog.Changed += changed.Set;
+        catalog.Changed += Wake;
         try
         {
             while (true)
@@ -47,7 +56,7 @@ internal sealed class BranchReaper(
                 var wait = Wait();
                 if (wait == Timeout.InfiniteTimeSpan || wait > TimeSpan.Zero)
                 {
-                    await changed.WaitAsync(wait, cancellation).ConfigureAwait(false);
+                    await _changed.WaitAsync(wait, cancellation).ConfigureAwait(false);
                 }
                 else
                 {
@@ -58,7 +67,7 @@ internal sealed class BranchReaper(
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            catalog.Changed -= changed.Set;
+            catalog.Changed -= Wake;
         }
     }
 
@@ -67,7 +76,8 @@ internal sealed class BranchReaper(
     public async Task ReapAsync(CancellationToken cancellation)
     {
         var view = catalog.View;
-        SnapshotPin[] hidden = [.. view.InForce.Where(p => p.Branch!.IsHidden && !view.ChildrenOf(p.Id).Any())];
+        var unused = view.InForce.Where(p => p.Branch!.IsHidden && !view.ChildrenOf(p.Id).Any());
+        SnapshotPin[] hidden = [.. unused.Where(p => !AwaitsBackup(p.Id) || Left(p) <= TimeSpan.Zero)];
         if (hidden.Length == 0)
         {
             return;
@@ -144,7 +154,7 @@ internal sealed class BranchReaper(
         var view = catalog.View;
         long now = context.Time.GetTimestamp();
         SnapshotPin[] pending = [.. view.InForce.Where(p => p.Branch!.IsHidden ? !view.ChildrenOf(p.Id).Any() : !p.Branch.IsVisible)];
-        _since = pending.Select(p => (p.Id, TimeoutOf(p.Branch!))).ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
+        _since = pending.Select(p => (p.Id, TimeoutOf(p))).ToDictionary(key => key, key => _since.GetValueOrDefault(key, now));
         var waits = pending.Select(Left).ToList();
         if (expiry.NextUnixMs is { } next)
         {
@@ -158,10 +168,12 @@ internal sealed class BranchReaper(
 
     private TimeSpan Left(SnapshotPin pin)
     {
-        var timeout = TimeoutOf(pin.Branch!);
+        var timeout = TimeoutOf(pin);
         var known = _since.TryGetValue((pin.Id, timeout), out long since) ? context.Time.GetElapsedTime(since) : TimeSpan.Zero;
         return timeout + _turn - known;
     }
+
+    private TimeSpan TimeoutOf(SnapshotPin pin) => pin.Branch!.IsHidden && AwaitsBackup(pin.Id) ? BackupTimeout : TimeoutOf(pin.Branch);
 
     private TimeSpan TimeoutOf(BranchData branch) => branch.IsHidden ? TimeSpan.Zero
         : branch.Ballot != default ? BallotTimeout

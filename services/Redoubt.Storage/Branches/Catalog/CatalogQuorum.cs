@@ -72,12 +72,13 @@ internal sealed class CatalogQuorum
     public async Task<Reading> TryReadAsync(CancellationToken cancellation, bool hearsAll = false)
     {
         _poll.Learn(_ledger.Configuration);
-        string? older = null;
+        string? older = null, withoutBackups = null;
         var answers = await _poll.AskAsync(
             async (peer, id, _) =>
             {
                 var reply = await SyncAsync(peer, id, [], cancellation).ConfigureAwait(false);
                 older = reply.Digest.IsEmpty ? peer.Name : older;
+                withoutBackups = reply.BranchBackups ? withoutBackups : peer.Name;
                 return reply;
             },
             reply => reply.Vote,
@@ -92,7 +93,7 @@ internal sealed class CatalogQuorum
         }
 
         string? problem = answers.IsQuorum ? null : answers.Problem ?? "new ones have not joined yet";
-        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0);
+        return new Reading(problem, older, clocks.Length >= Blocking ? clocks[Blocking - 1] : 0) { WithoutBackups = withoutBackups };
     }
 
     /// <summary>Merges pins into those of a write quorum, and learns what those copies know afterwards.</summary>
@@ -103,9 +104,12 @@ internal sealed class CatalogQuorum
     public async Task WriteAsync(IReadOnlyCollection<SnapshotPin> pins, string what, CancellationToken cancellation)
     {
         _poll.Learn(_ledger.Configuration);
+        bool hasBackup = pins.Any(p => p.Branch is { IsHidden: false, Backup.Version: > 0 });
         var answers = await _poll.WriteAsync(
-            (peer, id, _) => SyncAsync(peer, id, pins, cancellation), reply => reply.Digest.IsEmpty ? null : reply.Vote, null, cancellation)
-            .ConfigureAwait(false);
+            (peer, id, _) => SyncAsync(peer, id, pins, cancellation),
+            reply => reply.Digest.IsEmpty || (hasBackup && !reply.BranchBackups) ? null : reply.Vote,
+            null,
+            cancellation).ConfigureAwait(false);
         Merge(answers);
         if (!answers.IsQuorum)
         {
@@ -124,7 +128,7 @@ internal sealed class CatalogQuorum
             (peer, id, generation) => peer.Snapshots.PutPinAsync(
                 new PutPinRequest { Segment = id, Epoch = epoch, Pin = pin.ToMessage(), Generation = generation }, Options(cancellation))
                 .ResponseAsync,
-            answer => answer.Branch is null ? null : answer.Vote,
+            answer => answer.Branch is null || answer.Branch.BackupVersion < pin.Branch!.Backup.Version ? null : answer.Vote,
             null,
             cancellation).ConfigureAwait(false);
 
@@ -174,5 +178,9 @@ internal sealed class CatalogQuorum
     /// <param name="Problem">Why the answers are too few; null: they are not.</param>
     /// <param name="OlderCopy">A copy whose program has no branches; null: none has answered.</param>
     /// <param name="AgreedUnixMs">The time that a blocking set of clocks has reached; 0: too few have told theirs.</param>
-    internal sealed record Reading(string? Problem, string? OlderCopy, long AgreedUnixMs);
+    internal sealed record Reading(string? Problem, string? OlderCopy, long AgreedUnixMs)
+    {
+        /// <summary>A copy whose program does not back up branches; null: none has answered.</summary>
+        public string? WithoutBackups { get; init; }
+    }
 }

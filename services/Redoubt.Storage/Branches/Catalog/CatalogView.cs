@@ -31,6 +31,9 @@ internal sealed class CatalogView
                     ExpiresUnixMs = branch.ExpiresUnixMs,
                     MaxBytes = branch.MaxBytes,
                     Generation = branch.Generation,
+                    CreatedUnixMs = pin.CreatedUnixMs,
+                    Replaces = branch.Replaces,
+                    Backup = branch.Stage == BranchStage.Confirmed ? branch.Backup : BackupSetting.Never,
                     IsHidden = branch.IsHidden,
                 });
             }
@@ -82,5 +85,6 @@ internal sealed class CatalogView
         MaxBytes = (ulong)pin.Branch.MaxBytes,
         Owner = pin.Branch.Owner,
         Hidden = pin.Branch.IsHidden,
+        Backup = pin.Branch.Backup.IsOn ? new BranchBackup { AwaitsScripts = pin.Branch.Backup.LastScript.Length > 0 } : null,
     };
 }

@@ -15,6 +15,7 @@ internal sealed class BranchHost : IDisposable
     private readonly BranchOpener _opener;
     private readonly BranchKeeper _keeper;
     private readonly BranchVisits _visits;
+    private readonly BranchBackups _backups;
 
     /// <param name="root">Open.</param>
     /// <param name="copies">All copies by index.</param>
@@ -27,6 +28,9 @@ internal sealed class BranchHost : IDisposable
         Open = new OpenBranches(root, Catalog, _opener, _folders);
         _keeper = new BranchKeeper(root, Catalog, Members, Open, _folders);
         _visits = new BranchVisits(root, Catalog, Members, Open, _folders);
+        _backups = new BranchBackups(root, Catalog, Members, Open);
+        _backups.Changed += Service.Reaper.Wake;
+        (_opener.IsBackedUp, Service.Reaper.AwaitsBackup) = (_backups.KeepsWal, _backups.IsAwaited);
         _keeper.Loaded += _visits.Wake;
         Service.Local = () => Catalog.Entries.Select(CopyOf);
     }
@@ -73,6 +77,7 @@ internal sealed class BranchHost : IDisposable
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(
         Task.Run(() => _keeper.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => _visits.RunAsync(cancellation), CancellationToken.None),
+        Task.Run(() => _backups.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => Service.RunAsync(cancellation), CancellationToken.None),
         Task.Run(() => Members.RunAsync(cancellation), CancellationToken.None));
 
@@ -90,5 +95,6 @@ internal sealed class BranchHost : IDisposable
         Counts = Members.Counts(entry),
         HasFolder = _folders.Has(entry.Volume),
         Message = Open.FailureOf(entry.Volume) ?? Open.Find(entry.Volume)?.Message ?? "",
+        Backups = { _backups.ReportOf(entry) },
     };
 }

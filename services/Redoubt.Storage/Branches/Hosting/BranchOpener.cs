@@ -48,6 +48,9 @@ internal sealed class BranchOpener : IDisposable
         _openFiles = Math.Clamp(Descriptors.Limit / 16 / options.Shape.Groups / options.MaxOpenBranches, 20, 1024);
     }
 
+    /// <summary>Says of a volume whether its WAL must stay until it is archived.</summary>
+    public Func<string, bool> IsBackedUp { get; set; } = static _ => false;
+
     /// <summary>Opens and starts a branch. It blocks.</summary>
     /// <exception cref="SegmentNotReadyException">The parent cannot serve the pin yet, or there is no space for a new folder.</exception>
     public VolumeHost Open(OpenBranch branch, VolumeHost parent)
@@ -128,6 +131,7 @@ internal sealed class BranchOpener : IDisposable
             Trust = new DiskTrust(options, options.Time),
             Budget = _root.Budget.ForBranch(space),
             Logger = branch.Logger,
+            IsBackedUp = () => IsBackedUp(branch.Id),
             Seats = [.. parent.Segments.Select(s => _members.SeatOf(branch.Entry, s.Group))],
             Parents = [.. parent.Segments.Select(s => s.AsParent(branch.Id))],
         };

@@ -1,14 +1,14 @@
 using System.Text;
 using Redoubt.Wal;
 
-namespace Redoubt.Compute.Branches;
+namespace Redoubt.Control.Branches;
 
 /// <summary>
 /// The volume's record of the scripts that have committed in it or in its ancestors. It is a <see cref="KeptFile"/>, so children inherit
 /// it, and it can be read before PostgreSQL starts. Format 1: a line <c>1</c>, then a line with the id of each script.
 /// </summary>
-/// <remarks>It is written after the commit, so it may lack a script that has run. <see cref="ScriptRun"/> decides those.</remarks>
-internal static class ScriptRecord
+/// <remarks>It is written after the commit, so it may lack a script that has run. The agent decides those.</remarks>
+public static class ScriptRecord
 {
     /// <summary>Among the statistics, because storage keeps only files in the folders that it knows.</summary>
     public const string Path = KeptFile.Statistics + ".scripts";

@@ -1,0 +1,156 @@
+using Redoubt.Archive;
+using Redoubt.Archive.Stores;
+using Redoubt.Control.Branches;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Archiving;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Pages;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>The backup of one branch on this copy: its archive, and what is known of it while the branch is closed.</summary>
+/// <remarks>One <see cref="RunAsync"/> at a time changes it; any thread may ask.</remarks>
+internal sealed class BackupJob : IDisposable
+{
+    private readonly ArchiveOptions _options;
+    private readonly TimeProvider _time;
+    private readonly IObjectStore _store;
+    private readonly BackupGroup[] _groups;
+    private volatile Finish? _finished;
+    private volatile bool _awaitsScripts;
+    private volatile bool _hasScripts;
+
+    /// <param name="root">The process's, which has an archive.</param>
+    /// <param name="entry">The branch.</param>
+    public BackupJob(VolumeHost root, BranchEntry entry)
+    {
+        var own = root.Options.Archive!;
+        _options = own with
+        {
+            Url = BranchArchive.UrlOf(own.Url, entry.Name),
+            Identity = new ArchiveIdentity(own.Identity?.Cluster, Fork: null)
+            {
+                Began = DateTimeOffset.FromUnixTimeMilliseconds(entry.CreatedUnixMs),
+                Replaces = entry.Replaces.Length > 0 ? entry.Replaces : null,
+            },
+        };
+        _time = root.Options.Time;
+        (Archive, _store) = _options.Open(entry.Volume, root.Parts.Drills);
+        _groups = [.. root.Segments.Select(s => new BackupGroup(s.Group))];
+    }
+
+    public VolumeArchive Archive { get; }
+
+    /// <summary>True once this copy has seen that the branch's scripts have not run yet.</summary>
+    public bool AwaitsScripts => _awaitsScripts;
+
+    public bool IsFailing => Array.Exists(_groups, g => g.Report.Problem.Length > 0);
+
+    /// <summary>End of group 0's WAL when all of the archive was found complete; null: it was not, or has work again.</summary>
+    public ulong? CompleteAt => _finished is null ? null : _groups[0].CompleteAt;
+
+    /// <summary>By group.</summary>
+    public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => _groups.Select(g =>
+        new BranchBackup(g.Report) { AwaitsScripts = entry.Backup.LastScript.Length > 0 && !_hasScripts });
+
+    /// <summary>True when a run has ended since the entry's setting changed, and since it was hidden.</summary>
+    public bool IsFinished(BranchEntry entry) =>
+        _finished is { } finished && (finished.Setting, finished.WasHidden) == (entry.Backup, entry.IsHidden);
+
+    /// <param name="entry">As it is now.</param>
+    /// <param name="volume">Null: it is closed.</param>
+    public bool IsDue(BranchEntry entry, VolumeHost? volume)
+    {
+        if (!entry.Backup.IsOn)
+        {
+            return volume is not null && BackupGroup.BasePins(volume.Segments[0]).Any();
+        }
+
+        return IsStale(entry) || (volume is not null
+            && (_awaitsScripts ? HasScripts(entry, volume) : Array.Exists(_groups, g => g.IsDue(volume))));
+    }
+
+    /// <summary>Archives until nothing is left to do, or the backup is turned off.</summary>
+    /// <param name="volume">Held open by the caller.</param>
+    /// <param name="current">The entry as it is now; null ends the run early.</param>
+    /// <param name="cancellation">Ends it.</param>
+    public async Task RunAsync(VolumeHost volume, Func<BranchEntry?> current, CancellationToken cancellation)
+    {
+        var entry = current();
+        bool looksAgain = entry is null || IsStale(entry);
+        _finished = null;
+        try
+        {
+            for (var before = entry; entry is { Backup.IsOn: true }; (before, entry) = (entry, current()))
+            {
+                if (looksAgain || (entry.Backup, entry.IsHidden) != (before!.Backup, before.IsHidden))
+                {
+                    Array.ForEach(_groups, g => g.Forget());
+                    looksAgain = false;
+                }
+
+                if (await TurnAsync(entry, volume).ConfigureAwait(false))
+                {
+                    _finished = new Finish(entry.Backup, entry.IsHidden, _time.GetTimestamp());
+                    return;
+                }
+
+                await Pause.ForAsync(_options.Every, _time, cancellation).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(_groups.Select(g => g.StopAsync(volume))).ConfigureAwait(false);
+        }
+
+        foreach (var pin in entry is null ? [] : BackupGroup.BasePins(volume.Segments[0]).ToList())
+        {
+            await volume.Snapshots.DeleteAsync(pin.Name, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose() => _store.Dispose();
+
+    /// <summary>Only durable WAL is applied, so every pin that is made from now on has the scripts' changes.</summary>
+    private static bool HasScripts(BranchEntry entry, VolumeHost volume)
+    {
+        if (entry.Backup.LastScript.Length == 0)
+        {
+            return true;
+        }
+
+        using var lease = volume.Segments[0].Store.Acquire();
+        byte[] name = StoreKeys.PathName(ScriptRecord.Path);
+        return lease.Store.Newest(StoreKeys.SmallFile, name, lease.Store.ReadApplied(), out _) is [1, ..] file
+            && ScriptRecord.Find([(ScriptRecord.Path, file.AsMemory(1))]).Contains(entry.Backup.LastScript);
+    }
+
+    /// <summary>A sleeping branch's archive is audited and trimmed as often as the root's is audited.</summary>
+    private bool IsStale(BranchEntry entry) => !IsFinished(entry)
+        || (!entry.IsHidden && !_awaitsScripts && _finished is { } finished && _time.GetElapsedTime(finished.At) > _options.AuditEvery);
+
+    /// <returns>True: nothing is left to do.</returns>
+    private async Task<bool> TurnAsync(BranchEntry entry, VolumeHost volume)
+    {
+        bool isQuiet = !volume.Segments.Exists(static s => s.Core.Ledger.HasWork);
+        _hasScripts = _hasScripts || HasScripts(entry, volume);
+        _awaitsScripts = !_hasScripts;
+        if (_awaitsScripts)
+        {
+            return isQuiet;
+        }
+
+        await Task.WhenAll(_groups.Select(g => g.TurnAsync(volume, Archive, _options))).ConfigureAwait(false);
+        if (!IsFailing)
+        {
+            // The archivers of an idle process pause for half a minute.
+            volume.Budget.Wake();
+        }
+
+        return !Array.Exists(_groups, g => g.IsRunning);
+    }
+
+    private sealed record Finish(BackupSetting Setting, bool WasHidden, long At);
+}

@@ -1,0 +1,176 @@
+using System.Collections.Concurrent;
+using Redoubt.Protocol;
+using Redoubt.Protocol.V1;
+using Redoubt.Storage.Branches.Catalog;
+using Redoubt.Storage.Branches.Members;
+using Redoubt.Storage.Chain;
+using Redoubt.Storage.Snapshots;
+using Redoubt.Storage.Volumes;
+
+namespace Redoubt.Storage.Branches.Hosting;
+
+/// <summary>
+/// Runs the <see cref="BackupJob"/> of each branch that is backed up whenever its archive may lack something, and holds the branch open
+/// meanwhile (docs/decisions/0185). Nothing of it is stored: a new process looks at each such branch once.
+/// </summary>
+/// <param name="root">The process's.</param>
+/// <param name="catalog">Its branches.</param>
+/// <param name="members">Knows the WAL of closed ones.</param>
+/// <param name="open">The open ones.</param>
+internal sealed class BranchBackups(VolumeHost root, IBranchCatalog catalog, BranchMembers members, OpenBranches open)
+{
+    /// <summary>So many closed branches are opened at a time. Those whose archives fail do not count.</summary>
+    private const int VisitsAtOnce = 4;
+    private const int TurnsAfterFailure = 10;
+    private static readonly TimeSpan WhileClosed = TimeSpan.FromMinutes(1);
+
+    private readonly StorageOptions _options = root.Options;
+    private readonly WakeUp _wanted = new(root.Options.Time);
+    private readonly ConcurrentDictionary<string, BackupJob> _jobs = [];
+    private readonly Dictionary<string, (Task Task, bool IsVisit)> _runs = [];
+    private readonly BackupHeartbeats _heartbeats = new(root, members);
+
+    /// <summary>Raised when <see cref="IsAwaited"/> may have changed.</summary>
+    public event Action? Changed;
+
+    /// <summary>True while a branch's WAL must stay until it is archived.</summary>
+    public bool KeepsWal(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true }
+        && _jobs.GetValueOrDefault(volume)?.AwaitsScripts != true;
+
+    /// <summary>True while a hidden branch is kept to complete its archive. The cluster's need for space comes first.</summary>
+    public bool IsAwaited(string volume) => _options.Archive is not null && catalog.Find(volume) is { Backup.IsOn: true } entry
+        && _jobs.GetValueOrDefault(volume)?.IsFinished(entry) != true && !root.Budget.MustFreeSpace;
+
+    /// <summary>By group; none when the branch is not backed up, or this copy has not looked yet.</summary>
+    public IEnumerable<BranchBackup> ReportOf(BranchEntry entry) => !entry.Backup.IsOn ? []
+        : _options.Archive is null ? root.Segments.Select(_ => new BranchBackup { Problem = "the cluster has no archive any more" })
+        : _jobs.GetValueOrDefault(entry.Volume)?.ReportOf(entry) ?? [];
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        if (_options.Archive is not { Every: var every })
+        {
+            return;
+        }
+
+        catalog.Changed += _wanted.Set;
+        open.Changed += _wanted.Set;
+        var heartbeats = _heartbeats.RunAsync(Sleeping, cancellation);
+        while (!cancellation.IsCancellationRequested)
+        {
+            var pause = Plan(every, cancellation) ? every : _jobs.IsEmpty ? Timeout.InfiniteTimeSpan : WhileClosed;
+            await _wanted.WaitAsync(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await Task.WhenAll(_runs.Values.Select(run => run.Task).Append(heartbeats)).ConfigureAwait(false);
+        _jobs.Values.ToList().ForEach(job => job.Dispose());
+    }
+
+    private List<BackupJob> Sleeping() =>
+        [.. _jobs.Where(j => catalog.Find(j.Key) is { IsHidden: false } entry && j.Value.IsFinished(entry)).Select(j => j.Value)];
+
+    /// <summary>Starts what is due.</summary>
+    /// <returns>True: a branch with a backup is open, and may get a writer at any time.</returns>
+    private bool Plan(TimeSpan every, CancellationToken cancellation)
+    {
+        foreach (string volume in _runs.Where(run => run.Value.Task.IsCompleted).Select(run => run.Key).ToList())
+        {
+            _runs.Remove(volume);
+        }
+
+        foreach (var (volume, job) in _jobs.Where(j => catalog.Find(j.Key) is null && !_runs.ContainsKey(j.Key)))
+        {
+            _jobs.TryRemove(volume, out _);
+            job.Dispose();
+        }
+
+        bool isAnyOpen = false;
+        int visits = _runs.Count(run => run.Value.IsVisit && !_jobs[run.Key].IsFailing);
+        foreach (var entry in catalog.Entries.Where(e => e.Backup.Version > 0))
+        {
+            var job = _jobs.GetOrAdd(entry.Volume, _ => new BackupJob(root, entry));
+            var volume = open.Find(entry.Volume) is { Closing: null } branch ? branch.Volume : null;
+            isAnyOpen |= volume is not null;
+
+            // Other copies' visits open it too.
+            bool isVisit = volume?.Segments.Exists(static s => s.HadWriter) != true;
+            bool mayRun = !_runs.ContainsKey(entry.Volume) && (volume is not null || (visits < VisitsAtOnce && !IsCrowded));
+            if (mayRun && IsDue(job, entry, volume))
+            {
+                var run = Task.Run(() => RunAsync(job, entry, every, cancellation), CancellationToken.None);
+                _ = run.ContinueWith(_ => _wanted.Set(), TaskScheduler.Default);
+                _runs[entry.Volume] = (run, isVisit);
+                visits += isVisit ? 1 : 0;
+            }
+        }
+
+        if (_runs.Keys.Any(volume => catalog.Find(volume) is { IsHidden: true }))
+        {
+            // Free space may have run low.
+            Changed?.Invoke();
+        }
+
+        return isAnyOpen;
+    }
+
+    /// <summary>True when a branch that a client wants could not be opened, because all are in use.</summary>
+    private bool IsCrowded => open.All.Count(b => b.Users > 0) >= _options.MaxOpenBranches - 1;
+
+    private static bool IsDue(BackupJob job, BranchEntry entry, VolumeHost? volume)
+    {
+        if (volume?.Workers.TryEnter() == false)
+        {
+            return false;
+        }
+
+        try
+        {
+            return job.IsDue(entry, volume);
+        }
+        catch (Exception)
+        {
+            // The run meets the same failure, and logs it.
+            return true;
+        }
+        finally
+        {
+            volume?.Workers.Exit();
+        }
+    }
+
+    private async Task RunAsync(BackupJob job, BranchEntry entry, TimeSpan every, CancellationToken cancellation)
+    {
+        try
+        {
+            using var lease = await open.UseAsync(entry, VolumeUse.Background, cancellation).ConfigureAwait(false);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lease.Ending);
+
+            // An archive that fails must not keep clients out of other branches. The WAL stays on the disk.
+            await job.RunAsync(
+                lease.Volume,
+                () => job.IsFailing && !lease.Volume.Segments[0].HasWriter && IsCrowded ? null : catalog.Find(entry.Volume),
+                ending.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException or SegmentNotReadyException
+            or BranchGoneException or SnapshotException { Refusal: Refusal.NoSnapshot })
+        {
+            // It closes, its opening has logged why it failed, or another copy was faster to delete a pin.
+        }
+        catch (Exception e)
+        {
+            root.Parts.Logger.BranchUpkeepFailed($"the backup of branch '{entry.Name}': {e.Message}");
+        }
+
+        Changed?.Invoke();
+        if (catalog.Find(entry.Volume) is { } now && job.IsFinished(now))
+        {
+            _heartbeats.WriteSoon(job);
+        }
+        else
+        {
+            await Pause.ForAsync(every * TurnsAfterFailure, _options.Time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
